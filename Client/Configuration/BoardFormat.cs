@@ -9,6 +9,11 @@ internal static class BoardFormat
     public const string Value = "value";
     public const string Bars = "bars";
     public const string Table = "table";
+    public const string Last = "last";
+    public const string Mean = "mean";
+    public const string Sum = "sum";
+    public const string Min = "min";
+    public const string Max = "max";
     public const string NodeVariable = "node";
     public const string ApplicationVariable = "application";
     public const string DevicesBoard = "devices";
@@ -23,4 +28,5 @@ internal static class BoardFormat
     public const int Points = 300;
 
     public static readonly string[] Types = [Line, Value, Bars, Table, Heading];
+    public static readonly string[] Reducers = [Last, Mean, Sum, Min, Max];
 }

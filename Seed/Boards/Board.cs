@@ -121,6 +121,8 @@ internal sealed record Board(
         var panel = new PanelDefinition(type, title, width, unit, [.. blocks.DefaultIfEmpty(fields).Select(ReadQuery)])
         {
             IsStacked = fields.GetBoolean("stacked", defaultValue: false),
+            Reducer = fields.GetChoice("reduce", Last, Reducers),
+            Note = fields.GetOptionalString("note") ?? "",
             Table = TableLayout.Read(fields),
             Max = fields.ReadQuantity("max"),
             Warning = fields.ReadQuantity("warning"),
@@ -170,6 +172,12 @@ internal sealed record PanelDefinition(string Type, string Title, int Width, str
     public bool IsFolded { get; init; }
 
     public bool IsStacked { get; init; }
+
+    /// <summary>Gets how the time range is reduced to one value per series. Lines ignore it.</summary>
+    public string Reducer { get; init; } = Last;
+
+    /// <summary>Gets a warning that is always shown with the data, or an empty string.</summary>
+    public string Note { get; init; } = "";
 
     public TableLayout Table { get; init; } = TableLayout.Default;
 

@@ -54,7 +54,7 @@ internal sealed class BoardEvaluator(
         var indexes = query.Panels.Distinct().Where(i => i >= 0 && i < board.Panels.Length && !board.Panels[i].Queries.IsEmpty);
         var batch = new QueryBatch(query.Scope, query.SkipsSlowPanels);
         var loads = indexes.ToDictionary(index => index, index => EvaluatePanelAsync(
-            board.Panels[index], template, board.Panels[index].Type == BoardFormat.Line ? range : instant, batch, refreshMs));
+            board.Panels[index], template, SelectRange(board.Panels[index], range, instant), batch, refreshMs));
         batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope, query.SkipsSlowPanels));
         var colors = new LineColors();
         foreach (var (index, load) in loads.OrderBy(load => load.Key))
@@ -127,6 +127,16 @@ internal sealed class BoardEvaluator(
         }
     }
 
+    private static QueryRange SelectRange(PanelDefinition panel, QueryRange chart, QueryRange instant)
+    {
+        if (panel.Type == BoardFormat.Line)
+        {
+            return chart;
+        }
+
+        return panel.Reducer == BoardFormat.Last ? instant : PanelReducer.GetRange(panel.Reducer, chart);
+    }
+
     private static BoardPanel Describe(PanelDefinition panel, QueryTemplate template)
     {
         var description = new BoardPanel
@@ -191,7 +201,7 @@ internal sealed class BoardEvaluator(
         List<string> expressions;
         try
         {
-            expressions = [.. panel.Queries.Select(query => template.Expand(query.Expression))];
+            expressions = [.. panel.Queries.Select(query => template.Expand(query.Expression, range.StepMs))];
         }
         catch (PromQLException e)
         {

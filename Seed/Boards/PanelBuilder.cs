@@ -21,9 +21,19 @@ internal static partial class PanelBuilder
             Error = results.Select(result => result.Error?.Text).FirstOrDefault(text => text is not null) ?? "",
             Warnings = { results.SelectMany(result => result.Warnings).Distinct().Take(3) },
         };
+        if (panel.Note.Length > 0)
+        {
+            data.Warnings.Insert(0, panel.Note);
+        }
+
         var items = results.SelectMany((result, index) => result.Series.Select(
             series => new Item(index, panel.Queries[index], series.GetLabels(), GetValues(series, range)))).ToList();
         items.RemoveAll(item => Array.TrueForAll(item.Values, double.IsNaN));
+        if (panel.Type != BoardFormat.Line)
+        {
+            items = items.ConvertAll(item => item with { Values = [PanelReducer.Reduce(panel.Reducer, item.Values)] });
+        }
+
         if (panel.Type == BoardFormat.Table)
         {
             AddRows(data, panel, items);

@@ -70,7 +70,7 @@ internal sealed partial class QueryTemplate
     /// <exception cref="PromQLException">The values are too long for this query, or for all queries together.</exception>
     public string Expand(string query)
     {
-        query = ExpandRateInterval(StepWindow().Replace(query, $"[{_values["__interval"].Query}, polls=1]"));
+        query = ExpandRateInterval(ExpandStepWindows(query));
         var rawStrings = StringLiteral().Matches(query).Where(match => match.ValueSpan[0] == '`').ToList();
         var patterns = PatternMatcher().Matches(query).ToList();
         var length = 0L;
@@ -107,6 +107,20 @@ internal sealed partial class QueryTemplate
             : text;
     }
 
+    /// <summary>Expands a query whose step can be longer than that of the board, in which case it replaces <c>$__interval</c>.</summary>
+    /// <exception cref="PromQLException">The values are too long for this query, or for all queries together.</exception>
+    public string Expand(string query, long stepMs)
+    {
+        if (stepMs <= _stepMs)
+        {
+            return Expand(query);
+        }
+
+        var own = new QueryTemplate(0, stepMs);
+        return Expand(Reference().Replace(own.ExpandStepWindows(query), match =>
+            match.Groups["name"].Value is "__interval" or "__interval_s" or "__interval_ms" ? own.Expand(match.Value) : match.Value));
+    }
+
     /// <summary>Truncates each value, and omits the remaining ones once the text is too long to be shown.</summary>
     public string ExpandText(string text)
     {
@@ -139,6 +153,8 @@ internal sealed partial class QueryTemplate
 
     [GeneratedRegex(@"\[\s*\$(?:__interval|\{__interval\})\s*\]")]
     private static partial Regex StepWindow();
+
+    private string ExpandStepWindows(string query) => StepWindow().Replace(query, $"[{_values["__interval"].Query}, polls=1]");
 
     private string ExpandRateInterval(string query)
     {

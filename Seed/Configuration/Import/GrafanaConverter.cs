@@ -19,6 +19,13 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
     private readonly List<(string Label, RewrittenQuery? Query)> _displayedLabels = [];
     private readonly HashSet<string> _multipleVariables = new(StringComparer.Ordinal);
     private readonly HashSet<string> _patternVariables = new(StringComparer.Ordinal);
+
+    /// <summary>The variables whose values differ from those in Grafana.</summary>
+    private readonly HashSet<string> _changedVariables = new(StringComparer.Ordinal);
+
+    /// <summary>The features that were dropped from the current panel.</summary>
+    private readonly List<string> _panelFeatures = [];
+    private bool _isInRepeatedRow;
     private QueryTemplate _samples = QueryTemplate.CreateSamples([]);
 
     /// <param name="name">The name of the board, or an empty string to derive it from the title.</param>
@@ -136,6 +143,16 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         {
             _dropped.TryAdd(feature, []);
             _dropped[feature].Add(FreeTextTruncator.Truncate(place));
+            _panelFeatures.Add(feature);
+        }
+    }
+
+    private void DropValuesIf(bool condition, string feature, string variable)
+    {
+        if (condition)
+        {
+            DropIf(true, feature, variable);
+            _changedVariables.Add(variable);
         }
     }
 
@@ -172,10 +189,17 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
             var isValid = from.Length == 0 || TryParse(() => from = RewriteSeriesFilter(from, name)) is null;
             isValid &= !_samples.FindUnknownNames(from).Any();
             RecordDroppedFormats(from, name);
-            DropIf(!isValid, "the series filter of variables", name);
-            DropIf(allValue is not ("" or ".*" or ".+"), "the custom All value of variables", name);
+            DropValuesIf(!isValid, "the series filter of variables", name);
+            DropValuesIf(allValue is not ("" or ".*" or ".+"), "the custom All value of variables", name);
             DropIf(!isMultiple && variable.At("sort").Number() is 2 or 4 or 6 or 8, "the descending order of variables", name);
-            DropIf(variable.At("regex").Text() is not ("" or ".*" or "/.*/"), "the regex of variables", name);
+            var hasRegex = variable.At("regex").Text() is not ("" or ".*" or "/.*/");
+            DropIf(hasRegex, "the regex of variables", name);
+            if (hasRegex && isMultiple && allValue.Length == 0)
+            {
+                // All now includes the options that the regex excluded.
+                _changedVariables.Add(name);
+            }
+
             result["label"] = match.Groups["label"].Value;
             result["from"] = isValid ? from : "";
             _displayedLabels.Add((match.Groups["label"].Value, isValid && from.Length > 0 ? _queries[^1] : null));
@@ -194,10 +218,11 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
             List<string> values = type is "custom" or "interval" ? [.. options.Select(option => option.Split(" : ")[^1])]
                 : type is "constant" or "textbox" ? [query]
                 : [];
-            DropIf(values.Count == 0, "the query of variables, whose only value is now .*", name);
-            DropIf(values.Count > 0 && allValue.Length > 0, "the custom All value of variables", name);
-            DropIf(values.Exists(GrafanaVariables.Reference().IsMatch), "variables in the values of other variables", name);
-            DropIf(current.Text().StartsWith("$__auto", StringComparison.Ordinal), "the automatic value of interval variables", name);
+            DropValuesIf(values.Count == 0, "the query of variables, whose only value is now .*", name);
+            DropValuesIf(values.Count > 0 && allValue.Length > 0, "the custom All value of variables", name);
+            DropValuesIf(values.Exists(GrafanaVariables.Reference().IsMatch), "variables in the values of other variables", name);
+            var isAutomatic = current.Text().StartsWith("$__auto", StringComparison.Ordinal);
+            DropValuesIf(isAutomatic, "the automatic value of interval variables", name);
             if (values.Exists(value => value.AsSpan().ContainsAny(".*+?|[(")))
             {
                 _patternVariables.Add(name);
@@ -236,8 +261,13 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         var place = title.Length > 0 ? title : position.At("libraryPanel", "name").Text() is { Length: > 0 } name ? name : "(untitled)";
         var grafanaType = panel.At("type").Text();
         DropIf(panel.At("repeat").Text().Length > 0, "repetition", place);
+        _panelFeatures.Clear();
+
+        // Without repetition, a panel combines the selected values.
+        var isRepeated = _multipleVariables.Contains(panel.At("repeat").Text());
         if (grafanaType == "row" || (grafanaType.Length == 0 && panel.At("panels").ValueKind == JsonValueKind.Array))
         {
+            _isInRepeatedRow = isRepeated;
             var isFolded = panel.At("collapsed").IsTrue() || panel.At("collapse").IsTrue();
             return [new JsonObject { ["type"] = BoardFormat.Heading, ["title"] = title, ["folded"] = isFolded }];
         }
@@ -255,11 +285,18 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         DropIf(!isComplete, "unit overrides that match no legend", place);
         DropIf(groups.Count == 0, "panels without a query", place);
         var panels = groups.Select(group => ConvertTargets(panel, type, group.Key, [.. group], place)).OfType<JsonObject>().ToList();
+        if (isRepeated || _isInRepeatedRow)
+        {
+            _panelFeatures.Add("repetition, so the selected values are combined");
+        }
+
+        var note = GrafanaDifferences.FormatNote(_panelFeatures);
         var width = position.At("gridPos", "w").Number() ?? position.At("span").Number() * 2 ?? 12;
         foreach (var (index, result) in panels.Index())
         {
             result.Insert(0, "title", index == 0 ? title : $"{title} ({(string?)result["unit"] ?? "count"})");
             result["width"] = (int)Math.Clamp(width, 1, BoardFormat.GridColumns);
+            SetText(result, "note", note);
         }
 
         return panels;
@@ -311,6 +348,10 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         result["type"] = type;
         SetText(result, "unit", unit);
         table?.AddLayout(result);
+        if (GrafanaReducer.Find(panel, type) is { } reducer and not BoardFormat.Last)
+        {
+            result["reduce"] = reducer;
+        }
 
         var isStacked = GrafanaPanel.GetStacking(panel) is "normal" or "percent";
         var dependsOnOverrides = GrafanaPanel.HasStackingOverrides(panel);
@@ -440,6 +481,11 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         foreach (var name in _samples.FindUnknownNames(expression).Where(_ => error is null))
         {
             DropIf(true, $"the variable {FreeTextTruncator.Truncate(name)}, which stays in queries as text", place);
+        }
+
+        foreach (var name in GrafanaVariables.FindNames(expression).Where(_changedVariables.Contains))
+        {
+            _panelFeatures.Add($"the original values of ${FreeTextTruncator.Truncate(name)}");
         }
 
         return error is null ? GrafanaUnits.Scale(expression, divisor) : null;

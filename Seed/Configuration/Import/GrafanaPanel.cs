@@ -90,22 +90,27 @@ internal static partial class GrafanaPanel
         var hasOldThresholds = panel.At("thresholds").Text() != "" || panel.At("grid", "threshold1").Number() is not null
             || new[] { panel, options, options.At("fieldOptions") }.Any(json => json.At("thresholds").Items().Count > 0);
         var expressions = targets.ConvertAll(target => target.At("expr").Text());
+        var reducer = GrafanaReducer.Find(panel, type);
+        var isRangeTotal = reducer == BoardFormat.Sum && GrafanaReducer.HasOnlyStepTotals(expressions);
+        var hasZeros = panel.At("nullPointMode").Text() == "null as zero" || defaults.At("nullValueMode").Text() == "null as zero";
         (bool IsUsed, string Feature)[] features =
         [
-            (!isLine && hasRange && GetReducer(panel) is not ("" or "last" or "lastNotNull" or "current"),
-                "calculations other than the last value"),
+            (reducer is null, "the calculation, so the last value is shown"),
+            (reducer == BoardFormat.Sum && !isRangeTotal, "Grafana's step, which the sum depends on"),
+            (reducer is BoardFormat.Mean or BoardFormat.Min && hasZeros, "the zeros that gaps contribute to the calculation"),
             (isTable && hasRange, "the earlier values of range queries in tables"),
             (isLine && !targets.TrueForAll(IsRange), "the instant option in charts, which now show the whole range"),
             (!isLine && !ValueField().IsMatch(GetFirstText(options.At("reduceOptions", "fields"), panel.At("tableColumn"))),
                 "the choice of the field to show, so the values of all series are shown"),
             (targets.Exists(target => target.At("format").Text() == "heatmap"), "the heatmap format, so buckets are cumulative"),
             (panel.At("xaxis", "mode").Text() == "histogram", "the histogram mode of graphs"),
-            (expressions.Exists(IntervalTotal().IsMatch), "Grafana's interval, so totals per interval can cover a different period"),
+            (!isRangeTotal && expressions.Exists(IntervalTotal().IsMatch),
+                "Grafana's interval, so totals per interval can cover a different period"),
             (panel.At("seriesOverrides").Items().Count + options.At("fieldOptions", "overrides").Items().Count > 0, "series overrides"),
             (mappings.Exists(mapping => mapping.At("type").Text() != "special") || hasValueMaps, "value mappings"),
             (mappings.Exists(mapping => mapping.At("type").Text() == "special")
                 || GetFirstText(defaults.At("noValue"), panel.At("nullText")) != "", "texts for missing values"),
-            (isLine && panel.At("nullPointMode").Text() == "null as zero", "zeros in place of missing values"),
+            (isLine && hasZeros, "zeros in place of missing values"),
             (hasAffixes, "prefixes and suffixes of values"),
             (GetFirstText(defaults.At("displayName"), defaults.At("title")) != "", "display names"),
             (defaults.At("custom", "scaleDistribution", "type").Text() is "log" or "symlog" || axis.At("logBase").Number() > 1,
@@ -153,14 +158,6 @@ internal static partial class GrafanaPanel
 
     private static bool HasPostfixAsUnit(JsonElement panel, string unitId) =>
         panel.At("type").Text() == "singlestat" && panel.At("postfix").Text() != "" && unitId is "" or "none" or "short";
-
-    /// <summary>A single stat shows the mean by default (migrateFromAngularSinglestat in SingleStatBaseOptions.ts).</summary>
-    private static string GetReducer(JsonElement panel) => GetFirstText(
-        panel.At("options", "reduceOptions", "calcs").Items().FirstOrDefault(),
-        panel.At("options", "fieldOptions", "calcs").Items().FirstOrDefault(),
-        panel.At("options", "valueOptions", "stat"),
-        panel.At("xaxis", "values").Items().FirstOrDefault(),
-        panel.At("valueName")) is var reducer && reducer.Length == 0 && panel.At("type").Text() == "singlestat" ? "mean" : reducer;
 
     private static string GetFirstText(params JsonElement[] candidates) =>
         candidates.Select(json => json.Text()).FirstOrDefault(text => text.Length > 0, "");

@@ -28,6 +28,7 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
         var title = isSelected && theme.IsMonochrome ? $"> {panel.Title}" : panel.Title;
         var inner = Panel.Draw(screen, area, theme, title, highlighted: isSelected);
         var content = new Rect(inner.X + 1, inner.Y, Math.Max(0, inner.Width - 2), inner.Height);
+        var hiddenCount = 0;
         if (panel.Data is not { } data || data is { Error: "", Series.Count: 0, Rows.Count: 0 })
         {
             Panel.DrawMessage(screen, inner, panel.Data is null ? $"loading {theme.Ellipsis}" : "no data", theme);
@@ -40,7 +41,7 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
         {
             try
             {
-                DrawData(area, inner, content, panel);
+                hiddenCount = DrawData(inner, content, panel);
             }
             catch (Exception e)
             {
@@ -49,7 +50,15 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
             }
         }
 
-        Panel.DrawFooter(screen, area, panel.Data?.Warnings.FirstOrDefault() ?? "", theme.Warning, theme);
+        // Warnings come first, because a narrow panel truncates its footer.
+        List<string> footer = [.. panel.Data?.Warnings ?? []];
+        var footerColor = footer.Count > 0 ? theme.Warning : theme.Muted;
+        if (hiddenCount > 0)
+        {
+            footer.Add($"{hiddenCount} more");
+        }
+
+        Panel.DrawFooter(screen, area, string.Join("; ", footer), footerColor, theme);
     }
 
     /// <summary>Spreads the values over the columns. If values share a column, the one with the largest magnitude is kept.</summary>
@@ -92,16 +101,16 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
         }
     }
 
-    private void DrawData(Rect area, Rect inner, Rect content, BoardPanel panel)
+    /// <returns>The number of values, bars or rows that are not shown.</returns>
+    private int DrawData(Rect inner, Rect content, BoardPanel panel)
     {
         if (panel.Type == BoardFormat.Line)
         {
             DrawLines(inner, panel);
-            return;
+            return 0;
         }
 
-        var hidden = panel.Data.Omitted + (panel.Type == BoardFormat.Table ? DrawTable(content, panel.Data) : DrawValues(content, panel));
-        Panel.DrawFooter(screen, area, hidden > 0 ? $"{hidden} more" : "", theme.Muted, theme);
+        return panel.Data.Omitted + (panel.Type == BoardFormat.Table ? DrawTable(content, panel.Data) : DrawValues(content, panel));
     }
 
     private void DrawLines(Rect inner, BoardPanel panel)

@@ -105,6 +105,29 @@ public sealed class BoardTests
         Assert.Equal([2, 0, 1], colors.Apply(Create("c a d")).Colors);
     }
 
+    [Theory]
+    [InlineData("mean", 4)]
+    [InlineData("sum", 12)]
+    [InlineData("min", 1)]
+    [InlineData("max", 8)]
+    public async Task A_reducer_covers_the_range_and_ignores_gaps(string reducer, double expected)
+    {
+        var frame = await EvaluateAsync($"panels = [{{ type = value, query = sparse, reduce = {reducer}, note = approximate }}]");
+
+        Assert.Equal([expected], frame.Panels[0].Data.Series.Single().Values);
+        Assert.Equal(["approximate"], frame.Panels[0].Data.Warnings);
+    }
+
+    [Fact]
+    public async Task The_windows_of_a_sum_cover_the_range_once()
+    {
+        await EvaluateAsync("""panels = [{ type = value, query = "increase(a[$__interval]) / $__interval_s", reduce = sum }]""");
+
+        var request = Assert.Single(_requests);
+        Assert.Equal("increase(a[60s, polls=1]) / 60", request.Expression);
+        Assert.Equal((NowMs - 3_540_000, NowMs, 60_000), (request.StartMs, request.EndMs, request.StepMs));
+    }
+
     [Fact]
     public async Task A_stack_keeps_its_total()
     {
@@ -240,6 +263,17 @@ public sealed class BoardTests
         if (request.Expression == "malformed")
         {
             return new PromQLResult { Series = { new PromQLSeries(CreateSeries(1)) { TimesMs = ByteString.Empty } } };
+        }
+
+        if (request.Expression == "sparse")
+        {
+            long[] times = [request.StartMs, request.StartMs + (5 * request.StepMs), request.EndMs - request.StepMs];
+            var sparse = new PromQLSeries
+            {
+                TimesMs = ByteString.CopyFrom(MemoryMarshal.AsBytes<long>(times)),
+                Values = ByteString.CopyFrom(MemoryMarshal.AsBytes<double>([8, 1, 3])),
+            };
+            return new PromQLResult { Series = { sparse } };
         }
 
         if (request.Expression == "extreme")

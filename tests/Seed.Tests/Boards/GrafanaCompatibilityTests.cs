@@ -73,8 +73,8 @@ public sealed class GrafanaCompatibilityTests
 
     [Theory]
     [InlineData("'type': 'stat', 'options': {'reduceOptions': {'fields': '/^version$/'}}", "'expr': 'a'", "the field to show")]
-    [InlineData("'type': 'gauge', 'options': {'fieldOptions': {'calcs': ['mean']}}", "'expr': 'a'", "calculations")]
-    [InlineData("'type': 'singlestat'", "'expr': 'a'", "calculations")]
+    [InlineData("'type': 'gauge', 'options': {'fieldOptions': {'calcs': ['delta']}}", "'expr': 'a'", "the calculation")]
+    [InlineData("'type': 'singlestat'", "'expr': 'a'", "^$")]
     [InlineData("'type': 'singlestat'", "'expr': 'a', 'instant': true", "^$")]
     [InlineData("'type': 'singlestat', 'prefix': '~'", "'expr': 'a'", "prefixes")]
     [InlineData("'type': 'singlestat', 'rangeMaps': [{'from': '0', 'to': '1'}]", "'expr': 'a'", "value mappings")]
@@ -91,6 +91,51 @@ public sealed class GrafanaCompatibilityTests
     [InlineData("'type': 'graph'", "'expr': 'rate(a[$__rate_interval]) + sum_over_time(a[1h:1m])'", "^$")]
     public void A_panel_that_differs_from_Grafana_is_reported(string options, string target, string pattern) =>
         Assert.Matches(pattern, Convert($"{{'panels': [{{{options}, 'targets': [{{{target}}}]}}]}}").Notes);
+
+    [Theory]
+    [InlineData("'calcs': ['mean']", "{'expr': 'a'}", "mean", "^$")]
+    [InlineData("'calcs': ['min']", "{'expr': 'a'}", "min", "^$")]
+    [InlineData("'calcs': ['max']", "{'expr': 'a'}", "max", "^$")]
+    [InlineData("'calcs': ['lastNotNull']", "{'expr': 'a'}", "last", "^$")]
+    [InlineData("'calcs': ['sum']", "{'expr': 'sum(increase(a[$__interval]))'}", "sum", "^$")]
+    [InlineData("'calcs': ['sum']", "{'expr': 'increase(a[1m])'}", "sum", "step")]
+    [InlineData("'calcs': ['sum']", "{'expr': 'a', 'instant': true}", "last", "^$")]
+    [InlineData("'calcs': ['count']", "{'expr': 'a', 'instant': true}", "last", "the calculation")]
+    [InlineData("'calcs': ['delta']", "{'expr': 'a'}", "last", "the calculation")]
+    [InlineData("'calcs': ['min', 'max']", "{'expr': 'a'}", "last", "the calculation")]
+    [InlineData("'calcs': ['mean'], 'values': true", "{'expr': 'a'}", "last", "the calculation")]
+    [InlineData("'calcs': ['mean']", "{'expr': 'a'}, {'expr': 'b', 'instant': true}", "last", "the calculation")]
+    public void A_calculation_is_kept_or_noted_on_the_panel(string options, string targets, string reducer, string note)
+    {
+        var panel = Convert($"{{'panels': [{{'type': 'stat', 'options': {{'reduceOptions': {{{options}}} }}, 'targets': [{targets}]}}]}}")
+            .Board.Panels[0];
+
+        Assert.Equal(reducer, panel.Reducer);
+        Assert.Matches(note, panel.Note);
+    }
+
+    [Theory]
+    [InlineData("'transformations': [{'id': 'calculateField'}]", "^differs from Grafana: dropped the transformation calculateField")]
+    [InlineData("'timeShift': '1d'", "time overrides")]
+    [InlineData("'repeat': 'many'", "repetition")]
+    [InlineData("'repeat': 'one', 'description': 'a', 'links': [{}], 'interval': '1m'", "^$")]
+    public void Only_a_panel_whose_values_can_differ_has_a_note(string options, string note)
+    {
+        var (board, _) = Convert($$"""
+            {'templating': {'list': [{'name': 'many', 'type': 'custom', 'query': 'a,b', 'multi': true},
+                                     {'name': 'one', 'type': 'custom', 'query': 'a,b'}]},
+             'panels': [{'type': 'stat', {{options}}, {{Targets}} }, {'type': 'stat', {{Targets}} }]}
+            """);
+
+        Assert.Matches(note, board.Panels[0].Note);
+        Assert.Empty(board.Panels[1].Note);
+    }
+
+    [Theory]
+    [InlineData("up{c=~`$v`}", "differs from Grafana: dropped the original values of $v")]
+    [InlineData("up", "")]
+    public void A_panel_that_uses_a_changed_variable_has_a_note(string expression, string note) =>
+        Assert.Equal(note, ConvertVariable("'type': 'query', 'query': 'query_result(up)'", expression).Board.Panels[0].Note);
 
     [Theory]
     [InlineData("label_values(up, c)", ".+", "$v", "(.+)")]

@@ -47,6 +47,16 @@ public sealed class BoardViewTests : ViewTestBase
     }
 
     [Fact]
+    public void A_note_is_shown_with_other_warnings_and_the_number_of_omitted_bars()
+    {
+        var frame = SampleBoard.CreateFrame();
+        frame.Panels[2].Data.Warnings.Add(["differs from Grafana", "slow"]);
+        _state.View.GetRequests(_state).Single().OnResponse(frame);
+
+        Assert.Contains("differs from Grafana; slow; 3 more", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_new_wall_link_warns_about_an_unknown_value()
     {
         var variable = new BoardVariable { Name = "node", Selected = { "web-3" }, Options = { "web-1" } };

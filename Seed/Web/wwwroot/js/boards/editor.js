@@ -21,6 +21,9 @@ const UNITS = ['percent', 'bytes', 'bytes/s', 'seconds', 'celsius', '/s'];
 /** @type {[string, string][]} */
 const TYPES = [['line', 'Lines'], ['value', 'Value'], ['bars', 'Bars'], ['table', 'Table'], ['heading', 'Heading']];
 
+/** @type {[string, string][]} */
+const REDUCERS = [['', 'Last value'], ['mean', 'Mean'], ['sum', 'Sum'], ['min', 'Minimum'], ['max', 'Maximum']];
+
 /**
  * Returns the definition of the board as it is shown. Fails if it has been changed since, because panels are identified by position.
  * @param {BoardInfo} board
@@ -106,7 +109,9 @@ export async function openPanelEditor(board, index) {
       renderField({ path: 'unit', label: 'Unit', options: UNITS }, panel),
       renderField({ path: 'width', label: 'Width', type: 'number', hint: '1 to 24, where 24 is a whole row.' }, panel),
       renderField({ path: 'warning', label: 'Warning at', placeholder: 'None' }, panel),
-      renderField({ path: 'critical', label: 'Critical at', placeholder: 'None' }, panel)),
+      renderField({ path: 'critical', label: 'Critical at', placeholder: 'None' }, panel),
+      renderField({ path: 'reduce', label: 'Calculation', type: 'select', options: REDUCERS, hint: 'Does not apply to lines.' }, panel),
+      renderField({ path: 'note', label: 'Note', placeholder: 'None', hint: 'Shown as a warning with the panel.' }, panel)),
     renderField({ path: 'stacked', label: 'Stack the lines', type: 'checkbox' }, panel));
   const type = renderField({ path: 'type', label: 'Type', type: 'select', options: TYPES }, panel);
   const updateVisibility = () => details.hidden = type.querySelector('select')?.value === 'heading';

@@ -114,8 +114,13 @@ function createInstantPanel(panel, actions) {
       if (json !== rendered) {
         rendered = json;
         const isEmpty = data.series.length + data.rows.length === 0;
-        const note = describe(data) || (isEmpty ? 'No data' : '');
-        body.replaceChildren(isEmpty ? '' : renderBody(panel, data), note && h('p', { class: data.error ? 'tone crit' : 'hint' }, note));
+        // Warnings come first, so that they are visible without scrolling.
+        const warning = data === PENDING || data.error ? '' : data.warnings.join('; ');
+        const note = describe(warning ? { ...data, warnings: [] } : data) || (isEmpty ? 'No data' : '');
+        body.replaceChildren(
+          warning && h('p', { class: 'tone warn small' }, warning),
+          isEmpty ? '' : renderBody(panel, data),
+          note && h('p', { class: data.error ? 'tone crit' : 'hint' }, note));
       }
     },
   };
