@@ -61,6 +61,9 @@ internal readonly struct ProcessDto(ProcessEntry process)
     public string Name => process.Name;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Script => Json.NullIfEmpty(process.Script);
 
+    /// <summary>Gets the number of processes that the values are summed over, or null for a single process.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Count => process.Count > 1 ? process.Count : null;
+
     /// <summary>Gets the CPU usage, in cores.</summary>
     public double Cpu => process.CpuPermyriad / 10_000.0;
     public long MemoryBytes => process.ResidentBytes;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
@@ -8,7 +9,7 @@ namespace ClusterMonitor.Messages.Metrics;
 /// Stores the top processes of a set of samples in columnar form. The same processes recur across samples, so each name is stored once.
 /// </summary>
 /// <param name="Counts">The number of entries in each sample.</param>
-/// <param name="Names">The distinct process names in UTF-8, each optionally followed by a separator and a script name.</param>
+/// <param name="Names">The distinct process names in UTF-8, each optionally followed by a separator, a script and a count.</param>
 internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
 {
     public const int MaxPerSample = 8;
@@ -18,6 +19,9 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
 
     // This byte never occurs in UTF-8, so it cannot be part of a name.
     private const byte ScriptSeparator = 0xFF;
+
+    // The count is stored as text after the script, so that a reader that does not support counts displays it as part of the script.
+    private const char CountPrefix = '×';
 
     /// <summary>Gets the PID of each distinct process.</summary>
     public required long[] Pids { get; init; }
@@ -48,12 +52,13 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         }
 
         var entries = samples.Where(s => !s.IsDefault).SelectMany(s => s).ToArray();
-        var names = new Dictionary<(string Name, string Script), int>();
+        var names = new Dictionary<(string Name, string Script, int Count), int>();
         var processes = new Dictionary<(int Pid, int Name), int>();
         var processIndexes = new long[entries.Length];
         for (var i = 0; i < entries.Length; i++)
         {
-            ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, (entries[i].Name, entries[i].Script), out var exists);
+            var program = (entries[i].Name, entries[i].Script, entries[i].Count);
+            ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, program, out var exists);
             if (!exists)
             {
                 name = names.Count - 1;
@@ -68,7 +73,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
             processIndexes[i] = process;
         }
 
-        var bytes = names.Keys.Select(key => EncodeName(key.Name, key.Script)).ToArray();
+        var bytes = names.Keys.Select(key => EncodeName(key.Name, key.Script, key.Count)).ToArray();
         if (Array.Find(bytes, b => b.Length > MaxNameBytes) is { } tooLong)
         {
             throw new ArgumentException($"process name is {tooLong.Length} bytes long; the maximum is {MaxNameBytes}", nameof(samples));
@@ -120,7 +125,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         for (var k = 0; k < byProcess.Length; k++)
         {
             var process = ProcessIndexes[byProcess[k]];
-            var (name, script) = names[CheckRange(NameIndexes[process], 0, names.Length - 1)];
+            var (name, script, processCount) = names[CheckRange(NameIndexes[process], 0, names.Length - 1)];
             entries[byProcess[k]] = new ProcessSample(
                 CheckRange(Pids[process], int.MinValue, int.MaxValue),
                 name,
@@ -129,6 +134,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
                 CheckRange(ThreadCounts[k], int.MinValue, int.MaxValue))
             {
                 Script = script,
+                Count = processCount,
             };
         }
 
@@ -144,20 +150,45 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
     }
 
     // A script name is truncated to the remaining space, so that it cannot cause a block to be rejected.
-    private static byte[] EncodeName(string name, string script)
+    private static byte[] EncodeName(string name, string script, int count)
     {
         var nameBytes = Encoding.UTF8.GetBytes(name);
-        Span<byte> scriptBytes = stackalloc byte[Math.Max(0, MaxNameBytes - nameBytes.Length - 1)];
+        var space = Math.Max(0, MaxNameBytes - nameBytes.Length - 1);
+        var countBytes = Encoding.UTF8.GetBytes(FormattableString.Invariant($"{(script.Length > 0 ? " " : "")}{CountPrefix}{count}"));
+
+        // A script that looks like it ends with a count needs an explicit one.
+        if ((count == 1 && SplitCount(script).Script == script) || countBytes.Length > space)
+        {
+            countBytes = [];
+        }
+
+        Span<byte> scriptBytes = stackalloc byte[space - countBytes.Length];
         Utf8.FromUtf16(script, scriptBytes, out _, out var length);
-        return length == 0 ? nameBytes : [.. nameBytes, ScriptSeparator, .. scriptBytes[..length]];
+        return length + countBytes.Length == 0 ? nameBytes : [.. nameBytes, ScriptSeparator, .. scriptBytes[..length], .. countBytes];
     }
 
-    private static (string Name, string Script) DecodeName(byte[] bytes)
+    private static (string Name, string Script, int Count) DecodeName(byte[] bytes)
     {
         var separator = Array.IndexOf(bytes, ScriptSeparator);
-        return separator < 0
-            ? (Encoding.UTF8.GetString(bytes), "")
-            : (Encoding.UTF8.GetString(bytes.AsSpan(0, separator)), Encoding.UTF8.GetString(bytes.AsSpan(separator + 1)));
+        if (separator < 0)
+        {
+            return (Encoding.UTF8.GetString(bytes), "", 1);
+        }
+
+        var (script, count) = SplitCount(Encoding.UTF8.GetString(bytes.AsSpan(separator + 1)));
+        return (Encoding.UTF8.GetString(bytes.AsSpan(0, separator)), script, count);
+    }
+
+    private static (string Script, int Count) SplitCount(string text)
+    {
+        var start = text.LastIndexOf(' ') + 1;
+        if (text.AsSpan(start) is [CountPrefix, .. var digits]
+            && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
+        {
+            return (text[..Math.Max(0, start - 1)], count);
+        }
+
+        return (text, 1);
     }
 
     // Returns the entry indexes grouped by process, using a stable counting sort.

@@ -16,16 +16,19 @@ public enum SampleFlags : byte
     Thinned = 2,
 }
 
-/// <summary>Represents one of the top processes in a sample.</summary>
-/// <param name="Pid">The process ID.</param>
+/// <summary>Represents one of the top programs in a sample, summed over its processes.</summary>
+/// <param name="Pid">The ID of the busiest process.</param>
 /// <param name="Name">The kernel's <c>comm</c> value, at most 15 bytes long. Treat it as untrusted input.</param>
 /// <param name="CpuPermyriad">The CPU usage since the previous sample, in units of 1/10000 of a core.</param>
-/// <param name="ResidentBytes">The resident set size, in bytes.</param>
+/// <param name="ResidentBytes">The resident memory in bytes. Pages that the processes share count once.</param>
 /// <param name="Threads">The number of threads.</param>
 public readonly record struct ProcessSample(int Pid, string Name, int CpuPermyriad, long ResidentBytes, int Threads)
 {
     // Null if empty, so that equality does not depend on whether the property was set.
     private readonly string? _script;
+
+    // Excludes the first process, so that the default count is 1.
+    private readonly int _additionalCount;
 
     /// <summary>Gets the script that an interpreter runs, or an empty string. Treat it as untrusted input.</summary>
     public string Script
@@ -34,13 +37,24 @@ public readonly record struct ProcessSample(int Pid, string Name, int CpuPermyri
         init => _script = string.IsNullOrEmpty(value) ? null : value;
     }
 
+    /// <summary>Gets the number of processes, which is at least 1.</summary>
+    public int Count
+    {
+        get => _additionalCount + 1;
+        init => _additionalCount = Math.Max(1, value) - 1;
+    }
+
     /// <summary>Returns the name of a process followed by its script, if any.</summary>
     public static string FormatName(string name, string script) => string.IsNullOrEmpty(script) ? name : $"{name} {script}";
+
+    /// <summary>Returns the name and script of a program, followed by the number of processes if there are several.</summary>
+    public static string FormatName(string name, string script, int count) =>
+        count > 1 ? FormattableString.Invariant($"{FormatName(name, script)} ×{count}") : FormatName(name, script);
 }
 
 /// <summary>Represents the metric values of a node for one second.</summary>
 /// <param name="TimeMs">The timestamp in Unix milliseconds, according to the agent's clock.</param>
 /// <param name="Values">One value per schema column, or <see cref="MetricValue.Missing"/> if the value was not measured.</param>
-/// <param name="Processes">The top five processes by CPU usage and the top three by memory, without duplicates.</param>
+/// <param name="Processes">The top five programs by CPU usage and the top three by memory, without duplicates.</param>
 /// <param name="Flags">Flags that describe how the sample was collected.</param>
 public sealed record Sample(long TimeMs, long[] Values, ImmutableArray<ProcessSample> Processes, SampleFlags Flags = SampleFlags.None);

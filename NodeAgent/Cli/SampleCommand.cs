@@ -61,7 +61,8 @@ internal static class SampleCommand
         {
             var cpu = p.CpuPermyriad / 100.0;
             var mebibytes = p.ResidentBytes / 1048576.0;
-            AppendLine($"  process {p.Pid,8} {p.Name,-16} cpu {cpu,7:F2} %  resident {mebibytes,9:F1} MiB  threads {p.Threads}");
+            var name = ProcessSample.FormatName(p.Name, "", p.Count);
+            AppendLine($"  process {p.Pid,8} {name,-16} cpu {cpu,7:F2} %  resident {mebibytes,9:F1} MiB  threads {p.Threads}");
         }
 
         return text.ToString();
@@ -82,6 +83,7 @@ internal static class SampleCommand
             ["cpu"] = p.CpuPermyriad / 10_000.0,
             ["resident_bytes"] = p.ResidentBytes,
             ["threads"] = p.Threads,
+            ["count"] = p.Count,
         });
         return new JsonObject
         {

@@ -43,7 +43,7 @@ internal interface IProcessSource
     const int TopByCpu = 5;
     const int TopByMemory = 3;
 
-    /// <summary>Returns the top processes by CPU and by memory as of the last read, highest CPU usage first.</summary>
+    /// <summary>Returns the top programs by CPU and by memory as of the last read, highest CPU usage first.</summary>
     ImmutableArray<ProcessSample> GetTopProcesses();
 }
 

@@ -213,6 +213,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
                 Pid = p.Pid,
                 Name = p.Name,
                 Script = p.Script,
+                Count = p.Count > 1 ? p.Count : 0,
                 CpuPermyriad = p.CpuPermyriad,
                 ResidentBytes = p.ResidentBytes,
                 Threads = p.Threads,

@@ -54,8 +54,8 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
         var collected = state.ChurnGuard.Apply(state.Source.Collect(), state.Outbox.HasLegacySeed);
         if (state.Outbox.HasLegacySeed && !collected.Processes.IsDefaultOrEmpty)
         {
-            // Seeds up to data format 3 would read a stored script as part of the process name.
-            collected = collected with { Processes = [.. collected.Processes.Select(p => p with { Script = "" })] };
+            // Seeds up to data format 3 would read a stored script or count as part of the process name.
+            collected = collected with { Processes = [.. collected.Processes.Select(p => p with { Script = "", Count = 1 })] };
         }
 
         var sample = new CollectedSample(

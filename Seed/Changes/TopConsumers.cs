@@ -7,7 +7,7 @@ internal static class TopConsumers
 {
     private const int MaxNames = 3;
 
-    /// <summary>Returns the processes with the highest peak resident memory, or null if there is no process data.</summary>
+    /// <summary>Returns the programs with the highest peak resident memory, or null if there is no process data.</summary>
     public static string? DescribeMemory(IEnumerable<SampleColumns> runs)
     {
         var peaksByName = new Dictionary<string, ProcessSample>(StringComparer.Ordinal);
@@ -24,7 +24,7 @@ internal static class TopConsumers
         }
 
         var largest = peaksByName.OrderByDescending(p => p.Value.ResidentBytes);
-        return Format("peak memory", largest.Select(p => $"{p.Key} {Quantity.Say(p.Value.ResidentBytes, "By")} (PID {p.Value.Pid})"));
+        return Format("peak memory", largest.Select(p => FormatMemory(p.Value)), separator: "; ");
     }
 
     /// <summary>Returns the units and containers that wrote the most, or null if no writes were recorded.</summary>
@@ -61,9 +61,16 @@ internal static class TopConsumers
         return device == disk || device.AsSpan().TrimEnd("0123456789").SequenceEqual(partitionPrefix);
     }
 
-    private static string? Format(string label, IEnumerable<string> consumers)
+    private static string FormatMemory(ProcessSample program)
     {
-        var text = string.Join(", ", consumers.Take(MaxNames));
+        var name = ProcessSample.FormatName(program.Name, program.Script, program.Count);
+        var size = Quantity.Say(program.ResidentBytes, "By");
+        return program.Count > 1 ? $"{name}, {size}" : $"{name} {size} (PID {program.Pid})";
+    }
+
+    private static string? Format(string label, IEnumerable<string> consumers, string separator = ", ")
+    {
+        var text = string.Join(separator, consumers.Take(MaxNames));
         return text.Length == 0 ? null : $"{label}: {text}";
     }
 

@@ -131,6 +131,7 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget)
                 Pid = p.Pid,
                 Name = p.Name,
                 Script = p.Script,
+                Count = p.Count,
                 CpuPermyriad = p.CpuPermyriad,
                 ResidentBytes = p.ResidentBytes,
                 Threads = p.Threads,
@@ -159,7 +160,7 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget)
                 }
             }
 
-            processes[i] = new ProcessSample(p.Pid, name, p.CpuPermyriad, p.ResidentBytes, p.Threads) { Script = script };
+            processes[i] = new ProcessSample(p.Pid, name, p.CpuPermyriad, p.ResidentBytes, p.Threads) { Script = script, Count = p.Count };
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(processes);

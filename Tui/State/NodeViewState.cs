@@ -232,6 +232,7 @@ internal sealed class NodeViewState
                     Pid = p.Pid,
                     Name = p.Name,
                     Script = p.Script,
+                    Count = p.Count,
                     CpuPermyriad = p.CpuPermyriad,
                     ResidentBytes = p.ResidentBytes,
                     Threads = p.Threads,

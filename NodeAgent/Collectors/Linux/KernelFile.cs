@@ -30,6 +30,13 @@ internal sealed class KernelFile(string path, int initialBufferSize = 4096) : ID
         }
     }
 
+    /// <summary>Reads a file once. <see cref="File.ReadAllBytes"/> fails on lxcfs, which reports a size larger than the content.</summary>
+    public static byte[] ReadAllBytes(string path)
+    {
+        using var file = new KernelFile(path);
+        return file.Read().ToArray();
+    }
+
     /// <summary>Reads an open file to the end, growing the buffer as needed.</summary>
     /// <exception cref="IOException">The file cannot be read or exceeds the maximum size.</exception>
     public static ReadOnlySpan<byte> ReadAll(SafeFileHandle file, string path, ref byte[] buffer)

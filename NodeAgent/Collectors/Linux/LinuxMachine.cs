@@ -1,5 +1,6 @@
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Guests;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 using ClusterMonitor.NodeAgent.Helper;
 
@@ -46,36 +47,19 @@ internal sealed class LinuxMachine(
         var filesystems = new FilesystemCollector(root);
         return
         [
-            new StatCollector(_procPath),
-            new LoadavgCollector(_procPath),
-            new MeminfoCollector(_procPath),
-            new VmstatCollector(_procPath),
+            .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware),
             filesystems,
             new FilesystemHealthCollector(root, filesystems, hardware),
             new ExpectedMountCollector(root, filesystems, hardware),
-            new DiskstatsCollector(_procPath, _sysPath),
             network,
             new NetClassCollector(_sysPath, network.Devices),
             new LinkHealthCollector(_sysPath, network.Devices, hardware),
             new NetstatCollector(_procPath),
-            new PressureCollector(_procPath),
-            new KernelTableCollector(_procPath),
-            new TimexCollector(),
-            new EdacCollector(_sysPath, hardware),
-            new TemperatureCollector(_sysPath),
-            new OverheatingCollector(_procPath, _sysPath, hardware),
-            new FanCollector(_sysPath, hardware),
-            new PowerSupplyCollector(_sysPath),
             new UpsCollector(root, hardware),
-            new GpuCollector(_sysPath, hardware),
-            new NvidiaCollector(_procPath, _sysPath, hardware),
-            new RaidCollector(_sysPath, hardware),
-            new StoragePoolCollector(_procPath, _sysPath, helper, hardware),
             new InventoryCollector(hardware),
             new UptimeCollector(_procPath),
-            new ProcessCollector(_procPath),
+            new ProcessCollector(_procPath, _sysPath),
             new WatchedProcessCollector(_procPath, watched),
-            new DiskHealthCollector(root, helper, hardware),
             new UpdatesCollector(root, helper, time),
             new CgroupCollector(root, _containerNameResolver),
             new CgroupCollector(root, _containerNameResolver, watched),
@@ -100,4 +84,48 @@ internal sealed class LinuxMachine(
     public ILiveTable CreateContainerTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: false);
 
     public ILiveTable CreateUnitTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: true);
+
+    /// <summary>Creates the collectors whose sources describe the whole host, even when they are read in an LXC guest.</summary>
+    private List<ICollector> CreateHostCollectors(HelperClient helper, HardwareInventory hardware) =>
+    [
+        new StatCollector(_procPath),
+        new LoadavgCollector(_procPath),
+        new MeminfoCollector(_procPath),
+        new VmstatCollector(_procPath),
+        new DiskstatsCollector(_procPath, _sysPath),
+        new PressureCollector(_procPath),
+        new KernelTableCollector(_procPath),
+        new TimexCollector(),
+        new EdacCollector(_sysPath, hardware),
+        new TemperatureCollector(_sysPath),
+        new OverheatingCollector(_procPath, _sysPath, hardware),
+        new FanCollector(_sysPath, hardware),
+        new PowerSupplyCollector(_sysPath),
+        new GpuCollector(_sysPath, hardware),
+        new NvidiaCollector(_procPath, _sysPath, hardware),
+        new RaidCollector(_sysPath, hardware),
+        new StoragePoolCollector(_procPath, _sysPath, helper, hardware),
+        new DiskHealthCollector(root, helper, hardware),
+    ];
+
+    private List<ICollector> CreateGuestCollectors()
+    {
+        var cgroups = new CgroupTree(_sysPath);
+
+        // With cgroup v1, pressure is available only if the v2 hierarchy is mounted as well.
+        var pressureDirectory = cgroups.GetDirectory("", "unified");
+        List<ICollector> collectors =
+        [
+            new GuestCpuCollector(_procPath, cgroups),
+            LxcGuest.IsVirtualized(_procPath, "meminfo") ? new MeminfoCollector(_procPath) : new MissingLxcfsCollector(),
+            new GuestPagingCollector(cgroups),
+            new PressureCollector(resource => $"{pressureDirectory}{resource}.pressure"),
+        ];
+        if (LxcGuest.IsVirtualized(_procPath, "diskstats"))
+        {
+            collectors.Add(new DiskstatsCollector(_procPath, _sysPath));
+        }
+
+        return collectors;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
@@ -40,7 +41,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
             ReadUsers();
         }
 
-        var uptimeMs = (long)(new KernelTextReader(ReadFile($"{procPath}/uptime")).ReadFixedPoint(2) * 10);
+        var uptimeMs = KernelUptime.ReadMs(procPath);
         var countersByPid = new Dictionary<int, ProcessCounters>();
         var rows = new List<ProcessLine>();
         foreach (var directory in Directory.EnumerateDirectories(procPath))

@@ -10,9 +10,9 @@ internal static class MachineInfoReader
         ReadOrDefault(() => ParseOsRelease(File.ReadAllLines($"{root}/etc/os-release"))) ?? RuntimeInformation.OSDescription,
         ReadOrDefault(() => NameSanitizer.Sanitize(File.ReadAllBytes($"{root}/proc/sys/kernel/osrelease").AsSpan().Trim((byte)'\n')))
             ?? Environment.OSVersion.Version.ToString(),
-        ReadOrDefault(() => (int?)CountCores(File.ReadAllBytes($"{root}/proc/stat"))) ?? Environment.ProcessorCount,
-        ReadOrDefault(() => (long?)MeminfoCollector.ParseTotalBytes(File.ReadAllBytes($"{root}/proc/meminfo"))) ?? 0,
-        ReadOrDefault(() => (long?)GetBootTimeMs(File.ReadAllBytes($"{root}/proc/uptime"), time)) ?? 0)
+        ReadOrDefault(() => (int?)CountCores(KernelFile.ReadAllBytes($"{root}/proc/stat"))) ?? Environment.ProcessorCount,
+        ReadOrDefault(() => (long?)MeminfoCollector.ParseTotalBytes(KernelFile.ReadAllBytes($"{root}/proc/meminfo"))) ?? 0,
+        ReadOrDefault(() => (long?)GetBootTimeMs(KernelFile.ReadAllBytes($"{root}/proc/uptime"), time)) ?? 0)
     {
         BootId = ReadOrDefault(() => File.ReadAllText($"{root}/proc/sys/kernel/random/boot_id").Trim()) ?? "",
     };
@@ -27,16 +27,16 @@ internal static class MachineInfoReader
             : NameSanitizer.Sanitize(Encoding.UTF8.GetBytes(line[PrettyNamePrefix.Length..].Trim().Trim('"', '\'')), 100);
     }
 
-    private static long GetBootTimeMs(ReadOnlySpan<byte> uptime, TimeProvider time) =>
-        time.GetUtcNow().ToUnixTimeMilliseconds() - (new KernelTextReader(uptime).ReadFixedPoint(2) * 10);
-
     /// <summary>Counts the "cpuN" lines in /proc/stat. The kernel writes one line per online core.</summary>
-    private static int CountCores(ReadOnlySpan<byte> stat)
+    public static int CountCores(ReadOnlySpan<byte> stat)
     {
         var snapshot = new StatSnapshot();
         StatCollector.Parse(stat, snapshot);
         return snapshot.Rows.Count(core => core != StatSnapshot.AllCores);
     }
+
+    private static long GetBootTimeMs(ReadOnlySpan<byte> uptime, TimeProvider time) =>
+        time.GetUtcNow().ToUnixTimeMilliseconds() - (new KernelTextReader(uptime).ReadFixedPoint(2) * 10);
 
     // All of these values are informational, so read errors are ignored.
     private static T? ReadOrDefault<T>(Func<T?> read)

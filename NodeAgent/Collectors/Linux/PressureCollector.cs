@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// PSI (CONFIG_PSI_DEFAULT_DISABLED), in which case no series are produced and no error is reported. See accounting/psi in the kernel
 /// documentation.
 /// </summary>
-internal sealed class PressureCollector(string procPath) : ICollector
+/// <param name="getPath">Returns the file of a resource, which can also be that of a cgroup.</param>
+internal sealed class PressureCollector(Func<string, string> getPath) : ICollector
 {
     private const int RetryIntervalTicks = 60;
 
@@ -21,11 +22,16 @@ internal sealed class PressureCollector(string procPath) : ICollector
     private static readonly ImmutableArray<MetricDescriptor> DescriptorsWithIrq = AllDescriptors.Add(
         MetricDescriptor.Of("system.linux.psi.time", "s", MetricKind.Counter, -3, ("resource", "irq"), ("type", "full")));
 
-    private readonly KernelFile[] _files = [.. Resources.Select(r => new KernelFile($"{procPath}/pressure/{r}"))];
-    private readonly KernelFile _irqFile = new($"{procPath}/pressure/irq");
+    private readonly KernelFile[] _files = [.. Resources.Select(r => new KernelFile(getPath(r)))];
+    private readonly KernelFile _irqFile = new(getPath("irq"));
     private readonly long[] _totals = new long[DescriptorsWithIrq.Length];
     private bool _hasIrq = true;
     private long _nextAttemptTick;
+
+    public PressureCollector(string procPath)
+        : this(resource => $"{procPath}/pressure/{resource}")
+    {
+    }
 
     public string Name => "pressure";
 

@@ -53,14 +53,48 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
     /// Reads the resident page count from /proc/PID/statm. The value in /proc/PID/stat is an estimate that can be off by hundreds of pages
     /// per core and is not updated while the process sleeps. See proc_pid_statm(5).
     /// </summary>
-    public long ReadResidentPages(in ProcessSlot process)
+    /// <returns>The resident pages, and those among them that belong to files or shared memory.</returns>
+    public (long Resident, long Shared) ReadMemoryPages(in ProcessSlot process)
     {
         var fd = -1;
         var bytesRead = ReadFile(process.Pid, ref fd, "statm"u8);
         CloseFile(ref fd);
-        var reader = new KernelTextReader(_readBuffer.AsSpan(0, Math.Max(0, bytesRead)));
+        if (bytesRead <= 0)
+        {
+            return (process.ResidentPages, 0);
+        }
+
+        var reader = new KernelTextReader(_readBuffer.AsSpan(0, bytesRead));
         reader.Skip(1);
-        return bytesRead > 0 ? Math.Min(reader.ReadInt64(), 1L << 42) : process.ResidentPages;
+        var resident = Math.Min(reader.ReadInt64(), 1L << 42);
+        return (resident, Math.Min(reader.ReadInt64(), resident));
+    }
+
+    /// <summary>Returns the proportional set size, or <see cref="MetricValue.Missing"/> if it cannot be read.</summary>
+    public long ReadProportionalKibibytes(in ProcessSlot process)
+    {
+        var fd = -1;
+        var bytesRead = ReadFile(process.Pid, ref fd, "smaps_rollup"u8);
+        CloseFile(ref fd);
+        return KernelTextReader.FindNumber(_readBuffer.AsSpan(0, Math.Max(0, bytesRead)), "\nPss:"u8);
+    }
+
+    /// <summary>Returns the path of a process's cgroup, or an empty string if it is the root cgroup or unknown. See cgroups(7).</summary>
+    /// <param name="prefix">The text that precedes the path in the line of the hierarchy.</param>
+    public string ReadCgroup(in ProcessSlot process, ReadOnlySpan<byte> prefix)
+    {
+        var fd = -1;
+        var bytesRead = ReadFile(process.Pid, ref fd, "cgroup"u8);
+        CloseFile(ref fd);
+        var text = _readBuffer.AsSpan(0, Math.Max(0, bytesRead));
+        var index = text.IndexOf(prefix);
+        if (index < 0)
+        {
+            return "";
+        }
+
+        var reader = new KernelTextReader(text[(index + prefix.Length)..]);
+        return reader.TryReadTo((byte)'\n', out var path) ? Encoding.UTF8.GetString(path) : "";
     }
 
     /// <summary>Returns the script that a process runs, or an empty string if it is not an interpreter or has exited.</summary>
@@ -235,14 +269,13 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
             // If the process started after the last scan, all of its CPU time belongs to this interval.
             slot.CpuDelta = stat.StartTicks >= _maxStartTicks ? stat.CpuTicks : 0;
             slot.RunTimeNs = 0;
-            slot.CachedScript = null;
+            slot.Program = null;
         }
 
         if (slot.Name != stat.Name)
         {
             slot.Name = stat.Name;
-            slot.CachedName = null;
-            slot.CachedScript = null;
+            slot.Program = null;
         }
 
         slot.IsInitialized = true;
@@ -329,6 +362,5 @@ internal struct ProcessSlot
     public long CpuDelta;
     public long ResidentPages;
     public ProcessName Name;
-    public string? CachedName;
-    public string? CachedScript;
+    public ProgramUsage? Program;
 }

@@ -3,7 +3,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <summary>Collects swap, page fault and OOM kill counters from /proc/vmstat. See proc_vmstat(5).</summary>
 internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{procPath}/vmstat")
 {
-    public override ImmutableArray<MetricDescriptor> Descriptors { get; } =
+    public static readonly ImmutableArray<MetricDescriptor> Counters =
     [
         MetricDescriptor.Of("system.paging.operations", "{operation}", MetricKind.Counter, 0, ("direction", "in")),
         MetricDescriptor.Of("system.paging.operations", "{operation}", MetricKind.Counter, 0, ("direction", "out")),
@@ -11,6 +11,8 @@ internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{pr
         MetricDescriptor.Of("system.paging.faults", "{fault}", MetricKind.Counter, 0, ("type", "minor")),
         MetricDescriptor.Of("system.linux.memory.oom_kills", "{process}", MetricKind.Counter, 0),
     ];
+
+    public override ImmutableArray<MetricDescriptor> Descriptors => Counters;
 
     /// <summary>Searches for individual keys because only five of the roughly 200 lines are needed.</summary>
     public override void Parse(ReadOnlySpan<byte> text, Span<long> values)

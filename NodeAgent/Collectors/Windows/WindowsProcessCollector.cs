@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>
-/// Collects the process count, the top processes, and the number of processes that match each command referenced by alert rules.
+/// Collects the process count, the top programs, and the number of processes that match each command referenced by alert rules.
 /// </summary>
 internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList watched) : ICollector, IProcessSource
 {
@@ -56,18 +56,25 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
 
     public ImmutableArray<ProcessSample> GetTopProcesses()
     {
-        var processes = _processScanner.Processes.Values;
-        var largest = processes.OrderByDescending(p => p.ResidentBytes).Take(IProcessSource.TopByMemory);
-        return
-        [
-            .. processes.OrderByDescending(p => p.RecentUsage.CpuTicks)
-                .ThenByDescending(p => p.ResidentBytes)
-                .Take(IProcessSource.TopByCpu)
-                .UnionBy(largest.OrderByDescending(p => p.RecentUsage.CpuTicks), p => p.Id)
-                .Select(p => new ProcessSample(p.Id, p.Name, p.RecentUsage.GetCpuPermyriad(_elapsed), p.ResidentBytes, p.Threads)
-                {
-                    Script = p.GetCommandLine(windows).SanitizedScript,
-                }),
-        ];
+        var programs = _processScanner.Processes.Values
+            .GroupBy(p => (p.Name, p.GetCommandLine(windows).Script))
+            .Select(Sum)
+            .ToArray();
+        var indexes = new int[ProgramRanking.MaxCount];
+        var count = ProgramRanking.SelectTop(programs, indexes);
+        return [.. indexes.Take(count).Select(i => programs[i])];
+    }
+
+    // The processes of a program share the same libraries, so only the largest shareable part is counted.
+    private ProcessSample Sum(IEnumerable<WindowsProcess> processes)
+    {
+        var busiest = processes.MaxBy(p => (p.RecentUsage.CpuTicks, p.ResidentBytes))!;
+        var cpu = (int)Math.Min(int.MaxValue, processes.Sum(p => (long)p.RecentUsage.GetCpuPermyriad(_elapsed)));
+        var bytes = processes.Sum(p => p.PrivateBytes) + processes.Max(p => p.ResidentBytes - p.PrivateBytes);
+        return new ProcessSample(busiest.Id, busiest.Name, cpu, bytes, processes.Sum(p => p.Threads))
+        {
+            Script = busiest.GetCommandLine(windows).SanitizedScript,
+            Count = processes.Count(),
+        };
     }
 }

@@ -24,6 +24,9 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
 
     public long ResidentBytes { get; set; }
 
+    /// <summary>Gets or sets the part of the working set that cannot be shared with other processes.</summary>
+    public long PrivateBytes { get; set; }
+
     /// <summary>Gets or sets the cumulative usage since the process started.</summary>
     public ProcessUsage TotalUsage { get; set; }
 
@@ -110,6 +113,7 @@ internal sealed class WindowsProcessScanner(IWindowsApi windows)
     private const int ProcessIdOffset = 80;
     private const int ParentIdOffset = 88;
     private const int WorkingSetOffset = 144;
+    private const int PrivateWorkingSetOffset = 8;
     private const int BytesReadOffset = 232;
     private const int BytesWrittenOffset = 240;
 
@@ -168,6 +172,7 @@ internal sealed class WindowsProcessScanner(IWindowsApi windows)
             process.ParentId = info.Read<int>(offset + ParentIdOffset);
             process.Threads = info.Read<int>(offset + ThreadCountOffset);
             process.ResidentBytes = info.Read<long>(offset + WorkingSetOffset);
+            process.PrivateBytes = Math.Min(info.Read<long>(offset + PrivateWorkingSetOffset), process.ResidentBytes);
             _current[id] = process;
         }
     }

@@ -84,8 +84,7 @@ internal static partial class ProcessTerminator
             throw new IOException($"cannot terminate system process {name}");
         }
 
-        var uptimeMs =
-            (long)(double.Parse(File.ReadAllText($"{request.Root}/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture) * 1000);
+        var uptimeMs = KernelUptime.ReadMs($"{request.Root}/proc");
         var actualStartMs = request.Time.GetUtcNow().ToUnixTimeMilliseconds() - uptimeMs + (startTicks * (1000 / ClockTicksPerSecond));
         return Math.Abs(actualStartMs - startedMs) <= MaxClockSkewMs
             ? name

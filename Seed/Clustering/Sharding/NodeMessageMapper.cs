@@ -126,6 +126,7 @@ internal static class NodeMessageMapper
                 Pid = process.Pid,
                 Name = process.Name,
                 Script = process.Script,
+                Count = process.Count > 1 ? process.Count : 0,
                 CpuPermyriad = process.CpuPermyriad,
                 ResidentBytes = process.ResidentBytes,
                 Threads = process.Threads,
@@ -139,7 +140,11 @@ internal static class NodeMessageMapper
         liveSample.TimeMs,
         [.. liveSample.Values],
         ImmutableCollectionsMarshal.AsImmutableArray(liveSample.Processes
-            .Select(p => new ProcessSample(p.Pid, p.Name, p.CpuPermyriad, p.ResidentBytes, p.Threads) { Script = p.Script })
+            .Select(p => new ProcessSample(p.Pid, p.Name, p.CpuPermyriad, p.ResidentBytes, p.Threads)
+            {
+                Script = p.Script,
+                Count = p.Count,
+            })
             .ToArray()),
         (SampleFlags)liveSample.Flags);
 }

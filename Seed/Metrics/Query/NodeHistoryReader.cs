@@ -82,6 +82,7 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
             Pid = p.Pid,
             Name = p.Name,
             Script = p.Script,
+            Count = p.Count,
             CpuPermyriad = p.CpuPermyriad,
             ResidentBytes = p.ResidentBytes,
             Threads = p.Threads,

@@ -39,6 +39,7 @@ internal static class HistoricalNodeReader
                 Pid = p.Pid,
                 Name = p.Name,
                 Script = p.Script,
+                Count = p.Count,
                 CpuPermyriad = p.CpuPermyriad,
                 ResidentBytes = p.ResidentBytes,
                 Threads = p.Threads,

@@ -8,7 +8,7 @@ internal sealed class NodeTables
     {
         {
             new("NAME", 15, 16, 40, 0),
-            (cell, process, _) => cell.DrawText(ProcessSample.FormatName(process.Name, process.Script), cell.DefaultStyle)
+            (cell, process, _) => cell.DrawText(ProcessSample.FormatName(process.Name, process.Script, process.Count), cell.DefaultStyle)
         },
         { new("PID", 7, 7, 8, 2, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Pid, cell.MutedStyle) },
         { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, process, _) => DrawCpu(cell, process.CpuPermyriad / 10_000.0) },

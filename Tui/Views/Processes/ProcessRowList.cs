@@ -66,13 +66,14 @@ internal sealed class ProcessRowList : RowList<ProcessRow>
 
     private void UpdateRows()
     {
-        var processes = (_list?.Processes ?? []).Select(WithScriptInName).Where(MatchesFilter).ToList();
+        var processes = (_list?.Processes ?? []).Select(WithDisplayName).Where(MatchesFilter).ToList();
         processes.Sort(Compare);
         SetRows(IsTree ? BuildTree(processes) : [.. processes.Select(p => new ProcessRow(p, 0))]);
     }
 
-    private static ProcessLine WithScriptInName(ProcessLine process) =>
-        process.Script.Length == 0 ? process : new(process) { Name = ProcessSample.FormatName(process.Name, process.Script) };
+    private static ProcessLine WithDisplayName(ProcessLine process) => process is { Script: "", Count: <= 1 }
+        ? process
+        : new(process) { Name = ProcessSample.FormatName(process.Name, process.Script, process.Count) };
 
     private bool MatchesFilter(ProcessLine process) => Filter.Length == 0
         || process.Name.Contains(Filter, StringComparison.OrdinalIgnoreCase)

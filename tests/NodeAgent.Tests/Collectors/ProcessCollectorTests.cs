@@ -34,15 +34,15 @@ public sealed class ProcessCollectorTests
     [Fact]
     public void Selects_the_top_five_by_CPU_and_the_top_three_by_memory()
     {
-        ProcessSlot[] processes =
+        ProcessSample[] processes =
         [
-            CreateSlot(1, 0, 10), CreateSlot(2, 50, 1), CreateSlot(3, 0, 99), CreateSlot(4, 70, 1), CreateSlot(5, 50, 2),
-            CreateSlot(6, 0, 20), CreateSlot(7, 1, 1), CreateSlot(8, 0, 9),
+            CreateSample(1, 0, 10), CreateSample(2, 50, 1), CreateSample(3, 0, 99), CreateSample(4, 70, 1), CreateSample(5, 50, 2),
+            CreateSample(6, 0, 20), CreateSample(7, 1, 1), CreateSample(8, 0, 9),
         ];
         var selected = new int[8];
-        Assert.Equal(7, ProcessCollector.SelectTop(processes, selected));
+        Assert.Equal(7, ProgramRanking.SelectTop(processes, selected));
         Assert.Equal([4, 5, 2, 7, 3, 6, 1], selected[..7].Select(i => processes[i].Pid));
-        Assert.Equal(2, ProcessCollector.SelectTop(processes.AsSpan(..2), selected));
+        Assert.Equal(2, ProgramRanking.SelectTop(processes.AsSpan(..2), selected));
         Assert.Equal([2, 1], selected[..2].Select(i => processes[i].Pid));
     }
 
@@ -75,7 +75,7 @@ public sealed class ProcessCollectorTests
             .WithFile("proc/7/stat", "7 (db) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
             .WithFile("proc/7/statm", "90000 70000 100 1 0 2 0\n")
             .WithFile("proc/8/stat", "8 (old) S 1 8 8 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 11 0\n");
-        using var collector = new ProcessCollector(tree.Proc);
+        using var collector = new ProcessCollector(tree.Proc, tree.Sys);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
         Assert.Equal(
             [70_000L * Environment.SystemPageSize, 11L * Environment.SystemPageSize],
@@ -92,7 +92,7 @@ public sealed class ProcessCollectorTests
             .WithFile("proc/loadavg", "0 0 0 1/1 8\n")
             .WithFile("proc/7/stat", "7 (python3) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
             .WithFile("proc/7/cmdline", commandLine.Replace('|', '\0'));
-        using var collector = new ProcessCollector(tree.Proc);
+        using var collector = new ProcessCollector(tree.Proc, tree.Sys);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
         var process = Assert.Single(collector.GetTopProcesses());
         Assert.Equal(("python3", script), (process.Name, process.Script));
@@ -164,5 +164,5 @@ public sealed class ProcessCollectorTests
         }
     }
 
-    private static ProcessSlot CreateSlot(int pid, long delta, long pages) => new() { Pid = pid, CpuDelta = delta, ResidentPages = pages };
+    private static ProcessSample CreateSample(int pid, int cpu, long bytes) => new(pid, "program", cpu, bytes, 1);
 }

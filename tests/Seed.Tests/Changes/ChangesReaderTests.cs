@@ -42,7 +42,7 @@ public sealed class ChangesReaderTests : ArchiveTestBase
 
         var changes = await ReadAsync(
             new ChangesQuery { Node = "n1", AtMs = NodeTestData.T0 + 10_000, AlertSeries = new() { Metric = metric } });
-        Assert.Equal(isNamed, changes.Summary[0] == "peak memory: report 500 MiB (PID 900), db 200 MiB (PID 7)");
+        Assert.Equal(isNamed, changes.Summary[0] == "peak memory: report 500 MiB (PID 900); db 200 MiB (PID 7)");
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Metrics;
 
 public sealed class ProcessHistoryTests : ArchiveTestBase
 {
-    private static readonly ProcessSample Script = new(9, "python3", 0, 1 << 30, 1) { Script = "report.py" };
+    private static readonly ProcessSample Script = new(9, "python3", 0, 1 << 30, 1) { Script = "report.py", Count = 4 };
 
     [Fact]
     public async Task Reads_the_top_processes_at_an_instant_before_and_after_compaction()
@@ -29,9 +29,9 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
     [Fact]
     public void Peak_memory_lists_the_scripts_of_one_interpreter_separately()
     {
-        Sample sample = new(0, [], [Script with { ResidentBytes = 500 << 20 }, new(7, "python3", 0, 200 << 20, 1) { Script = "api.py" }]);
+        Sample sample = new(0, [], [Script, new(7, "python3", 0, 200 << 20, 1) { Script = "api.py" }]);
         Assert.Equal(
-            "peak memory: python3 report.py 500 MiB (PID 9), python3 api.py 200 MiB (PID 7)",
+            "peak memory: python3 report.py ×4, 1.00 GiB; python3 api.py 200 MiB (PID 7)",
             TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), [sample])]));
     }
 
@@ -46,7 +46,7 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
             Assert.Equal(
                 (sampleTimeMs, PidAt(sampleTimeMs), "postgres", 5000, true),
                 (list.TimeMs, list.Processes[0].Pid, list.Processes[0].Name, list.Processes[0].CpuPermyriad, list.BusiestOnly));
-            Assert.Equal([("postgres", ""), ("python3", "report.py")], list.Processes.Select(p => (p.Name, p.Script)));
+            Assert.Equal([("postgres", "", 1), ("python3", "report.py", 4)], list.Processes.Select(p => (p.Name, p.Script, p.Count)));
         }
 
         Assert.Null(await GetProcessesAtAsync(NodeTestData.T0 - 1));

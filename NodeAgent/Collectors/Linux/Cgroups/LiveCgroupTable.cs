@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
@@ -33,8 +34,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         var now = time.GetTimestamp();
         var seconds = HasBaseline ? time.GetElapsedTime(_lastRefreshTimestamp, now).TotalSeconds : 0;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        using var uptime = new KernelFile($"{root}/proc/uptime");
-        var bootTimeMs = nowMs - (new KernelTextReader(uptime.Read()).ReadFixedPoint(2) * MillisecondsPerClockTick);
+        var bootTimeMs = nowMs - KernelUptime.ReadMs($"{root}/proc");
         var countersByPath = new Dictionary<string, CgroupCounters>(StringComparer.Ordinal);
         var rows = new List<WorkloadLine>();
         foreach (var cgroup in _tree.Find(listUnits))

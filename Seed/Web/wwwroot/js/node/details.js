@@ -101,8 +101,8 @@ function renderFacts(node) {
 export function initDetails(nodeName, addChart) {
   const updateFilesystems = initFilesystems(find('#filesystems'), nodeName);
   const updateProcesses = createList(find('#processes tbody'), process => String(process.pid),
-    (/** @type {NodeDetail['processes'][number]} */ { pid, name, script, cpu, memory_bytes: memory }) => h('tr', {},
-      h('td', { title: script ?? name }, script ? `${name} ${script}` : name),
+    (/** @type {NodeDetail['processes'][number]} */ { pid, name, script, count, cpu, memory_bytes: memory }) => h('tr', {},
+      h('td', { title: script ?? name }, [name, script, count && `×${count}`].filter(Boolean).join(' ')),
       h('td', { class: 'num quiet' }, pid),
       h('td', { class: 'num' }, formatPercent(cpu * 100)),
       h('td', { class: 'num' }, formatSize(memory))));

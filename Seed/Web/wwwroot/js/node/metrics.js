@@ -42,7 +42,7 @@ export const CPU = 'system.cpu.utilization';
  * @property {string[]} collector_warnings
  * @property {string} [coverage]
  * @property {{ from: string, to: string, reason: string }[]} outages
- * @property {{ pid: number, name: string, script?: string, cpu: number, memory_bytes: number }[]} processes
+ * @property {{ pid: number, name: string, script?: string, count?: number, cpu: number, memory_bytes: number }[]} processes
  * @property {Metric[]} metrics
  */
 

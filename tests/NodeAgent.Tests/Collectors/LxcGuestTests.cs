@@ -1,0 +1,125 @@
+using ClusterMonitor.NodeAgent.Collectors.Linux.Guests;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors;
+
+public sealed class LxcGuestTests : IDisposable
+{
+    private readonly KernelTree _tree = new KernelTree()
+        .WithFile("proc/stat", "cpu 900 0 0 0\ncpu0 450 0 0 0\ncpu1 450 0 0 0\n")
+        .WithFile("proc/meminfo", "MemTotal: 1000 kB\nMemFree: 20 kB\nMemAvailable: 20 kB\n")
+        .WithFile("proc/vmstat", "nr_free_pages 1\npswpin 999\npswpout 999\npgfault 999\npgmajfault 999\noom_kill 999\n")
+        .WithFile("proc/pressure/memory", "some avg10=0.00 total=999\n");
+
+    [Fact]
+    public void A_guest_reports_its_own_memory_paging_and_pressure()
+    {
+        MountLxcfs(_tree.Proc);
+        _tree.WithFile("sys/fs/cgroup/cgroup.controllers", "cpu memory\n")
+            .WithFile("sys/fs/cgroup/memory.stat", "anon 1\nworkingset_refault_anon 7\npgfault 50\npgmajfault 8\n")
+            .WithFile("sys/fs/cgroup/memory.events", "oom 3\noom_kill 2\noom_group_kill 0\n");
+        foreach (var resource in new[] { "cpu", "io", "memory" })
+        {
+            _tree.WithFile($"sys/fs/cgroup/{resource}.pressure", "some avg10=0.00 total=5\nfull avg10=0.00 total=4\n");
+        }
+
+        var paging = ProcFixture.Collect(GetCollector("guest-paging"));
+        Assert.Equal(2, paging["system.linux.memory.oom_kills"]);
+        Assert.Equal(7, paging["system.paging.operations{direction=in}"]);
+        Assert.Equal(42, paging["system.paging.faults{type=minor}"]);
+        Assert.Equal(9_800, ProcFixture.Collect(GetCollector("meminfo"))["system.memory.utilization{state=used}"]);
+        Assert.Equal(5, ProcFixture.Collect(GetCollector("pressure"))["system.linux.psi.time{resource=memory,type=some}"]);
+    }
+
+    [Theory]
+    [InlineData("stat")]
+    [InlineData("vmstat")]
+    [InlineData("loadavg")]
+    [InlineData("diskstats")]
+    [InlineData("kernel-tables")]
+    [InlineData("timex")]
+    [InlineData("edac")]
+    [InlineData("temperature")]
+    [InlineData("fan")]
+    [InlineData("raid")]
+    [InlineData("pool")]
+    [InlineData("disk-health")]
+    public void Only_a_host_reads_host_wide_sources(string name)
+    {
+        Assert.Contains(CreateCollectors(), collector => collector.Name == name);
+        _tree.WithFile("run/systemd/container", "lxc\n");
+        Assert.DoesNotContain(CreateCollectors(), collector => collector.Name == name);
+    }
+
+    [Fact]
+    public void An_agent_that_monitors_its_host_from_a_container_with_lxcfs_is_not_a_guest()
+    {
+        MountLxcfs("/proc");
+        Assert.False(LxcGuest.IsGuest(_tree.Root));
+    }
+
+    [Fact]
+    public void A_guest_without_lxcfs_reports_an_error_instead_of_the_memory_of_its_host()
+    {
+        _tree.WithFile("run/systemd/container", "lxc\n");
+        var collector = GetCollector("meminfo");
+        Assert.Empty(collector.Descriptors);
+        Assert.Contains("install lxcfs", Assert.Single(collector.Errors), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("max 100000", 2_000, 500, 7_500)]
+    [InlineData("100000 100000", 4_000, 1_000, 5_000)]
+    [InlineData("40000 100000", 8_000, 2_000, 0)]
+    public void CPU_usage_is_relative_to_the_cores_or_the_quota_of_the_guest(string quota, long user, long system, long idle)
+    {
+        MountLxcfs(_tree.Proc);
+        _tree.WithFile("sys/fs/cgroup/cgroup.controllers", "cpu\n")
+            .WithFile("sys/fs/cgroup/cpu.max", $"{quota}\n")
+            .WithFile("sys/fs/cgroup/cpu.stat", "usage_usec 0\nuser_usec 0\nsystem_usec 0\n");
+        using var collector = GetCollector("guest-cpu");
+        Assert.Equal(MetricValue.Missing, Read(collector, 0)[0]);
+        _tree.WithFile("sys/fs/cgroup/cpu.stat", "usage_usec 500000\nuser_usec 400000\nsystem_usec 100000\n");
+        Assert.Equal([user, system, idle], Read(collector, 1));
+    }
+
+    [Fact]
+    public void OOM_kills_in_cgroup_v1_include_services_that_have_stopped()
+    {
+        MountLxcfs(_tree.Proc);
+        _tree.WithFile("sys/fs/cgroup/memory/memory.stat", "cache 0\n")
+            .WithFile("sys/fs/cgroup/memory/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 1\n")
+            .WithFile("sys/fs/cgroup/memory/db.service/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n");
+        using var collector = GetCollector("guest-paging");
+        Assert.Equal(3, Read(collector, 0)[^1]);
+        Directory.Delete($"{_tree.Sys}/fs/cgroup/memory/db.service", recursive: true);
+        Assert.Equal(3, Read(collector, 5)[^1]);
+    }
+
+    [Theory]
+    [InlineData("agent")]
+    [InlineData("seed")]
+    public void The_packaged_units_protect_the_kernel_without_mounting_a_new_proc(string part)
+    {
+        var unit = File.ReadAllText(Path.Combine(RepositoryPaths.Root, $"packaging/clustermonitor-{part}.service"));
+        Assert.DoesNotMatch("(?m)^(ProtectKernelTunables|ProtectControlGroups|ProtectProc|ProcSubset|MountAPIVFS)=", unit);
+        Assert.Contains("\nReadOnlyPaths=/sys /proc/sys ", unit, StringComparison.Ordinal);
+    }
+
+    public void Dispose() => _tree.Dispose();
+
+    private static long[] Read(ICollector collector, long tick)
+    {
+        collector.Read(new CollectorTick(tick, TimeSpan.FromSeconds(1)));
+        var values = new long[collector.Descriptors.Length];
+        collector.Write(values);
+        return values;
+    }
+
+    private void MountLxcfs(string procPath) =>
+        _tree.WithFile("proc/self/mountinfo", $"1 2 0:50 /proc/meminfo {procPath}/meminfo rw - fuse.lxcfs lxcfs rw\n");
+
+    private IEnumerable<ICollector> CreateCollectors() =>
+        new LinuxMachine(_tree.Root, TimeProvider.System).CreateCollectors(new WatchList());
+
+    private ICollector GetCollector(string name) => CreateCollectors().Single(collector => collector.Name == name);
+}
