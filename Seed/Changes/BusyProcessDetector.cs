@@ -1,5 +1,8 @@
 namespace ClusterMonitor.Seed.Changes;
 
+/// <param name="EndMs">The time at which the usage returned to normal, or null if it has not.</param>
+internal sealed record BusyProcess(BusyWorkload Workload, long? EndMs);
+
 /// <summary>Finds the processes that became busy. Processes are grouped by name, so a restarted worker does not count as new.</summary>
 internal static class BusyProcessDetector
 {
@@ -15,7 +18,7 @@ internal static class BusyProcessDetector
 
     /// <summary>Returns the processes with the highest usage first, or null if the baseline or the window has no process data.</summary>
     /// <param name="loadPerCore">Scales the threshold, because a busy process gets only a share of a core on an overloaded node.</param>
-    public static List<BusyWorkload>? Detect(IEnumerable<SampleColumns> runs, long fromMs, long toMs, double loadPerCore)
+    public static List<BusyProcess>? Detect(IEnumerable<SampleColumns> runs, long fromMs, long toMs, double loadPerCore)
     {
         const int WindowStart = (int)(BaselineMs / StepMs);
         var sampleCounts = new int[WindowStart + ((toMs - fromMs) / StepMs) + 1];
@@ -46,25 +49,27 @@ internal static class BusyProcessDetector
             return null;
         }
 
-        return
-        [
-            .. usageByName.Select(pair => (Name: pair.Key, Score: Score(pair.Value)))
-                .Where(p => p.Score.IsIncrease && p.Score.IsSignificant(MinChangeInCores / Math.Clamp(loadPerCore, 1, MaxLoadPerCore)))
-                .OrderByDescending(p => p.Score.Value)
-                .Select(p => new BusyWorkload { Kind = "process", Name = p.Name, Text = Format(p.Name, p.Score) + DescribeScript(p.Name) }),
-        ];
+        var minChange = MinChangeInCores / Math.Clamp(loadPerCore, 1, MaxLoadPerCore);
+        var busy = new List<(double Usage, BusyProcess Process)>();
+        foreach (var (name, usage) in usageByName)
+        {
+            // A partial step is averaged over at least half of its length, so that a single busy second is not reported at full usage.
+            double[] means = [.. sampleCounts.Select((n, step) => n == 0 ? double.NaN : usage.GetValueOrDefault(step) / Math.Max(n, 5))];
+            var score = ChangeScore.Calculate(means, means, WindowStart);
+            if (score.IsIncrease && score.IsSignificant(minChange))
+            {
+                var workload = new BusyWorkload { Kind = "process", Name = name, Text = Format(name, score) + DescribeScript(name) };
+                var endMs = fromMs + ((score.FindEndStep(means, means, minChange) - WindowStart) * StepMs);
+                busy.Add((score.Value, new BusyProcess(workload, endMs)));
+            }
+        }
+
+        return [.. busy.OrderByDescending(p => p.Usage).Select(p => p.Process)];
 
         string DescribeScript(string name)
         {
             var busiest = scriptUsage.Where(pair => pair.Key.Name == name).OrderByDescending(pair => pair.Value).FirstOrDefault();
             return string.IsNullOrEmpty(busiest.Key.Script) ? "" : $" (busiest script: {busiest.Key.Script})";
-        }
-
-        ChangeScore Score(Dictionary<int, double> usage)
-        {
-            // A partial step is averaged over at least half of its length, so that a single busy second is not reported at full usage.
-            double[] means = [.. sampleCounts.Select((n, step) => n == 0 ? double.NaN : usage.GetValueOrDefault(step) / Math.Max(n, 5))];
-            return ChangeScore.Calculate(means, means, WindowStart);
         }
     }
 

@@ -14,11 +14,11 @@ internal sealed class ChangeAnalysis
     private readonly long _atMs;
     private readonly long _eventsFromMs;
     private readonly List<ChangeEvent> _events;
-    private readonly List<BusyWorkload>? _processes;
+    private readonly List<BusyProcess>? _processes;
     private readonly bool _hasRebooted;
 
     /// <param name="processes">The processes that became busy, or null if there is no process data.</param>
-    public ChangeAnalysis(ChangeWindow window, List<BusyWorkload>? processes, long atMs, long bootedMs)
+    public ChangeAnalysis(ChangeWindow window, List<BusyProcess>? processes, long atMs, long bootedMs)
     {
         Window = window;
         _atMs = atMs;
@@ -56,9 +56,12 @@ internal sealed class ChangeAnalysis
     /// <summary>Creates the response. Its summary is empty if there are no findings.</summary>
     /// <param name="reported">The events from the seed and the agent.</param>
     /// <param name="alertSeries">The alert's series, which determines the top consumers listed first in the summary.</param>
-    public NodeChanges ToMessage(string node, IEnumerable<ChangeEvent> reported, MetricSelector? alertSeries = null)
+    /// <param name="includeTimes">Whether the summary states the time of everything that is over.</param>
+    public NodeChanges ToMessage(
+        string node, IEnumerable<ChangeEvent> reported, MetricSelector? alertSeries = null, bool includeTimes = false)
     {
         var events = ChangeEvents.Merge(_events, reported, _eventsFromMs, _atMs);
+        var busyProcesses = (_processes ?? []).Select(p => p.Workload);
         var changes = new NodeChanges
         {
             Node = node,
@@ -66,7 +69,7 @@ internal sealed class ChangeAnalysis
             ToMs = _atMs,
             BaselineMs = Window.CanCompare ? Window.BaselineMs : 0,
             Events = { events.GroupBy(e => e.Kind).SelectMany(kind => kind.Take(MaxEventsPerKind)).OrderByDescending(e => e.TimeMs) },
-            Workloads = { GetBusyCgroups().Take(MaxWorkloadsPerKind), (_processes ?? []).Take(MaxWorkloadsPerKind) },
+            Workloads = { GetBusyCgroups().Take(MaxWorkloadsPerKind), busyProcesses.Take(MaxWorkloadsPerKind) },
             Metrics = { Metrics.Take(MaxMetrics).Select(metric => MetricChangeDetector.ToMessage(metric, Window)) },
             Notes = { GetNotes() },
             Consumers = { GetConsumers(alertSeries).OfType<string>() },
@@ -78,7 +81,8 @@ internal sealed class ChangeAnalysis
 
         // On a new node, the events before the first sample are part of provisioning.
         var firstSampleMs = Window.HasSamples ? Window.History.FirstMs + Window.History.Range.StepMs : 0;
-        var summary = ChangeSummary.Create(changes, events.Where(e => e.TimeMs >= firstSampleMs || e.Kind == ChangeEventKind.Reboot));
+        var summaryEvents = events.Where(e => e.TimeMs >= firstSampleMs || e.Kind == ChangeEventKind.Reboot);
+        var summary = ChangeSummary.Create(changes, summaryEvents, includeTimes ? GetTimes() : null);
         if (alertSeries is not null)
         {
             summary.InsertRange(0, changes.Consumers);
@@ -86,6 +90,25 @@ internal sealed class ChangeAnalysis
 
         changes.Summary.Add(summary.Take(ChangeSummary.MaxLines));
         return changes;
+    }
+
+    private ChangeTimes GetTimes()
+    {
+        var times = new ChangeTimes(_atMs);
+        foreach (var (series, score, text) in Metrics)
+        {
+            if (score.FindEndStep(series.Min, series.Max, ChangeMetrics.GetMinChange(series.Metric)) is { } step)
+            {
+                times.AddEnd(text, Window.History.GetTimeMs(step));
+            }
+        }
+
+        foreach (var process in _processes ?? [])
+        {
+            times.AddEnd(process.Workload.Text, process.EndMs);
+        }
+
+        return times;
     }
 
     private string?[] GetConsumers(MetricSelector? alertSeries)

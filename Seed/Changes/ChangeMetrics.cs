@@ -9,8 +9,8 @@ internal static class ChangeMetrics
         ["system.disk.", "system.filesystem.", "system.linux.threads", "system.linux.memory.", "system.paging."];
 
     /// <summary>
-    /// Excludes series that duplicate another series or grow by design. Series about checks and other nodes are also excluded, so the
-    /// result never contains a name from outside the caller's scope.
+    /// Excludes status codes and series that duplicate another series or grow by design. Series about checks and other nodes are also
+    /// excluded, so the result never contains a name from outside the caller's scope.
     /// </summary>
     public static bool IsRead(MetricDescriptor metric) => metric.Name switch
     {
@@ -21,6 +21,11 @@ internal static class ChangeMetrics
             or "system.paging.utilization" or "job.overdue" or "job.share_of_usual" or "job.duration" => false,
         "system.linux.memory.page_cache" or "system.linux.boot_time" or "system.linux.clock.max_error"
             or "system.linux.clock.estimated_error" => false,
+        ApplicationErrorMetric.Name or "job.exit_code" or "kubernetes.reason" or HistogramColumns.SummedMetric => false,
+        "system.updates.waiting" or "system.updates.security" => false,
+
+        // A newer agent can report built-in metrics for which this seed has no display name.
+        var name when (HasPrefix(metric, "system.") || HasPrefix(metric, "hw.")) && !SeriesLabel.HasLabel(name) => false,
         _ when metric.Attribute("le") is not null => false,
         var name => ScopeMatcher.GetReferenceAttribute(name) is null && !HasPrefix(metric, "actor."),
     };
@@ -28,6 +33,8 @@ internal static class ChangeMetrics
     public static double GetMinChange(MetricDescriptor metric) => (metric.Name, SelectorResolver.GetDisplayUnit(metric)) switch
     {
         ("hw.errors" or "system.linux.edac.errors" or "process.watched.count", _) => 0,
+        ("system.linux.tcp.retransmits" or "system.linux.tcp.listen_drops" or "system.linux.tcp.listen_overflows", _) => 10,
+        ("system.linux.udp.buffer_errors" or "system.linux.tcp.syn_retransmits", _) => 10,
         ("system.cpu.load_average.1m", _) => 1,
         ("system.network.dropped" or "system.network.errors", _) => 10,
         (_, "1") => 0.02,
@@ -36,9 +43,12 @@ internal static class ChangeMetrics
         (_, "s") => 0.01,
         (_, "Cel") => 5,
         (_, "W" or "{thread}" or "{process}") => 10,
-        (_, "{packet}/s" or "{operation}/s" or "{process}/s") => 100,
+        (_, "{packet}/s" or "{operation}/s" or "{process}/s" or "{segment}/s" or "{datagram}/s") => 100,
+        (_, "{socket}") => 100,
         (_, "rpm") => 500,
-        (_, "{inode}" or "{switch}/s" or "{fault}/s" or "{handle}" or "{entry}") => 1_000,
+        (_, "{inode}" or "{switch}/s" or "{fault}/s" or "{handle}" or "{entry}" or "{page}") => 1_000,
+        (var name, "{connection}" or "{connection}/s" or "{client}" or "{session}" or "{request}" or "{worker}" or "{message}" or "{key}")
+            when KnownMetric.All.ContainsKey(name) => 10,
         _ => metric.Kind == MetricKind.Counter ? 2 : 0,
     };
 
@@ -53,6 +63,9 @@ internal static class ChangeMetrics
         };
         return string.Join('\n', metric.Attributes.Where(a => !IsVariant(a.Key)).Select(a => a.Value).Prepend(family));
     }
+
+    /// <summary>Returns true for metrics with one series per state, of which only the state that was entered is reported.</summary>
+    public static bool IsStateSet(MetricDescriptor metric) => metric.Name is "hw.status" or "hw.printer.status";
 
     /// <summary>Returns true for the series that represent their group best, such as bytes rather than packets.</summary>
     public static bool IsPrimary(MetricDescriptor metric) =>

@@ -14,18 +14,25 @@ internal static class ChangeSummary
     ];
 
     /// <param name="events">The candidate events, newest first.</param>
-    public static List<string> Create(NodeChanges changes, IEnumerable<ChangeEvent> events)
+    /// <param name="times">The times to add to the lines, or null to omit them.</param>
+    public static List<string> Create(NodeChanges changes, IEnumerable<ChangeEvent> events, ChangeTimes? times)
     {
         // A successful job is routine unless something else changed at the same time.
         var hasActivity = changes.Metrics.Count + changes.Workloads.Count > 0;
         var candidates = events.Where(e => e.Kind != ChangeEventKind.Job || (hasActivity && e.TimeMs >= changes.FromMs)).ToList();
         var ranked = CombinePackages(CombineOomKill(RemoveDuplicates(candidates, changes.FromMs))).OrderBy(GetRank).ToList();
-        var topEvent = ranked.Where(e => e.TimeMs >= changes.FromMs && e.Kind != ChangeEventKind.State).Take(1).Select(e => e.Text);
+        var topEvent = ranked.Where(e => e.TimeMs >= changes.FromMs && e.Kind != ChangeEventKind.State).Take(1).Select(Describe);
         var workloads = changes.Workloads.Select(w => w.Text).ToList();
         var metrics = changes.Metrics.Where(m => !candidates.Exists(e => Explains(e, m.Selector, changes.FromMs))).Select(m => m.Text);
-        var otherEvents = ranked.OrderByDescending(e => e.TimeMs >= changes.FromMs && IsFailure(e)).Select(e => e.Text).Except(topEvent);
-        IEnumerable<string>[] sources = [topEvent, workloads, metrics.Except(workloads), otherEvents];
+        var otherEvents = ranked.OrderByDescending(e => e.TimeMs >= changes.FromMs && IsFailure(e)).Select(Describe).Except(topEvent);
+        IEnumerable<string>[] sources = [topEvent, AddTimes(workloads), AddTimes(metrics.Except(workloads)), otherEvents];
         return [.. sources.SelectMany(lines => lines.Index()).OrderBy(line => line.Index).Select(line => line.Item).Take(MaxLines)];
+
+        string Describe(ChangeEvent e) => times?.Describe(e) ?? e.Text;
+
+        // A change that is still in progress is more likely to be the cause.
+        IEnumerable<string> AddTimes(IEnumerable<string> texts) =>
+            times is null ? texts : texts.OrderBy(times.HasEnded).Select(times.Describe);
     }
 
     private static (int, bool) GetRank(ChangeEvent e) => (Array.IndexOf(EventPriority, e.Kind), e.Subject.Length == 0);
@@ -63,12 +70,8 @@ internal static class ChangeSummary
         e.Subject.Replace("container:", "", StringComparison.Ordinal).Replace(".service", "", StringComparison.Ordinal);
 
     /// <summary>Returns true if the event is a failure in the window that makes the metric change redundant.</summary>
-    private static bool Explains(ChangeEvent e, MetricSelector metric, long fromMs) => e.TimeMs >= fromMs && metric.Metric switch
-    {
-        "systemd.units.failed" => e.Kind == ChangeEventKind.Unit && !ChangeEvents.IsStart(e),
-        "job.exit_code" => e.Kind == ChangeEventKind.JobFailure && metric.Attributes.GetValueOrDefault("job") == e.Subject,
-        _ => false,
-    };
+    private static bool Explains(ChangeEvent e, MetricSelector metric, long fromMs) =>
+        e.TimeMs >= fromMs && metric.Metric == "systemd.units.failed" && e.Kind == ChangeEventKind.Unit && !ChangeEvents.IsStart(e);
 
     /// <summary>Appends a concurrent unit failure to a node-level OOM kill, because most units have no OOM kill metric.</summary>
     private static List<ChangeEvent> CombineOomKill(List<ChangeEvent> events)

@@ -95,7 +95,8 @@ internal sealed class ChangesReader(
             var changes = analysis.ToMessage(
                 node.Identity?.Name ?? node.NodeId,
                 reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State),
-                query.AlertSeries);
+                query.AlertSeries,
+                includeTimes: forNotification);
 
             // The window is shortened only to make room for a baseline.
             if (!analysis.Window.CanCompare)

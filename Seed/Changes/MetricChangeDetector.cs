@@ -28,6 +28,7 @@ internal static class MetricChangeDetector
     [
         .. FindAll(window)
             .Where(c => !hasRebooted || c.Score.IsIncrease || ChangeMetrics.SurvivesReboot(c.Metric))
+            .Where(c => c.Score.IsIncrease || !ChangeMetrics.IsStateSet(c.Metric))
             .GroupBy(c => ChangeMetrics.GetGroup(c.Metric))
             .Select(group => group.MaxBy(c => (ChangeMetrics.IsPrimary(c.Metric), c.Score.Score))!)
             .OrderByDescending(c => (c.Series.FirstStep < window.FirstStep, c.Score.Score))

@@ -8,14 +8,43 @@ internal static class SeriesLabel
     {
         var present = attributes.Where(attribute => attribute.Value.Length > 0).ToList();
         var label = GetLabel(metric, key => present.Find(attribute => attribute.Key == key).Value);
-        return label is null ? Qualify(metric, present) : string.Join(' ', label.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        if (label is null)
+        {
+            return Qualify(KnownMetric.All.TryGetValue(metric, out var known) ? Describe(known) : metric, present);
+        }
+
+        return string.Join(' ', label.Split(' ', StringSplitOptions.RemoveEmptyEntries));
     }
+
+    /// <summary>Returns false if the metric can only be displayed by its name.</summary>
+    public static bool HasLabel(string metric) => KnownMetric.All.ContainsKey(metric) || GetLabel(metric, _ => null) is not null;
 
     /// <summary>Appends attributes to a name, as in <c>queue_length for application shop</c>.</summary>
     public static string Qualify(string name, IEnumerable<KeyValuePair<string, string>> attributes)
     {
-        var text = string.Join(", ", attributes.Select(attribute => $"{attribute.Key} {attribute.Value}"));
+        var listed = attributes.ToList();
+        if (listed.Exists(attribute => attribute.Key == "mountpoint"))
+        {
+            // The mount point identifies a file system.
+            listed.RemoveAll(attribute => attribute.Key is "device" or "fstype" or "type");
+        }
+
+        var text = string.Join(", ", listed.Select(attribute => $"{attribute.Key} {attribute.Value}"));
         return text.Length == 0 ? name : $"{name} for {text}";
+    }
+
+    private static string Describe(KnownMetric metric)
+    {
+        // A description such as "1 if a backend is up" is not a noun phrase, so the words of the name are used instead.
+        if (metric.Description.StartsWith("1 ", StringComparison.Ordinal))
+        {
+            return string.Join(' ', metric.Name.Split('.', '_').SkipWhile(word => word is "system" or "linux" or "hw" or "monitor"));
+        }
+
+        // Names such as TCP and PostgreSQL keep their capitalization.
+        var description = metric.Description;
+        var isName = description.Split(' ')[0].Skip(1).Any(char.IsUpper);
+        return isName ? description : char.ToLowerInvariant(description[0]) + description[1..];
     }
 
     private static string? GetLabel(string metric, Func<string, string?> find)
@@ -65,7 +94,8 @@ internal static class SeriesLabel
             "system.filesystem.inodes.utilization" => $"inodes used {mount}",
             "system.filesystem.missing" => $"expected mount {find("mountpoint")}",
             "system.filesystem.error" or "system.filesystem.forced_read_only" or "system.filesystem.denied"
-                or "system.filesystem.recorded_errors" => $"file system {find("mountpoint")}",
+                => $"file system {find("mountpoint")}",
+            "system.filesystem.recorded_errors" => $"file system error count {mount}",
             "system.linux.limit.utilization" => $"usage of the limit for {find("resource")}",
             "system.network.io" => $"network {direction ?? "traffic"} {device}",
             "system.network.packets" => $"network {direction} packets {device}",

@@ -180,10 +180,6 @@ internal sealed class RuleForm : EntryForm
         {
             var selection = new HoconObject(MetricRule.GetMetricFields(metric), default);
             body = body.WithValue([MetricKey], null).Over(selection);
-            if (Item is null && Comparison is "above" or "below" && !body.TryGet("text", out _))
-            {
-                body = body.WithValue(["text"], FieldText.Quote($"{{node}}: {metric.Title} is {{value}}, {Comparison} {{limit}}"));
-            }
         }
 
         // The seed shortens an inherited window if the entry sets "for", so store the window that the form shows.

@@ -8,19 +8,8 @@ internal static class QueryLabel
 {
     public const string NodeUpMetric = "clustermonitor_node_up";
 
-    private const int MaxListedMetrics = 2;
-
-    /// <summary>Uses the rule and metric names for expressions with label filters or arithmetic, which have no short description.</summary>
-    public static string Format(string rule, QueryCondition condition)
-    {
-        if (Describe(condition.Query.Root) is { } description)
-        {
-            return description;
-        }
-
-        var metrics = condition.Selectors.Select(selector => selector.MetricName).OfType<string>().Distinct().ToList();
-        return metrics.Count is 0 or > MaxListedMetrics ? rule : $"{rule} ({string.Join(", ", metrics)})";
-    }
+    /// <summary>Uses the rule name for expressions with label filters or arithmetic, which have no short description.</summary>
+    public static string Format(string rule, QueryCondition condition) => Describe(condition.Query.Root) ?? rule;
 
     private static string? Describe(Expression expression) => expression switch
     {

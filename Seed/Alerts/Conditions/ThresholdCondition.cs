@@ -21,7 +21,8 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
     public override string DefaultText =>
         $"{SubjectTemplate} {(AverageMs > 0 ? "averaged {value} over {window}" : "is {value}")} (threshold {{limit}})";
 
-    public override string DefaultResolvedText => $"{SubjectTemplate} recovered to {{value}}";
+    public override string DefaultResolvedText =>
+        $"{SubjectTemplate} recovered to {{value}}{(AverageMs > 0 ? " ({window} average)" : "")}";
 
     public override double? ThresholdValue => Threshold;
 

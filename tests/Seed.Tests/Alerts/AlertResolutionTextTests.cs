@@ -19,6 +19,16 @@ public sealed class AlertResolutionTextTests
         """;
 
     [Fact]
+    public void Default_title_states_that_a_value_is_an_average()
+    {
+        var scenario = AlertScenario.WithOpsRoute("rules.disk { metric = system.filesystem.utilization, above = 90%, average = 10s }");
+        scenario.AddNodes("web-1").SetDiskUsage("web-1", 0.95).Advance(20);
+        scenario.SetDiskUsage("web-1", 0.2).Advance(120);
+
+        Assert.Matches(@"recovered to [\d.]+% \(10s average\)$", Assert.Single(GetResolvedTitles(scenario)));
+    }
+
+    [Fact]
     public void Default_title_reports_the_current_node_state_or_metric_value()
     {
         var scenario = new AlertScenario(Rules).AddNodes("web-1", "web-2").Advance(3).SetNodeState("web-1", AvailabilityDown)

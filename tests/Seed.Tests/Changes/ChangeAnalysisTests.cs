@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Changes;
 using ClusterMonitor.Seed.Metrics.Query;
 
@@ -224,6 +225,55 @@ public sealed class ChangeAnalysisTests
         Assert.Equal(247.5, score.High, 9);
     }
 
+    [Fact]
+    public void Status_codes_trivial_changes_and_unknown_built_in_metrics_are_omitted()
+    {
+        AddGauge("application.up", "1", m => m < 245 ? 1 : 0, ("application", "redis"), ("type", "redis"));
+        AddGauge("application.error_code", "", m => m < 245 ? 0 : 6, ("application", "redis"), ("type", "redis"));
+        AddGauge("system.linux.tcp.time_wait", "{socket}", m => m < 245 ? 0 : 1);
+        AddGauge("redis.clients.connected", "{client}", m => m < 245 ? 1 : 2, ("application", "redis"));
+        AddGauge("system.linux.from_a_newer_agent", "", m => m < 245 ? 0 : 1e6);
+        Assert.Equal(["application redis went down"], Analyze().Summary);
+    }
+
+    [Fact]
+    public void Built_in_metrics_are_named_in_plain_words()
+    {
+        AddGauge("system.linux.tcp.time_wait", "{socket}", m => m < 245 ? 0 : 900);
+        AddGauge("hw.status", "1", m => m < 245 ? 1 : 0, ("device", "md0"), ("state", "ok"), ("type", "raid"));
+        AddGauge("hw.status", "1", m => m < 245 ? 0 : 1, ("device", "md0"), ("state", "degraded"), ("type", "raid"));
+        AddGauge("redis.persistence.failed", "1", m => m < 245 ? 0 : 1, ("application", "cache"));
+        Assert.Equal(
+            [
+                "TCP sockets in the TIME_WAIT state: 900, usually 0", "raid md0 changed to degraded",
+                "redis persistence failed for application cache: yes, usually no",
+            ],
+            Analyze().Summary.Order(StringComparer.Ordinal));
+        Assert.All(KnownMetric.All.Keys, name => Assert.DoesNotContain(name, SeriesLabel.Format(name, []), StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_notification_states_when_a_change_ended_and_lists_it_after_current_ones()
+    {
+        AddGauge("application.up", "1", m => m is 243 or 244 ? 0 : 1, ("application", "redis"));
+        AddGauge("queue", "", m => m < 245 ? 5 : 9);
+        ChangeEvent[] events = [Event(241, ChangeEventKind.Action, "a", "restart a")];
+        Assert.Equal(
+            ["restart a (at 12:01 UTC)", "queue: 9, usually 5", "application redis went down (ended 12:05 UTC)"],
+            CreateAnalysis().ToMessage("web-1", events, includeTimes: true).Summary);
+    }
+
+    [Theory]
+    [InlineData(120, 2)]
+    [InlineData(240, null)]
+    public void A_busy_process_has_an_end_time_once_it_is_idle(int idleFromSecond, int? endMinute)
+    {
+        var samples = Enumerable.Range(0, 240).Select(second =>
+            new Sample(StartMs + (second * 1000), [], [new(1, "gzip", second >= 60 && second < idleFromSecond ? 9000 : 0, 0, 1)]));
+        var process = Assert.Single(BusyProcessDetector.Detect([SampleColumns.Of(0, [.. samples])], At(1), At(4), 0)!);
+        Assert.Equal(StartMs + (endMinute * 60_000L), process.EndMs);
+    }
+
     private static long At(int minute) => StartMs + (minute * 60_000L);
 
     private static ChangeEvent Event(int minute, ChangeEventKind kind, string subject, string text) =>
@@ -251,10 +301,12 @@ public sealed class ChangeAnalysisTests
         _series.Add(series);
     }
 
-    private NodeChanges Analyze(params ChangeEvent[] reported)
+    private NodeChanges Analyze(params ChangeEvent[] reported) => CreateAnalysis().ToMessage("web-1", reported);
+
+    private ChangeAnalysis CreateAnalysis()
     {
         var history = new NodeExtrema(Steps, _series.FindAll(s => ChangeMetrics.IsRead(s.Metric)), IsTruncated: false);
         var atMs = At(Minutes) - 1;
-        return new ChangeAnalysis(ChangeWindow.Split(history, At(240), atMs), [], atMs, bootedMs: 0).ToMessage("web-1", reported);
+        return new ChangeAnalysis(ChangeWindow.Split(history, At(240), atMs), [], atMs, bootedMs: 0);
     }
 }

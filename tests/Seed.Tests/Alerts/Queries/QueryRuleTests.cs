@@ -24,7 +24,7 @@ public sealed class QueryRuleTests
 
     [Theory]
     [InlineData("sum(clustermonitor_node_up)", "number of nodes up")]
-    [InlineData("count(requests_total)", "x (requests_total)")]
+    [InlineData("count(requests_total)", "x")]
     public void A_count_names_only_the_selected_nodes_that_are_missing(string query, string subject)
     {
         var scenario = Create(query, "below = 3, nodes = \"role=web\"").AddNodes("db", "db-1").Run(90);
