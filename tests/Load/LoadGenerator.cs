@@ -35,6 +35,9 @@ internal sealed record LoadOptions(
     /// </summary>
     public string? SampleFile { get; init; }
 
+    /// <summary>Whether live samples include the series of <see cref="HostHealthSampleSource"/>.</summary>
+    public bool HasHostHealth { get; init; }
+
     /// <summary>The number of seconds of unsent samples in each agent's outbox at startup.</summary>
     public int BacklogSeconds { get; init; }
 
@@ -106,7 +109,8 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, ProgramContext cont
         var outbox = new Outbox(new OutboxLimits());
         await Task.Run(() => FillBacklog(outbox, source, number), cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var state = new AgentState(profile, (ISampleSource?)recordingSource ?? source, outbox);
+        var liveSource = (ISampleSource?)recordingSource ?? source;
+        var state = new AgentState(profile, loadOptions.HasHostHealth ? new HostHealthSampleSource(liveSource) : liveSource, outbox);
         recordingSource?.Attach(state);
         lock (_agents)
         {

@@ -22,6 +22,8 @@ var probe = new Option<bool>("--probe")
     Description = "Name the first agent 'probe' and encode the sample time in its load average as 100 + (Unix seconds mod 900)",
 };
 command.Add(probe);
+var hostHealth = new Option<bool>("--host-health") { Description = "Add the series of the rules for host faults to live samples" };
+command.Add(hostHealth);
 var flood = command.Add("--flood", "N", "Live samples per second sent by the first agent, or 0 for the normal rate", 0);
 var samples = new Option<string?>("--samples")
 {
@@ -57,6 +59,7 @@ runner.Root.SetHandler(async run =>
         run.Arguments.GetValue(flood))
     {
         SampleFile = run.Arguments.GetValue(samples),
+        HasHostHealth = run.Arguments.GetValue(hostHealth),
         BacklogSeconds = run.Arguments.GetValue(backlog),
         Recording = run.Arguments.GetValue(recording) is { } file
             ? (SeriesSource.Load(file), run.Arguments.GetValue(recordingStart))
