@@ -7,5 +7,11 @@ public sealed class TemporaryFolder : IDisposable
 
     public string File(string name) => System.IO.Path.Combine(Path, name);
 
-    public void Dispose() => Directory.Delete(Path, recursive: true);
+    public void Dispose()
+    {
+        // The directory is renamed first, so that a write that is still queued on another thread cannot add a file during the deletion.
+        var deletedPath = Path + ".deleted";
+        Directory.Move(Path, deletedPath);
+        Directory.Delete(deletedPath, recursive: true);
+    }
 }

@@ -29,6 +29,7 @@ internal sealed class LogRuleWatcher : IDisposable
     private string? _error;
     private volatile string? _checkpointError;
     private long? _checkpointTimestamp;
+    private bool _isDisposed;
 
     public LogRuleWatcher(LogWatch watch, HelperClient helper, string directory, TimeProvider time)
     {
@@ -61,6 +62,12 @@ internal sealed class LogRuleWatcher : IDisposable
 
     public void Dispose()
     {
+        // A report that is still being processed must not overwrite the checkpoint of the next watcher.
+        lock (_checkpointLock)
+        {
+            _isDisposed = true;
+        }
+
         _stopSource.Cancel();
         _stopSource.Dispose();
         _checkpointRetryTimer.Dispose();
@@ -219,6 +226,11 @@ internal sealed class LogRuleWatcher : IDisposable
     {
         // A separate lock keeps a slow disk from blocking the sampling thread.
         using var scope = _checkpointLock.EnterScope();
+        if (_isDisposed)
+        {
+            return;
+        }
+
         string checkpoint;
         lock (_lock)
         {
