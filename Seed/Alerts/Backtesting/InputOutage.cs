@@ -25,7 +25,7 @@ internal sealed record InputOutage(LabelSet Labels, long FromMs, long ToMs)
                 var recoveryMs = offsetMs + (selector.RangeMs > 0 ? Math.Max(1, input.PollIntervalMs) : 0);
                 var endMs = input.TimesMs.Span[^1] + offsetMs + input.PollIntervalMs + range.StepMs + DetectionMs;
                 var periods = outages[input.Labels[SeriesNames.NodeLabel]]
-                    .Where(up => Interrupts(up.Labels[SeriesNames.JobLabel], input.Labels))
+                    .Where(up => Interrupts(up.Labels, input.Labels))
                     .SelectMany(up => GetPeriods(up.TimesMs, range.StepMs));
                 foreach (var (fromMs, toMs) in periods.Where(period => period.FromMs >= input.TimesMs.Span[0] && period.FromMs <= endMs))
                 {
@@ -36,9 +36,10 @@ internal sealed record InputOutage(LabelSet Labels, long FromMs, long ToMs)
     }
 
     /// <summary>The series that report an outage keep their values during it.</summary>
-    private static bool Interrupts(string downJob, LabelSet input) => input[SeriesNames.JobLabel] == downJob
-        ? input[LabelSet.NameLabel] is not ("up" or "application_up")
-        : downJob == SeriesNames.HostJob && input[LabelSet.NameLabel] != SeriesNames.Up;
+    private static bool Interrupts(LabelSet up, LabelSet input) =>
+        input[SeriesNames.JobLabel] == up[SeriesNames.JobLabel] && input[SeriesNames.InstanceLabel] == up[SeriesNames.InstanceLabel]
+            ? input[LabelSet.NameLabel] is not ("up" or "application_up")
+            : up[SeriesNames.JobLabel] == SeriesNames.HostJob && input[LabelSet.NameLabel] != SeriesNames.Up;
 
     private static IEnumerable<(long FromMs, long ToMs)> GetPeriods(ReadOnlyMemory<long> timesMs, long stepMs)
     {

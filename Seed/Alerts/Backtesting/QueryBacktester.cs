@@ -206,6 +206,7 @@ internal static class QueryBacktester
         var attributes = QuerySubject.GetAttributes(series.Labels, target);
         string[] jobs = [SeriesNames.HostJob, series.Labels[SeriesNames.JobLabel]];
         var downMs = outages.Where(up => jobs.Contains(up.Labels[SeriesNames.JobLabel]))
+            .Where(up => QuerySubject.MayContribute(up.Labels, attributes.RemoveAll(a => a.Key != SeriesNames.ApplicationLabel)))
             .SelectMany(up => up.TimesMs.ToArray()).ToHashSet();
         var condition = (QueryCondition)rule.Condition;
         var graceMs = QueryResultEvaluator.GetMissingResultGraceMs(condition, isFleet: false);

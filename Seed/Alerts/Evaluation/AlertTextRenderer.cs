@@ -126,7 +126,8 @@ internal sealed class AlertTextRenderer(
         if (state.Rule.Condition is QueryCondition query)
         {
             var application = attributes.Find(a => a.Key == "application").Value;
-            attributes.RemoveAll(a => a.Key == SeriesNames.JobLabel && (a.Value == SeriesNames.HostJob || a.Value == application));
+            string?[] impliedJobs = [SeriesNames.HostJob, application, SeriesNames.RemoveReplicaSuffix(application ?? "")];
+            attributes.RemoveAll(a => a.Key == SeriesNames.JobLabel && impliedJobs.Contains(a.Value));
             return SeriesLabel.Qualify(QueryLabel.Format(state.Rule.Name, query), attributes);
         }
 

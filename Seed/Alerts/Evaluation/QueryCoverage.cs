@@ -86,7 +86,7 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
         var series = maps.SelectMany(map => map.Find(name));
         var unmatched = matchers.Where(m => m.Name == SeriesNames.JobLabel
             ? !series.Any(s => m.Matches(s.Labels[m.Name]))
-            : SeriesNames.IsTargetLabel(m.Name) && !targets.Exists(target => m.Matches(target.Name)));
+            : SeriesNames.IsTargetLabel(m.Name) && !targets.Exists(target => target.MayMatch([m])));
         return !series.Any() ? name : unmatched.FirstOrDefault() is { } matcher ? $"{name}{{{matcher}}}" : null;
     }
 

@@ -10,7 +10,7 @@ internal static class QuerySubject
     public const string FleetName = "fleet";
 
     public static string GetNodeName(LabelSet labels) =>
-        labels[SeriesNames.NodeLabel] is { Length: > 0 } name ? name : labels[SeriesNames.InstanceLabel];
+        labels[SeriesNames.NodeLabel] is { Length: > 0 } name ? name : SeriesNames.RemoveReplicaSuffix(labels[SeriesNames.InstanceLabel]);
 
     /// <summary>Omits the labels of the node, because they can change while an alert is open.</summary>
     /// <param name="node">The node that the result belongs to, or null.</param>
@@ -19,8 +19,13 @@ internal static class QuerySubject
 
     /// <summary>Returns false if a label of an input series contradicts an attribute of the alert.</summary>
     public static bool MayContribute(LabelSet input, ImmutableArray<KeyValuePair<string, string>> attributes) =>
-        attributes.All(a => input[a.Key] is var value && (value.Length == 0 || value == a.Value));
+        attributes.All(a => input[a.Key] is var value && (value.Length == 0 || value == a.Value || IsNodeOfReplica(input, a)));
 
     public static string GetInstance(ImmutableArray<KeyValuePair<string, string>> attributes) => string.Join(
         ',', attributes.Where(a => a is not { Key: SeriesNames.JobLabel, Value: SeriesNames.HostJob }).Select(a => $"{a.Key}={a.Value}"));
+
+    /// <summary>The gap of a whole node has only the labels of that node, whose instance has no replica suffix.</summary>
+    private static bool IsNodeOfReplica(LabelSet input, KeyValuePair<string, string> attribute) =>
+        attribute.Key == SeriesNames.InstanceLabel && input[SeriesNames.ApplicationLabel].Length == 0
+        && input[attribute.Key] == SeriesNames.RemoveReplicaSuffix(attribute.Value);
 }

@@ -43,6 +43,9 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
     /// <summary>Gets a label whose value is the name of the node, or null if there is none. Schemas do not contain that name.</summary>
     public string? NodeNameLabel { get; init; }
 
+    /// <summary>Gets the suffix of the <c>instance</c> label for a further replica of a pod, such as <c>#2</c>.</summary>
+    public string ReplicaSuffix { get; init; } = "";
+
     /// <summary>Creates a series that has the value, and for a counter the rate, of a single column.</summary>
     public static MappedSeries FromColumn(LabelSet labels, MetricSchema schema, int column, double weight = 1) => new(
         labels,

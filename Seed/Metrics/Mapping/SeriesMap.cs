@@ -7,7 +7,8 @@ namespace ClusterMonitor.Seed.Metrics.Mapping;
 /// <summary>Maps the columns of a schema to PromQL series, as described in docs/reference/queries.md. Instances are thread-safe.</summary>
 internal sealed class SeriesMap
 {
-    private const string ApplicationAttribute = "application";
+    private const string ApplicationAttribute = SeriesNames.ApplicationLabel;
+    private const string NamespaceAttribute = "namespace";
 
     // Maps are cached because similar hosts share a schema.
     private static readonly ConditionalWeakTable<MetricSchema, SeriesMap> MapsBySchema = [];
@@ -17,6 +18,9 @@ internal sealed class SeriesMap
     private readonly Dictionary<string, MappedSeries[]> _derivedSeries;
     private readonly Dictionary<int, SeriesClock> _clocksByColumn;
 
+    /// <summary>The applications that run in Kubernetes pods.</summary>
+    private readonly HashSet<string> _podApplications = new(StringComparer.Ordinal);
+
     /// <summary>Series are created on first use, because most queries read a few of the thousands of columns.</summary>
     private readonly ConcurrentDictionary<string, MappedSeries[]> _seriesByName = new(StringComparer.Ordinal);
 
@@ -25,6 +29,14 @@ internal sealed class SeriesMap
         _schema = schema;
         _columnsByName = GetQueriedColumns(schema)
             .ToLookup(column => GetName(HistogramColumns.ToScraped(schema.Descriptors[column])), StringComparer.Ordinal);
+        foreach (var up in _columnsByName["application_up"].Select(column => schema.Descriptors[column]))
+        {
+            if (up.Attribute(ApplicationAttribute) is { } application && up.Attribute(NamespaceAttribute) is not null)
+            {
+                _podApplications.Add(application);
+            }
+        }
+
         _derivedSeries = CreateUpSeries().Concat(CreateSummarySeries()).GroupBy(series => series.Name, StringComparer.Ordinal)
             .ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
         _clocksByColumn = CreateClocks().ToDictionary(clock => clock.Column);
@@ -109,8 +121,16 @@ internal sealed class SeriesMap
         var attributes = metric.Name.StartsWith("job.", StringComparison.Ordinal)
             ? metric.Attributes.Select(a => a.Key == SeriesNames.JobLabel ? new("job_name", a.Value) : a)
             : metric.Attributes;
-        var job = metric.Attribute(ApplicationAttribute) ?? SeriesNames.HostJob;
-        return MappedSeries.FromColumn(SeriesNames.CreateLabels(name, attributes, job), _schema, column);
+        return CreateSeries(name, attributes, column);
+    }
+
+    /// <summary>The replicas of a Kubernetes workload share a job.</summary>
+    private MappedSeries CreateSeries(string name, IEnumerable<KeyValuePair<string, string>> attributes, int column)
+    {
+        var source = _schema.Descriptors[column].Attribute(ApplicationAttribute) ?? SeriesNames.HostJob;
+        var job = _podApplications.Contains(source) ? SeriesNames.RemoveReplicaSuffix(source) : source;
+        var labels = SeriesNames.CreateLabels(name, attributes, job);
+        return MappedSeries.FromColumn(labels, _schema, column) with { ReplicaSuffix = source[job.Length..] };
     }
 
     private IEnumerable<MappedSeries> CreateUpSeries()
@@ -122,10 +142,10 @@ internal sealed class SeriesMap
 
         foreach (var column in _columnsByName["application_up"])
         {
-            if (_schema.Descriptors[column].Attribute(ApplicationAttribute) is { } application)
+            if (_schema.Descriptors[column].Attribute(ApplicationAttribute) is not null)
             {
-                var labels = SeriesNames.CreateLabels(SeriesNames.Up, [new(ApplicationAttribute, application)], application);
-                yield return MappedSeries.FromColumn(labels, _schema, column) with { IsApplicationUp = true };
+                var attributes = _schema.Descriptors[column].Attributes.Where(a => a.Key is ApplicationAttribute or NamespaceAttribute);
+                yield return CreateSeries(SeriesNames.Up, attributes, column) with { IsApplicationUp = true };
             }
         }
     }

@@ -8,6 +8,7 @@ internal static class SeriesNames
     public const string NodeLabel = "node";
     public const string InstanceLabel = "instance";
     public const string JobLabel = "job";
+    public const string ApplicationLabel = "application";
 
     /// <summary>The job of all series that do not belong to an application.</summary>
     public const string HostJob = "clustermonitor";
@@ -34,6 +35,10 @@ internal static class SeriesNames
     }
 
     public static bool IsTargetLabel(string name) => name is NodeLabel or InstanceLabel or JobLabel;
+
+    /// <summary>Removes the suffix, such as <c>#2</c>, that distinguishes the replicas of a Kubernetes workload on one node.</summary>
+    public static string RemoveReplicaSuffix(string name) =>
+        name.IndexOf('#', StringComparison.Ordinal) is > 0 and var i ? name[..i] : name;
 
     /// <summary>Creates the labels of a series, without those of its node.</summary>
     public static LabelSet CreateLabels(string name, IEnumerable<KeyValuePair<string, string>> attributes, string job = HostJob)

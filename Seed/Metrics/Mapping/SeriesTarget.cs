@@ -8,6 +8,9 @@ internal sealed class SeriesTarget
     /// <summary>How long an agent that was stopped cleanly is assumed to be restarting.</summary>
     public const long RestartGraceMs = 90_000;
 
+    /// <summary>Only Kubernetes nodes have several instances, so that an instance matcher rules out other nodes without a scan.</summary>
+    private readonly bool _hasReplicas;
+
     public SeriesTarget(string nodeId, string name, IEnumerable<KeyValuePair<string, string>> nodeLabels)
     {
         NodeId = nodeId;
@@ -23,6 +26,7 @@ internal sealed class SeriesTarget
         }
 
         Labels = LabelSet.Create(labels);
+        _hasReplicas = labels.ContainsKey("kubernetes_node");
     }
 
     public string NodeId { get; }
@@ -81,12 +85,15 @@ internal sealed class SeriesTarget
 
     public bool IsRestarting(long timeMs) => StopTimesMs.Any(stopMs => stopMs <= timeMs && timeMs < stopMs + RestartGraceMs);
 
+    /// <summary>Returns whether a label has the same value in all series of the node.</summary>
+    public bool IsConstant(string label) => Labels[label].Length > 0 && !(_hasReplicas && label == SeriesNames.InstanceLabel);
+
     /// <summary>Returns false if the node's own labels rule out all of its series.</summary>
     public bool MayMatch(ImmutableArray<LabelMatcher> matchers)
     {
         foreach (var matcher in matchers)
         {
-            if (Labels[matcher.Name] is { Length: > 0 } value && !matcher.Matches(value))
+            if (IsConstant(matcher.Name) && !matcher.Matches(Labels[matcher.Name]))
             {
                 return false;
             }
@@ -109,20 +116,33 @@ internal sealed class SeriesTarget
     }
 
     /// <summary>Returns the value of a label, or an empty string if it is missing.</summary>
-    public string GetLabel(MappedSeries series, string name) => Labels[name] is { Length: > 0 } own ? own
-        : name == series.NodeNameLabel ? Name
-        : name.StartsWith("exported_", StringComparison.Ordinal) ? GetLabels(series)[name]
-        : series.Labels[name];
+    public string GetLabel(MappedSeries series, string name)
+    {
+        if (Labels[name] is { Length: > 0 } own)
+        {
+            return _hasReplicas && name == SeriesNames.InstanceLabel ? own + series.ReplicaSuffix : own;
+        }
+
+        if (name == series.NodeNameLabel)
+        {
+            return Name;
+        }
+
+        return name.StartsWith("exported_", StringComparison.Ordinal) ? GetLabels(series)[name] : series.Labels[name];
+    }
 
     public LabelSet GetLabels(MappedSeries series) => LabelSet.Create(EnumerateLabels(series));
 
     /// <summary>Returns all labels of a series. An attribute that conflicts with a node label gets the <c>exported_</c> prefix.</summary>
     public IEnumerable<KeyValuePair<string, string>> EnumerateLabels(MappedSeries series) =>
     [
-        .. Labels.Pairs,
+        .. series.ReplicaSuffix.Length == 0 ? Labels.Pairs : GetReplicaLabels(series),
         .. series.NodeNameLabel is { } label && Labels[label].Length == 0 ? new[] { KeyValuePair.Create(label, Name) } : [],
         .. series.Labels.Pairs.Select(pair => Labels[pair.Key].Length == 0
             ? pair
             : new(SeriesNames.GetLabelName(pair.Key, name => Labels[name].Length + series.Labels[name].Length > 0), pair.Value)),
     ];
+
+    private ImmutableArray<KeyValuePair<string, string>> GetReplicaLabels(MappedSeries series) =>
+        [.. Labels.Pairs.Select(pair => KeyValuePair.Create(pair.Key, GetLabel(series, pair.Key)))];
 }

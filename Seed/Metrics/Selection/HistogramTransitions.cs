@@ -12,7 +12,7 @@ internal static class HistogramTransitions
     /// <summary>Returns a warning if the series contain both forms of a histogram, or null otherwise.</summary>
     public static string? GetWarning(SeriesSelector selector, IReadOnlyList<Series> series) =>
         selector.RangeMs > 0 && FindHistograms(series).FirstOrDefault() is { Key: var key }
-            ? $"{key.Name} of application {key.Job} on {key.Node} is summed over its labels in part of the range; "
+            ? $"{key.Name} of application {key.Application} on {key.Node} is summed over its labels in part of the range; "
                 + "results are approximate for windows that include the change"
             : null;
 
@@ -44,7 +44,7 @@ internal static class HistogramTransitions
     }
 
     /// <summary>Returns the series indexes of each histogram that has both forms.</summary>
-    private static IEnumerable<IGrouping<(string Name, string Node, string Job), int>> FindHistograms(IReadOnlyList<Series> series)
+    private static IEnumerable<IGrouping<(string Name, string Node, string Application), int>> FindHistograms(IReadOnlyList<Series> series)
     {
         if (!series.Any(s => s.IsLabeledHistogram) || series.All(s => s.IsLabeledHistogram))
         {
@@ -56,8 +56,8 @@ internal static class HistogramTransitions
             .GroupBy(index => GetKey(series[index].Labels))
             .Where(histogram => histogram.DistinctBy(index => series[index].IsLabeledHistogram).Count() > 1);
 
-        static (string Name, string Node, string Job) GetKey(LabelSet labels) =>
-            (labels[LabelSet.NameLabel], labels[SeriesNames.NodeLabel], labels[SeriesNames.JobLabel]);
+        static (string Name, string Node, string Application) GetKey(LabelSet labels) =>
+            (labels[LabelSet.NameLabel], labels[SeriesNames.NodeLabel], labels[SeriesNames.ApplicationLabel]);
     }
 
     /// <summary>Reduces the increase across each gap by the fraction of that gap that the other form covers.</summary>

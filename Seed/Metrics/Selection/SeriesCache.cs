@@ -59,7 +59,7 @@ internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)
     public static Key CreateKey(SeriesScan scan, SeriesTarget target) => new(
         target.NodeId,
         target.Labels,
-        string.Join(',', scan.Matchers.Where(matcher => target.Labels[matcher.Name].Length == 0)),
+        string.Join(',', scan.Matchers.Where(matcher => !target.IsConstant(matcher.Name))),
         scan.Aggregation,
         scan.IsInstant,
         scan.BucketMs,
