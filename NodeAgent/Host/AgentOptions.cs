@@ -86,7 +86,7 @@ internal sealed record AgentOptions(
             Token = GetToken(settings, data.GetAgentDirectory(name)),
             Fingerprint = DetectFingerprint(settings, hostName),
         };
-        return (options with { SavedLabels = joined?.Labels ?? options.SavedLabels }).ResolveClone(defaultName);
+        return (options with { SavedLabels = joined?.Labels ?? options.SavedLabels }).ResolveClone(defaultName).LabelHostName(defaultName);
     }
 
     public static AgentOptions CreateForJoin(MonitorSettings settings, string hostName, HostPort seed, JoinToken token)
@@ -164,6 +164,19 @@ internal sealed record AgentOptions(
         settings.GetBoolean("monitor.agent.detect-clones")
             ? HostFingerprint.Detect(hostName, settings.GetString("monitor.agent.root"))
             : null;
+
+    /// <summary>Shows on the seed that a host was renamed after it had joined by itself, for example by a boot script.</summary>
+    private AgentOptions LabelHostName(string currentName)
+    {
+        const string Label = "hostname";
+        if (Token is null || Name == currentName || Labels.ContainsKey(Label))
+        {
+            return this;
+        }
+
+        var labels = Labels.Add(Label, currentName);
+        return Hosting.Settings.LabelParser.Validate(labels) is null ? this with { Labels = labels } : this;
+    }
 
     /// <summary>Switches to a new node named <paramref name="newName"/> if the agent directory was copied from another host.</summary>
     /// <exception cref="UserError">This host is a clone that cannot join as a new node.</exception>

@@ -44,6 +44,16 @@ public sealed class CloneDetectionTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("web-2", true, "web-2")]
+    [InlineData("web-2", false, null)]
+    [InlineData("web-1", true, null)]
+    public void A_renamed_fleet_host_reports_its_host_name_as_a_label(string hostName, bool hasToken, string? expected)
+    {
+        SetMachine("id-1", "mac-1");
+        Assert.Equal(expected, ReadOptions(hostName, hasToken).Labels.GetValueOrDefault("hostname"));
+    }
+
     [Fact]
     public void A_vm_with_a_new_mac_address_and_uuid_is_a_clone()
     {
