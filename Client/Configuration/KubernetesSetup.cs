@@ -6,6 +6,9 @@ internal static class KubernetesSetup
     public const string ImageNotice =
         "First set your agent image in packaging/kubernetes/kustomization.yaml of the source repository. See docs/kubernetes.md.";
 
+    /// <summary>The label of the reader in reader.yaml, which the default rules select.</summary>
+    public const string ReaderLabel = "kubernetes_reader=true";
+
     /// <summary>Leaves room for the Kubernetes node name within the 63 characters of a node name.</summary>
     private const int MaxClusterNameLength = 30;
 

@@ -42,6 +42,7 @@ internal static class UnmatchedNameWarnings
             .Concat(
                 from key in selector.Labels.Keys
                 from pattern in selector.Labels.Find(key)!.Included
+                where $"{key}={pattern}" != KubernetesSetup.ReaderLabel // A default rule selects it, even in a fleet without Kubernetes.
                 select ForLabel(subjectKind, key, pattern, subjects.Select(s => getLabels(s).GetValueOrDefault(key, ""))))
             .OfType<string>();
 

@@ -11,7 +11,8 @@ internal static class KubernetesObjects
 
     public static bool IsMetric(string? name) => name is not null && name.StartsWith("kubernetes.", StringComparison.Ordinal);
 
-    public static bool IsCluster(WorkloadLine line) => line.Kubernetes?.Kind == ClusterKind;
+    /// <summary>The workloads of an operator can have the same kind, but they have a namespace.</summary>
+    public static bool IsCluster(WorkloadLine line) => line.Kubernetes is { Kind: ClusterKind, Namespace: "" };
 
     /// <summary>Returns the workload or Kubernetes node that an alert is about, or null for other alerts.</summary>
     public static string? GetName(AlertInfo? alert) => alert is not null && IsMetric(alert.Metric) ? GetObjectName(alert.Attributes) : null;

@@ -4,6 +4,9 @@ using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Applications;
 using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
@@ -167,13 +170,31 @@ internal static class AgentCommand
         Func<ApplicationSettings, AssignedTargets>? createAssignedTargets = null)
     {
         var applications = ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types);
-        var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable);
-        var pods = settings.GetOptionalString(PodDiscovery.ConfigKey) is { } nodeName ? PodDiscovery.Create(nodeName, context) : null;
+        var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable)
+        {
+            ScrapeBudget = new ScrapeBudget(
+                settings.GetInt32(ScrapeBudget.ConfigKey, ScrapeBudget.DefaultSharedSeries, ScrapeBudget.MaxSeriesPerNode)),
+        };
+        var pods = settings.GetOptionalString(NodePods.ConfigKey) is { } nodeName ? PodDiscovery.Create(nodeName, context) : null;
         var discovery = settings.GetBoolean(ApplicationDiscovery.ConfigKey) && applications.IsEnabled && machine is LinuxMachine linux
             ? ApplicationDiscovery.Create(
                 applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes, pods)
             : null;
         return new ApplicationCollector(applications, context, discovery) { AssignedTargets = createAssignedTargets?.Invoke(applications) };
+    }
+
+    /// <summary>Returns no collector outside Kubernetes.</summary>
+    private static ICollector[] CreateVolumeCollectors(MonitorSettings settings, TimeProvider timeProvider, TrustedRootStore trustedRoots)
+    {
+        if (settings.GetOptionalString(NodePods.ConfigKey) is not { } nodeName)
+        {
+            return [];
+        }
+
+        var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable);
+        var port = settings.GetInt32(VolumeReader.PortKey, 1, IPEndPoint.MaxPort);
+        var reader = new VolumeReader(nodeName, port, settings.GetStrings(VolumeReader.IgnoredClaimsKey), context);
+        return [new VolumeClaimCollector(reader)];
     }
 
     /// <summary>
@@ -226,7 +247,10 @@ internal static class AgentCommand
         var logRules = new LogRuleCollector(helper, Path.Combine(directory, "log-rules"), timeProvider);
         var cloneWarning = new CloneWarningCollector(directory, isEnabled: options.Fingerprint is not null);
         ICollector[] additionalCollectors =
-            [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider), applications, logRules, cloneWarning];
+        [
+            new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider), applications, logRules, cloneWarning,
+            .. CreateVolumeCollectors(options.Settings, timeProvider, trustedRoots),
+        ];
         var source = new CollectorSet(
             CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
 

@@ -68,7 +68,8 @@ internal sealed class ChurnGuard
     private static bool IsFailureMetric(string name) => name is "application.up" or "systemd.unit.failed" or "systemd.unit.crashes"
         or "container.oom_kills" or "container.restarts" or "container.crashed" or "container.unhealthy"
         or "kubernetes.workload.unavailable" or "kubernetes.workload.pods_pending" or "kubernetes.workload.rollout_stuck"
-        or "kubernetes.job.failed" or "kubernetes.node.not_ready" or "kubernetes.reason";
+        or "kubernetes.job.failed" or "kubernetes.node.not_ready" or "kubernetes.reason"
+        or "kubernetes.workload.stalled" or "kubernetes.node.degraded";
 
     private bool TryUseReserve(string metric, int newSeriesCount)
     {

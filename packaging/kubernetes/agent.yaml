@@ -12,6 +12,15 @@ spec:
     spec:
       serviceAccountName: clustermonitor-agent
       nodeSelector: {kubernetes.io/os: linux}
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              # Fargate and virtual nodes cannot run DaemonSet pods, and a pending pod would block rollouts.
+              - matchExpressions:
+                  - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+                  - {key: type, operator: NotIn, values: [virtual-kubelet]}
+      priorityClassName: clustermonitor
       tolerations: [{operator: Exists}]
       hostPID: true
       hostNetwork: true
@@ -60,6 +69,8 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+            # The runtime's default profile denies D-Bus on Ubuntu, so systemd units could not be read. Requires Kubernetes 1.30.
+            appArmorProfile: {type: Unconfined}
           volumeMounts:
             - {name: host, mountPath: /host, readOnly: true, mountPropagation: HostToContainer}
             - {name: data, mountPath: /var/lib/clustermonitor}

@@ -3,7 +3,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: clustermonitor
-resources: [namespace.yaml, rbac.yaml, agent.yaml, reader.yaml]
+resources: [namespace.yaml, rbac.yaml, priority.yaml, agent.yaml, reader.yaml]
 
 # Set these to the image that you built from packaging/container/Containerfile.
 images:

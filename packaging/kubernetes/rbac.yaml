@@ -27,6 +27,8 @@ kind: ClusterRole
 metadata: {name: clustermonitor-agent}
 rules:
   - {apiGroups: [""], resources: [pods], verbs: [list]}
+  # Allows only the kubelet's usage statistics, which include volumes.
+  - {apiGroups: [""], resources: [nodes/stats], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

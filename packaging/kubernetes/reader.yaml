@@ -13,6 +13,7 @@ spec:
     spec:
       serviceAccountName: clustermonitor-reader
       nodeSelector: {kubernetes.io/os: linux}
+      priorityClassName: clustermonitor
       # By default, a pod stays on a failed node for 5 minutes.
       tolerations:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
@@ -28,7 +29,8 @@ spec:
         - name: reader
           image: clustermonitor-agent
           # With ephemeral=false, a missing reader raises an alert even if the token is ephemeral.
-          command: [clustermonitor, agent, run, --name, $(CLUSTER)-reader, --label, cluster=$(CLUSTER), --label, ephemeral=false]
+          command: [clustermonitor, agent, run, --name, $(CLUSTER)-reader]
+          args: [--label, cluster=$(CLUSTER), --label, ephemeral=false, --label, kubernetes_reader=true]
           env:
             - {name: CLUSTER, valueFrom: {secretKeyRef: {name: clustermonitor, key: cluster}}}
             - {name: MONITOR_AGENT_SEEDS, valueFrom: {secretKeyRef: {name: clustermonitor, key: seeds}}}

@@ -41,6 +41,7 @@ create_worker_disk() {
     write hostname <<<worker-1
     write hosts <<<'127.0.0.1 localhost worker-1'
     write resolv.conf <<<''
+    write fstab <<<'tmpfs /mnt/volume tmpfs size=4m 0 0'
     write sysctl.d/forward.conf <<<'net.ipv4.ip_forward = 1'
     write systemd/network/eth0.network <<END
 [Match]

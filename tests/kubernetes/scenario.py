@@ -28,6 +28,7 @@ FAILURES = [
     ("kubernetes-pods-pending", "(standalone)"),
     ("kubernetes-workload-unavailable", "web"),
     ("kubernetes-job-failed", "backup"),
+    ("filesystem-full", "shop/data"),
 ]
 
 # Keyed by receiver, kind, rule and subject.
@@ -38,7 +39,8 @@ class WebhookHandler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         for alert in body["alerts"]:
-            subject = alert["attributes"].get("workload") or alert["attributes"].get("container") or alert["node"]
+            attributes = alert["attributes"]
+            subject = attributes.get("workload") or attributes.get("container") or attributes.get("mountpoint") or alert["node"]
             notifications[body["receiver"], body["kind"], alert["rule"], subject] += 1
             log(f"      {body['receiver']}: {body['kind']} {alert['rule']}: {alert['text']}")
         self.send_response_only(204)
@@ -118,9 +120,10 @@ def break_and_repair_workloads() -> None:
     wait_until("each failure notifies", lambda: all(notifications[("shop", "firing", *failure)] for failure in FAILURES))
     kubectl("-n shop delete pod/broken pod/unschedulable job/backup --wait=false")
     kubectl("-n shop exec deployment/web -c web -- touch /tmp/ready")
-    workload_failures = [failure for failure in FAILURES if failure[0].startswith("kubernetes-")]
+    kubectl("-n shop exec writer -- rm /data/fill")
+    workload_failures = [failure for failure in FAILURES if not failure[0].startswith("container-")]
     wait_until("the workloads recover", lambda: all(notifications[("shop", "resolved", *failure)] for failure in workload_failures))
-    kubectl("-n shop delete deployment/web")
+    kubectl("-n shop delete deployment/web pod/writer")
 
 
 def move_and_stop_reader() -> None:

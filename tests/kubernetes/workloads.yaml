@@ -1,4 +1,4 @@
-# Six common failures. The pods use the host network, which is much faster to set up under emulation.
+# Seven common failures. The pods use the host network, which is much faster to set up under emulation.
 apiVersion: v1
 kind: Pod
 metadata: {name: broken}
@@ -51,3 +51,38 @@ spec:
       restartPolicy: Never
       containers:
         - {name: backup, image: "localhost/workload:1", command: [sh, -c, "sleep 5; exit 3"]}
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: data}
+spec:
+  capacity: {storage: 4Mi}
+  accessModes: [ReadWriteOnce]
+  local: {path: /mnt/volume}
+  nodeAffinity:
+    required:
+      nodeSelectorTerms:
+        - matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [worker-1]}]
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data}
+spec:
+  volumeName: data
+  storageClassName: ""
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 4Mi}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: writer}
+spec:
+  hostNetwork: true
+  terminationGracePeriodSeconds: 1
+  containers:
+    - name: writer
+      image: localhost/workload:1
+      command: [sh, -c, "dd if=/dev/zero of=/data/fill bs=64k; exec /pause"]
+      volumeMounts: [{name: data, mountPath: /data}]
+  volumes:
+    - {name: data, persistentVolumeClaim: {claimName: data}}

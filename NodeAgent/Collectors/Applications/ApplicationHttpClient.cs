@@ -123,6 +123,8 @@ internal sealed class ApplicationHttpClient : IDisposable
                 $"{reason}; check the credentials of the scrape target and the server's access rules"),
             401 or 403 when _target.Process is null => ApplicationStatus.LoginRefused(
                 $"{reason}; check the credentials in agent.conf and the server's access rules"),
+            401 or 403 when _target.Process.Pod is not null => ApplicationStatus.NeedsSetup(
+                $"{reason}; pods are scraped without credentials, so annotate a port that requires none or remove prometheus.io/scrape"),
             401 or 403 => ApplicationStatus.NeedsSetup(
                 $"{reason}; add the credentials to agent.conf and restart the agent",
                 _target.FormatConfig($"{response.RequestMessage?.RequestUri}", "user = USER", "password = \"file:/PATH\"")),

@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Custom;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
@@ -23,6 +24,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     // Frequent failed logins fill the server log and can lock the account.
     private readonly RetryBackoff _loginBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
     private readonly RetryBackoff _setupBackoff = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(1));
+    private readonly string? _namespace = ContainerNameResolver.GetNamespace(target.Process?.Container);
     private IApplicationReader? _reader;
     private bool _hasResponded = target.HasResponded;
     private double _uptimeSeconds = double.NaN;
@@ -63,6 +65,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
         var pollTime = new ReadingTime((long)context.Time.GetElapsedTime(0).TotalMilliseconds);
         var values = reading.Values.Select(v => v with
         {
+            Metric = AddNamespace(v.Metric),
             ReadAt = (v.ReadAt == default ? pollTime : v.ReadAt) with { Generation = _generation },
         });
         var interval = GetDelay(reading, TimeSpan.Zero);
@@ -77,6 +80,19 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     {
         _reader?.Dispose();
         _reader = null;
+    }
+
+    /// <summary>A series keeps its own namespace label, which describes another object, as in kube-state-metrics.</summary>
+    private MetricDescriptor AddNamespace(MetricDescriptor metric)
+    {
+        const string Key = "namespace";
+        if (_namespace is null || metric.Attribute(Key) is not null || metric.Attributes.Length >= OpenMetricsParser.MaxLabels)
+        {
+            return metric;
+        }
+
+        var index = metric.Attributes.Count(attribute => string.CompareOrdinal(attribute.Key, Key) < 0);
+        return metric with { Attributes = metric.Attributes.Insert(index, KeyValuePair.Create(Key, _namespace)) };
     }
 
     private TimeSpan GetDelay(ApplicationReading reading, TimeSpan retryDelay) =>

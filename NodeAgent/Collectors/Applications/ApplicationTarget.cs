@@ -40,6 +40,9 @@ internal sealed record ApplicationTarget(string Name, ApplicationType Type, Immu
     /// <summary>Gets the configured series limit, or null to use the default.</summary>
     public int? MaxSeries { get; init; }
 
+    /// <summary>Gets the series limit from a pod's annotation. A pod still shares the node's limit, so it cannot displace others.</summary>
+    public int? MaxSharedSeries { get; init; }
+
     /// <summary>Gets the result of <see cref="ApplicationType.ReadOptions"/>, or null for a discovered application.</summary>
     public object? Options { get; init; }
 

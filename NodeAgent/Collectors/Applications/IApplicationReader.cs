@@ -21,7 +21,7 @@ internal interface IApplicationReader : IDisposable
 internal sealed record ApplicationContext(
     string Root, TimeProvider Time, TrustedRootStore TrustedRoots, Func<string, string?> GetEnvironmentVariable)
 {
-    public ScrapeBudget ScrapeBudget { get; } = new();
+    public ScrapeBudget ScrapeBudget { get; init; } = new();
 
     /// <summary>Gets the directory in which the kubelet mounts the credentials of a pod.</summary>
     public string ServiceAccountDirectory { get; init; } = "/var/run/secrets/kubernetes.io/serviceaccount";

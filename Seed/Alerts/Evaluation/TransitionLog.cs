@@ -25,6 +25,8 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
             "kubernetes.workload.unavailable" => "unavailable",
             "kubernetes.workload.rollout_stuck" => "stuck",
             "kubernetes.workload.pods_pending" => "pending",
+            "kubernetes.workload.stalled" => "stalled",
+            "kubernetes.node.degraded" => "degraded",
             "kubernetes.job.failed" => "failed",
             "kubernetes.node.not_ready" => "not ready",
             _ => null,

@@ -85,6 +85,13 @@ public sealed class CgroupTests : IDisposable
         Assert.Equal(expected, ContainerNameResolver.RemoveSwarmTaskId(name));
 
     [Fact]
+    public void Finds_containers_below_the_service_of_a_k3s_worker()
+    {
+        WriteCgroupV2($"system.slice/k3s-agent.service/kubepods/besteffort/podab-c1/{ContainerIdA}", 1);
+        Assert.Single(new CgroupTree($"{_tree.Root}/sys").Find());
+    }
+
+    [Fact]
     public void Reads_cgroup_v2_with_the_same_values_as_docker_stats()
     {
         AddBlockDevices("8:0/device", "253:0/slaves/sda");

@@ -1,4 +1,6 @@
+using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
@@ -16,6 +18,7 @@ public sealed class KubernetesRuleTests
     [InlineData("has unavailable replicas", "workload.unavailable", "workload.pods_pending", "workload.rollout_stuck")]
     [InlineData("has pending pods", "workload.pods_pending", "workload.rollout_stuck")]
     [InlineData("has a stuck rollout", "workload.rollout_stuck")]
+    [InlineData("is stalled", "workload.stalled")]
     [InlineData("failed", "job.failed")]
     public void A_failure_notifies_once_and_resolves_even_if_its_reason_changes(string description, params string[] flags)
     {
@@ -70,6 +73,48 @@ public sealed class KubernetesRuleTests
 
         _scenario.SetNodeState("worker", AvailabilityUp).Advance(100);
         Assert.Equal(3, _scenario.Notifications.Count);
+    }
+
+    [Fact]
+    public void A_reader_has_five_minutes_to_move_after_its_node_fails()
+    {
+        _scenario.AddNode("reader", ("kubernetes_reader", "true"));
+        _scenario.SetNodeState("reader", AvailabilityUnreachable).Advance(290);
+        Assert.Empty(_scenario.Notifications);
+
+        Assert.Equal("node-unreachable", Assert.Single(_scenario.Advance(20).EngineState.OpenAlerts.Values).Rule);
+    }
+
+    [Fact]
+    public void The_override_for_the_reader_causes_no_warning_without_Kubernetes() =>
+        Assert.Empty(new UnmatchedNameFinder(DefaultRules.RuleSet, []).FindInRules());
+
+    [Fact]
+    public void A_degraded_node_is_a_warning_with_its_reason()
+    {
+        _scenario.SetMetrics(
+            "a",
+            (CreateMetric("kubernetes.reason", ("kubernetes_node", "w1"), ("reason", "DiskPressure")), 1),
+            (CreateMetric("kubernetes.node.degraded", ("kubernetes_node", "w1")), 1));
+
+        var alert = _scenario.Advance(70).GetAlert("a1");
+
+        Assert.Equal((Severity.Warning, "a: Kubernetes node w1 is degraded: DiskPressure"), (alert.Severity, alert.Text));
+    }
+
+    [Fact]
+    public void Pods_that_exceed_a_series_limit_share_one_alert()
+    {
+        const string Omitted = "application.series.omitted";
+        _scenario.SetMetrics(
+            "a",
+            (CreateMetric(Omitted, ("application", "shop/web"), ("namespace", "shop")), 5),
+            (CreateMetric(Omitted, ("application", "ci/runner"), ("namespace", "ci")), 5),
+            (CreateMetric(Omitted, ("application", "etcd")), 5));
+
+        Assert.Equal(
+            ["application-series-omitted", "kubernetes-pod-series-omitted"],
+            _scenario.Advance(40).EngineState.OpenAlerts.Values.Select(alert => alert.Rule).Order(StringComparer.Ordinal));
     }
 
     [Fact]

@@ -12,8 +12,8 @@ internal sealed record DiscoveredPod(string Uid, bool IsExpectedUp);
 /// <param name="listPods">Returns the targets from <see cref="ParsePod"/> for all pods.</param>
 internal sealed class PodDiscovery(Func<CancellationToken, Task<List<ApplicationTarget>>> listPods, TimeProvider time)
 {
-    public const string ConfigKey = "monitor.agent.kubernetes-node";
     public const string KeepAnnotation = "clustermonitor/keep";
+    public const string MaxSeriesAnnotation = "clustermonitor/max-series";
 
     /// <summary>Allows two endpoints per pod at the kubelet's default limit of 110 pods.</summary>
     public const int MaxTargets = 220;
@@ -22,7 +22,7 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
     private const string PathAnnotation = "prometheus.io/path";
     private const string SchemeAnnotation = "prometheus.io/scheme";
 
-    private static readonly string[] Annotations = ["prometheus.io/scrape", SchemeAnnotation, KeepAnnotation];
+    private static readonly string[] Annotations = ["prometheus.io/scrape", SchemeAnnotation, KeepAnnotation, MaxSeriesAnnotation];
 
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(20);
 
@@ -42,21 +42,17 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
 
     public static PodDiscovery Create(string nodeName, ApplicationContext context)
     {
-        // With resourceVersion=0, the API server uses its cache, which is indexed by node, instead of reading every pod from etcd.
-        var query = $"fieldSelector={Uri.EscapeDataString($"spec.nodeName={nodeName}")}&resourceVersion=0";
         return new PodDiscovery(ListAsync, context.Time);
 
         async Task<List<ApplicationTarget>> ListAsync(CancellationToken cancellationToken)
         {
-            using var client = KubernetesClient.CreateInCluster(context) ?? throw new ApplicationStatusException(
-                ApplicationStatus.NeedsSetup($"{KubernetesClient.NotInPodMessage}; run the agent in a pod, or unset {ConfigKey}"));
             var now = context.Time.GetUtcNow();
-            var pods = await client.ListAsync("api/v1/pods", query, pod => ParsePod(pod, now), cancellationToken).ConfigureAwait(false);
+            var pods = await NodePods.ListAsync(nodeName, context, pod => ParsePod(pod, now), cancellationToken).ConfigureAwait(false);
             return [.. pods.SelectMany(targets => targets)];
         }
     }
 
-    /// <summary>Returns a target for each port to scrape, and one without an address if the port selection has an error.</summary>
+    /// <summary>Returns a target for each port to scrape, and one without an address if an annotation is invalid.</summary>
     public static List<ApplicationTarget> ParsePod(JsonElement pod, DateTimeOffset now)
     {
         var metadata = pod.Get("metadata");
@@ -79,6 +75,12 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
         };
         var defaultPort = annotations[SchemeAnnotation] == Uri.UriSchemeHttps ? 443 : 80;
         var (ports, error) = PodPortSelector.Select(pod, defaultPort);
+        var maxSeries = ParseMaxSeries(annotations[MaxSeriesAnnotation]);
+        if (maxSeries is null && annotations[MaxSeriesAnnotation].Length > 0)
+        {
+            error ??= $"the {MaxSeriesAnnotation} annotation must be a number from 1 to {ApplicationSettings.MaxTotalSeriesLimit}";
+        }
+
         var targets = new List<ApplicationTarget>();
         foreach (var port in ports)
         {
@@ -87,6 +89,7 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
             targets.Add(new ApplicationTarget(targetName, PrometheusReader.Type, [new ApplicationAddress(address.ToString(), port)])
             {
                 Options = new FamilyFilter([.. patterns]),
+                MaxSharedSeries = maxSeries,
                 Process = process,
             });
         }
@@ -130,6 +133,11 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
         Error = found.Count > MaxTargets ? $"annotated pods have {found.Count} endpoints, but only {MaxTargets} are scraped" : null;
         Targets = AssignNames(found, reservedNames);
     }
+
+    private static int? ParseMaxSeries(string text) =>
+        int.TryParse(text, CultureInfo.InvariantCulture, out var count) && count is > 0 and <= ApplicationSettings.MaxTotalSeriesLimit
+            ? count
+            : null;
 
     private static string FormatName(string workload, string suffix = "") =>
         NameSanitizer.Sanitize(workload, ApplicationSettings.MaxNameLength - suffix.Length) + suffix;

@@ -36,6 +36,12 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public int Available { get; init; } = -1;
 
+    /// <summary>Gets whether the replica counts come from the pods. Such a workload is known only while it has a problem.</summary>
+    public bool IsInferred { get; init; }
+
+    /// <summary>Gets or sets the description of a temporary state that has exceeded its time limit, or an empty string.</summary>
+    public string StallReason { get; set; } = "";
+
     public bool IsMissingReplicas => Available < Desired;
 
     public long Generation { get; init; }
@@ -72,7 +78,13 @@ internal sealed class ClusterObject(ObjectKey key, string state)
     public bool NeedsEvents => HasJobWithoutPods || (HasRecreationLoop && !HasEvictionLoop)
         || (Key.Kind is ObjectKey.StatefulSet or ObjectKey.DaemonSet && NeedsPods && Pods is null or { Health: PodHealth.Ready });
 
-    /// <summary>Gets or sets the text of the latest FailedCreate or Evicted event, or the error from listing events.</summary>
+    /// <summary>Gets the name of a pod whose problem only its events can explain, or null.</summary>
+    public string? UnexplainedPod => NeedsEvents ? null : StuckPod ?? Pods?.UnexplainedPod;
+
+    /// <summary>Gets or sets the name of a pod that is stuck terminating.</summary>
+    public string? StuckPod { get; set; }
+
+    /// <summary>Gets or sets the text of the latest warning event, or the error from listing events.</summary>
     public string EventReason { get; set; } = "";
 
     public DateTimeOffset EventTime { get; set; }
@@ -86,6 +98,15 @@ internal sealed class ClusterObject(ObjectKey key, string state)
     public DateTimeOffset CreationTime { get; set; }
 
     public DateTimeOffset? LastScheduleTime { get; set; }
+
+    /// <summary>Gets or sets whether the concurrency policy of a CronJob is Forbid.</summary>
+    public bool ForbidsConcurrentRuns { get; set; }
+
+    /// <summary>Gets or sets how long a run of a CronJob may last, or null if there is no limit.</summary>
+    public TimeSpan? MaxRunTime { get; set; }
+
+    /// <summary>Gets or sets the latest run of a CronJob that has exceeded <see cref="MaxRunTime"/>.</summary>
+    public (string Job, DateTimeOffset StartTime)? OverdueRun { get; set; }
 
     /// <summary>Gets or sets the schedule time of an ended run whose result was checked before its TTL could expire.</summary>
     public DateTimeOffset? CheckedScheduleTime { get; set; }
@@ -117,6 +138,15 @@ internal sealed class ClusterObject(ObjectKey key, string state)
             LastFinishTime = time;
             HasJobFailed = hasFailed;
             Reason = reason;
+        }
+    }
+
+    /// <summary>Reports an overdue run, unless later runs finish in spite of it.</summary>
+    public void DetectHungRun()
+    {
+        if (OverdueRun is { } run && MaxRunTime is { } limit && (ForbidsConcurrentRuns || LastFinishTime < run.StartTime))
+        {
+            StallReason = $"Job {run.Job} has been running for over {limit.TotalHours} hours; delete it, or set activeDeadlineSeconds";
         }
     }
 

@@ -21,9 +21,6 @@ internal sealed class ClusterSnapshot(
 
     private const string PendingQuery = "fieldSelector=status.phase%3DPending";
 
-    /// <summary>Controllers retry at least every 1,000 s, so an older event describes a problem that has ended.</summary>
-    private static readonly TimeSpan MaxEventAge = TimeSpan.FromMinutes(20);
-
     /// <summary>The longest time that the Job controller waits before it replaces a failed pod.</summary>
     private static readonly TimeSpan MaxJobBackoff = TimeSpan.FromMinutes(10);
 
@@ -31,10 +28,13 @@ internal sealed class ClusterSnapshot(
     private readonly Dictionary<ObjectKey, ClusterObject> _cronJobsByActiveJob = [];
     private readonly Dictionary<string, string> _namespaceNames = [];
     private ILookup<(string Namespace, string Prefix), ClusterObject>? _workloadsByPodPrefix;
+    private PodGroups? _podGroups;
 
     public IReadOnlyCollection<ClusterObject> Objects => _objects.Values;
 
     public IReadOnlyDictionary<string, int> PendingPodsByNamespace { get; private set; } = ImmutableDictionary<string, int>.Empty;
+
+    private PodGroups PodGroups => _podGroups ??= new PodGroups(client, IsNodeReady);
 
     public async Task LoadAsync(CancellationToken cancellationToken)
     {
@@ -70,7 +70,20 @@ internal sealed class ClusterSnapshot(
         foreach (var item in Objects)
         {
             item.DetectReplacedRuns(previousJobs?.GetValueOrDefault(item.Key));
+            item.DetectHungRun();
         }
+    }
+
+    /// <summary>Adds the workloads of other controllers that have unready pods, and marks pods that are stuck terminating.</summary>
+    public async Task ScanPodsAsync(PodScanner scanner, TimeSpan elapsed, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await scanner.UpdateAsync(PodGroups, elapsed, timeout, cancellationToken).ConfigureAwait(false);
+        foreach (var group in PodGroups.Affected)
+        {
+            AddPodGroup(group);
+        }
+
+        KubernetesClient.EnsureWithinLimit(_objects.Count, "workloads and nodes");
     }
 
     public async Task DetectFailuresFromEventsAsync(TimeSpan elapsed, TimeSpan timeout, CancellationToken cancellationToken)
@@ -88,17 +101,6 @@ internal sealed class ClusterSnapshot(
                 workload.HasEvictionLoop = true;
                 workload.Reason = $"pods are repeatedly evicted; {reason}";
             }
-        }
-    }
-
-    public async Task LoadEventsAsync(IEnumerable<ClusterObject> workloads, CancellationToken cancellationToken)
-    {
-        foreach (var group in workloads.GroupBy(workload => workload.HasRecreationLoop ? "Evicted" : "FailedCreate"))
-        {
-            var namespaces = group.Select(workload => workload.Key.Namespace).Distinct().ToList();
-            var path = namespaces.Count == 1 ? $"api/v1/namespaces/{Uri.EscapeDataString(namespaces[0])}/events" : "api/v1/events";
-            await client.ForEachAsync(path, $"fieldSelector=type%3DWarning,reason%3D{group.Key}", AddEvent, cancellationToken)
-                .ConfigureAwait(false);
         }
     }
 
@@ -136,15 +138,39 @@ internal sealed class ClusterSnapshot(
         return matches.Count == 1 ? matches[0] : null;
     }
 
-    private void AddEvent(JsonElement item)
+    private bool IsNodeReady(string name) => FindNode(name) is { IsNodeNotReady: false };
+
+    private ClusterObject? FindNode(string name) => _objects.GetValueOrDefault(new ObjectKey("", ObjectKey.Node, name));
+
+    private void AddPodGroup(PodGroup group)
     {
-        var key = ObjectParser.GetInvolvedKey(item);
-        var workload = key.Kind == "Pod" ? FindWorkloadByPodName(key) : FindWorkload(key);
-        var time = item.GetTime("lastTimestamp") ?? default;
-        if (workload is { NeedsEvents: true } && time > workload.EventTime && client.ServerTime - time < MaxEventAge)
+        var key = group.Owner.Key;
+        if (!group.Owner.IsListed)
         {
-            workload.EventTime = time;
-            workload.EventReason = item.FormatReason(KubernetesReader.MaxReasonLength);
+            var inferred = new ClusterObject(key, "progressing")
+            {
+                IsInferred = true,
+                Desired = group.ReadinessByPod.Count,
+                Available = group.ReadinessByPod.Values.Count(isReady => isReady),
+                ProgressDeadline = ClusterObject.DefaultProgressDeadline,
+            };
+            _objects.TryAdd(key, inferred);
+        }
+
+        if (FindWorkload(key) is not { } workload)
+        {
+            return;
+        }
+
+        foreach (var pod in group.UnreadyPods)
+        {
+            AddPod(workload, pod);
+        }
+
+        if (group.StuckPod is { } name)
+        {
+            workload.StuckPod = name;
+            workload.StallReason = $"pod {name} has been terminating for over {PodGroups.MaxTerminationTime.TotalMinutes} minutes";
         }
     }
 
@@ -156,6 +182,8 @@ internal sealed class ClusterSnapshot(
         cronJob.RecordRun(item.Get("status").GetTime("lastSuccessfulTime"), hasFailed: false, reason: "");
         cronJob.CreationTime = item.Get("metadata").GetTime("creationTimestamp") ?? default;
         cronJob.ReplacesRuns = item.Get("spec").GetText("concurrencyPolicy") == "Replace";
+        cronJob.ForbidsConcurrentRuns = item.Get("spec").GetText("concurrencyPolicy") == "Forbid";
+        cronJob.MaxRunTime = CronJobLimits.GetMaxRunTime(item.Get("spec"));
         cronJob.LastScheduleTime = item.Get("status").GetTime("lastScheduleTime");
         if (previousJobs is null)
         {
@@ -231,6 +259,12 @@ internal sealed class ClusterSnapshot(
         {
             cronJob.State = state;
             DetectMissingPods(cronJob, item);
+            var startTime = item.Get("status").GetTime("startTime");
+            if (state == "running" && startTime is { } start && client.ServerTime - start > cronJob.MaxRunTime)
+            {
+                cronJob.OverdueRun = (key.Name, start);
+            }
+
             _cronJobsByActiveJob[key] = cronJob;
             KubernetesClient.EnsureWithinLimit(_cronJobsByActiveJob.Count, "active jobs");
         }
@@ -275,7 +309,7 @@ internal sealed class ClusterSnapshot(
         {
             AddPod(workload, pod);
         }
-        else if (PodState.Parse(pod, workload: null, node: null, client.ServerTime) is { Health: PodHealth.Pending })
+        else if (!PodGroups.Add(pod) && PodState.Parse(pod, workload: null, node: null, client.ServerTime) is { Health: PodHealth.Pending })
         {
             var key = ObjectKey.ForStandalonePods(podKey.Namespace);
             _objects.TryAdd(key, new ClusterObject(key, "progressing"));
@@ -298,7 +332,7 @@ internal sealed class ClusterSnapshot(
     private void AddPod(ClusterObject workload, JsonElement pod, string reasonSuffix = "")
     {
         var nodeName = pod.Get("spec").GetText("nodeName");
-        var node = _objects.GetValueOrDefault(new ObjectKey("", ObjectKey.Node, nodeName));
+        var node = FindNode(nodeName);
         if (PodState.Parse(pod, workload, node, client.ServerTime) is not { } state)
         {
             return;
@@ -330,22 +364,9 @@ internal sealed class ClusterSnapshot(
             state = new PodState(PodHealth.NotReady, $"a pod is repeatedly evicted or deleted on node {nodeName}");
         }
 
-        workload.Pods.Add(state with { Reason = state.Reason + reasonSuffix }, creationTime);
+        workload.Pods.Add(state, creationTime, metadata.GetText("name"), reasonSuffix);
     }
 
-    private ClusterObject? FindWorkload(JsonElement pod)
-    {
-        var metadata = pod.Get("metadata");
-        var owner = pod.GetController();
-        var key = new ObjectKey(metadata.GetText("namespace"), owner.GetText("kind"), owner.GetText("name"));
-
-        // A Deployment names its ReplicaSets NAME-HASH, so the ReplicaSets do not have to be listed.
-        var suffix = $"-{metadata.Get("labels").GetText("pod-template-hash")}";
-        if (key.Kind == "ReplicaSet" && key.Name.EndsWith(suffix, StringComparison.Ordinal))
-        {
-            key = key with { Kind = ObjectKey.Deployment, Name = key.Name[..^suffix.Length] };
-        }
-
-        return FindWorkload(key);
-    }
+    private ClusterObject? FindWorkload(JsonElement pod) =>
+        PodOwner.Parse(pod) is { IsListed: true } owner ? FindWorkload(owner.Key) : null;
 }

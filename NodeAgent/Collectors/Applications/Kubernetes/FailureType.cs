@@ -22,7 +22,11 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
         new("kubernetes.workload.unavailable", "unavailable", GetUnavailableDelay),
         new("kubernetes.workload.pods_pending", "pods pending", (item, _) => GetPendingDelay(item)),
         new("kubernetes.workload.rollout_stuck", "rollout stuck", GetRolloutDelay),
+        new("kubernetes.workload.stalled", "stalled", (item, _) => item.Key.Kind == ObjectKey.Node ? null : GetStallDelay(item)),
+        new("kubernetes.node.degraded", "degraded", (item, _) => item.Key.Kind == ObjectKey.Node ? GetStallDelay(item) : null),
     ];
+
+    private static TimeSpan? GetStallDelay(ClusterObject item) => item.StallReason.Length > 0 ? DefaultDelay : null;
 
     private static TimeSpan? GetJobDelay(ClusterObject job)
     {

@@ -24,6 +24,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     private readonly PodRecreationTracker _recreations = new();
     private readonly IdleJobTracker _idleJobs = new();
     private EventTracker? _events;
+    private PodScanner? _podScanner;
     private TimeSpan? _unreadableSince;
     private Dictionary<ObjectKey, ReportedReason> _reasons = [];
     private Dictionary<ObjectKey, ClusterObject>? _previousJobs;
@@ -45,10 +46,12 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         }
 
         _events ??= new EventTracker(_client);
+        _podScanner ??= new PodScanner(_client);
         var cluster = new ClusterSnapshot(_client, _previousJobs, _recreations, _idleJobs, _events);
         try
         {
             await cluster.LoadAsync(cancellationToken).ConfigureAwait(false);
+            await cluster.ScanPodsAsync(_podScanner, elapsed, GetRemainingTime(elapsed) / 2, cancellationToken).ConfigureAwait(false);
             await cluster.DetectFailuresFromEventsAsync(elapsed, GetRemainingTime(elapsed) / 2, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (ApplicationStatus.FromException(e) is { State: ApplicationState.ApplicationLoginRefused } status)
@@ -84,6 +87,13 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
                     + "or 1.5 MiB of names and labels; replica counts are omitted before failures",
             };
         }
+        else if (_podScanner.Error.Length > 0)
+        {
+            reading.Status = ApplicationStatus.Ok with
+            {
+                Message = $"cannot list all pods ({_podScanner.Error}), so some unready and terminating pods are not detected",
+            };
+        }
         else if (_events.Error.Length > 0)
         {
             reading.Status = ApplicationStatus.Ok with
@@ -101,6 +111,11 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         if (item.IsDeadlineExceeded)
         {
             reason = reason.Length > 0 ? $"ProgressDeadlineExceeded; {reason}" : "ProgressDeadlineExceeded";
+        }
+
+        if (item.StallReason.Length > 0)
+        {
+            reason = reason.Length > 0 ? $"{item.StallReason}; {reason}" : item.StallReason;
         }
 
         if (reason.Length == 0 && isFailing)
@@ -133,7 +148,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
             {
                 series.Add("kubernetes.node.ready", "1", item.IsNodeNotReady ? 0 : 1, attributes);
             }
-            else if (item.Desired >= 0)
+            else if (item is { Desired: >= 0, IsInferred: false })
             {
                 series.Add("kubernetes.workload.desired", "{pod}", item.Desired, attributes);
                 series.Add("kubernetes.workload.available", "{pod}", item.Available, attributes);
@@ -157,7 +172,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     /// <summary>These events only explain failures, so an error is reported in the reason and does not fail the poll.</summary>
     private async Task LoadEventsAsync(ClusterSnapshot cluster, TimeSpan pollStart, CancellationToken cancellationToken)
     {
-        var workloads = cluster.Objects.Where(item => item.NeedsEvents && _failures.GetActive(item.Key).Count > 0).ToList();
+        var workloads = cluster.Objects.Where(item => CauseLoader.CanExplain(item) && _failures.GetActive(item.Key).Count > 0).ToList();
         var remaining = GetRemainingTime(pollStart);
         if (workloads.Count == 0 || remaining <= TimeSpan.Zero)
         {
@@ -168,7 +183,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         timeout.CancelAfter(remaining / 2);
         try
         {
-            await cluster.LoadEventsAsync(workloads, timeout.Token).ConfigureAwait(false);
+            await new CauseLoader(_client, cluster).LoadAsync(workloads, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {

@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 
 /// <summary>Parses one page of a Kubernetes list from a stream, one item at a time.</summary>
 /// <param name="onItem">Receives each item. The element is valid only during the call.</param>
-internal sealed class ListPageParser(Action<JsonElement> onItem)
+/// <param name="itemsProperty">The name of the top-level array.</param>
+internal sealed class ListPageParser(Action<JsonElement> onItem, string itemsProperty = "items")
 {
     private const int InitialBufferBytes = 64 * 1024;
 
@@ -35,7 +36,7 @@ internal sealed class ListPageParser(Action<JsonElement> onItem)
                 var consumed = ParseBlock(buffer.AsSpan(0, length), isFinalBlock);
                 if (isFinalBlock)
                 {
-                    return _hasItems ? _continueToken : throw new JsonException("the items field is missing");
+                    return _hasItems ? _continueToken : throw new JsonException($"the {itemsProperty} field is missing");
                 }
 
                 buffer.AsSpan(consumed).CopyTo(buffer);
@@ -78,12 +79,12 @@ internal sealed class ListPageParser(Action<JsonElement> onItem)
             case (JsonTokenType.PropertyName, 1, _):
                 _property = reader.GetString();
                 return true;
-            case (JsonTokenType.StartArray or JsonTokenType.Null, 1, "items"):
+            case (JsonTokenType.StartArray or JsonTokenType.Null, 1, _) when _property == itemsProperty:
                 _hasItems = true;
                 return true;
             case (JsonTokenType.StartObject, 1, "metadata"):
                 return TryParseObject(ref reader, metadata => _continueToken = metadata.GetText("continue"));
-            case (JsonTokenType.StartObject, 2, "items"):
+            case (JsonTokenType.StartObject, 2, _) when _property == itemsProperty:
                 return TryParseObject(ref reader, onItem);
             default:
                 return true;

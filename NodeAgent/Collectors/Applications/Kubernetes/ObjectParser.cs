@@ -10,6 +10,15 @@ internal static class ObjectParser
     /// <summary>A Deployment disables its progress deadline by setting it to the maximum integer.</summary>
     private const int MaxProgressDeadlineSeconds = 3600;
 
+    /// <summary>Longer than a planned repair or upgrade of a drained node.</summary>
+    private static readonly TimeSpan MaxMaintenanceTime = TimeSpan.FromHours(6);
+
+    /// <summary>The kubelet keeps a pressure condition for 5 minutes after it has reclaimed the resource.</summary>
+    private static readonly TimeSpan MaxPressureTime = TimeSpan.FromMinutes(15);
+
+    public static ObjectKey CreateKey(string @namespace, string kind, string name) =>
+        new(NameSanitizer.Sanitize(@namespace), NameSanitizer.Sanitize(kind), NameSanitizer.Sanitize(name, MaxNameLength));
+
     public static ObjectKey GetKey(JsonElement item, string kind) => CreateKey(item.Get("metadata"), kind);
 
     /// <summary>Returns the key of the object that an event describes.</summary>
@@ -37,6 +46,7 @@ internal static class ObjectParser
             ReadyTransitionTime = ready.GetTime("lastTransitionTime") ?? default,
             IsNodeInMaintenance = isCordoned || isJoining,
             Reason = isReady ? "" : ready.FormatReason(),
+            StallReason = GetNodeStallReason(item, isCordoned, now),
         };
     }
 
@@ -109,7 +119,24 @@ internal static class ObjectParser
     }
 
     private static ObjectKey CreateKey(JsonElement reference, string kind) =>
-        new(NameSanitizer.Sanitize(reference.GetText("namespace")), kind, NameSanitizer.Sanitize(reference.GetText("name"), MaxNameLength));
+        CreateKey(reference.GetText("namespace"), kind, reference.GetText("name"));
+
+    private static string GetNodeStallReason(JsonElement node, bool isCordoned, DateTimeOffset now)
+    {
+        // The other conditions of a node that is not ready are outdated.
+        var ready = node.GetCondition("Ready");
+        if (ready.GetText("status") != "True")
+        {
+            var isOverdue = isCordoned && now - ready.GetTime("lastTransitionTime") > MaxMaintenanceTime;
+            return isOverdue ? $"cordoned and not ready for over {MaxMaintenanceTime.TotalHours} hours; repair or delete the node" : "";
+        }
+
+        var conditions = node.Get("status").GetItems("conditions")
+            .Where(condition => condition.GetText("type") is "DiskPressure" or "MemoryPressure" or "PIDPressure" or "NetworkUnavailable")
+            .Where(condition => condition.GetText("status") == "True" && now - condition.GetTime("lastTransitionTime") > MaxPressureTime)
+            .Select(condition => $"{condition.GetText("type")} for over {MaxPressureTime.TotalMinutes} minutes");
+        return string.Join("; ", conditions);
+    }
 
     private static bool IsBeingDeleted(JsonElement item) => item.Get("metadata").GetTime("deletionTimestamp") is not null;
 

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 internal static class PodQueries
 {
     /// <summary>Requests are sequential, so beyond this number a single list of all pods is used.</summary>
-    private const int MaxQueries = 100;
+    public const int MaxQueries = 100;
 
     /// <summary>Limits the URL length. A label value has up to 63 characters.</summary>
     private const int MaxWorkloadsPerQuery = 30;

@@ -27,6 +27,10 @@ internal readonly record struct PodState(PodHealth Health, string Reason = "")
     /// <summary>The time allowed for the kubelet to kill and remove a pod after its grace period.</summary>
     private static readonly TimeSpan CleanupTime = TimeSpan.FromSeconds(30);
 
+    /// <summary>Gets whether the reason is only a symptom, whose cause is recorded in the events of the pod.</summary>
+    public bool NeedsEvents =>
+        Reason is "ContainerCreating" or "PodInitializing" || Reason.StartsWith("ContainersNotReady", StringComparison.Ordinal);
+
     /// <summary>Returns null if the pod no longer affects its workload.</summary>
     public static PodState? Parse(JsonElement pod, ClusterObject? workload, ClusterObject? node, DateTimeOffset now)
     {
@@ -167,6 +171,9 @@ internal sealed class PodSummary
 
     public DateTimeOffset LastCreationTime { get; private set; }
 
+    /// <summary>Gets the name of a pod with the worst health whose status does not give the cause, or null.</summary>
+    public string? UnexplainedPod { get; private set; }
+
     /// <summary>Gets the number of nodes whose DaemonSet pod was ignored because the node is not ready.</summary>
     public int NotReadyNodeCount => _notReadyNodes?.Count ?? 0;
 
@@ -180,7 +187,7 @@ internal sealed class PodSummary
         _notReadyNodes.Add(name);
     }
 
-    public void Add(PodState pod, DateTimeOffset creationTime)
+    public void Add(PodState pod, DateTimeOffset creationTime, string? name = null, string reasonSuffix = "")
     {
         if (creationTime > LastCreationTime)
         {
@@ -190,12 +197,18 @@ internal sealed class PodSummary
         if (pod.Health > Health)
         {
             Health = pod.Health;
+            UnexplainedPod = null;
             _reasons.Clear();
         }
 
-        if (pod.Health == Health && pod.Reason.Length > 0 && _reasons.Count < MaxReasons && !_reasons.Contains(pod.Reason))
+        var reason = pod.Reason + reasonSuffix;
+        if (pod.Health == Health && reason.Length > 0 && _reasons.Count < MaxReasons && !_reasons.Contains(reason))
         {
-            _reasons.Add(pod.Reason);
+            _reasons.Add(reason);
+            if (pod.NeedsEvents)
+            {
+                UnexplainedPod ??= name;
+            }
         }
     }
 }

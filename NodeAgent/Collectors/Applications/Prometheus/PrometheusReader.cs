@@ -46,7 +46,7 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
     {
         var url = EndpointLocator.GetUrl(target);
         var address = reading.Address = url.GetLeftPart(UriPartial.Path);
-        var limit = context.ScrapeBudget.GetLimit(this, target.MaxSeries);
+        var limit = context.ScrapeBudget.GetLimit(this, target.MaxSeries, target.MaxSharedSeries);
         var followsFailure = _hasLastScrapeFailed;
         _parser.Begin(limit, (long)context.Time.GetElapsedTime(0).TotalMilliseconds, _hasBaseline);
         _hasBaseline = false;
@@ -148,6 +148,18 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         reading.Status = reading.Status.IsComplete ? ApplicationStatus.Notice(message) : reading.Status with { Message = message };
     }
 
+    private string GetLimitAdvice(SeriesSize limit)
+    {
+        if (target.Process?.Pod is null)
+        {
+            return "set max-series or select metrics with keep";
+        }
+
+        var isNodeFull = limit.SeriesCount < (target.MaxSharedSeries ?? ScrapeBudget.MaxPerEndpoint.SeriesCount);
+        var setting = isNodeFull ? ScrapeBudget.ConfigKey : $"the {Discovery.PodDiscovery.MaxSeriesAnnotation} annotation";
+        return $"raise {setting} or select metrics with the {Discovery.PodDiscovery.KeepAnnotation} annotation";
+    }
+
     private ApplicationStatus Describe(ScrapeResult result, SeriesSize limit, string address)
     {
         if (result.Omitted.IsEmpty)
@@ -170,7 +182,7 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         return new ApplicationStatus(
             ApplicationState.ApplicationOk,
             $"{result.Omitted.Sum(f => f.SeriesCount)} series omitted (limit: {limit.SeriesCount} series, {limit.Bytes >> 10} KiB of names "
-                + $"and labels); set max-series or select metrics with keep. "
+                + $"and labels); {GetLimitAdvice(limit)}. "
                 + $"Omitted: {string.Join(", ", Truncate(families, MaxFamiliesInMessage))}"
                 + (result.InvalidLines is null ? "" : $"; {result.InvalidLines}"),
             string.Concat(Truncate(families, listedCount).Prepend("Omitted metrics and their series counts:").Select(f => $"# {f}\n"))

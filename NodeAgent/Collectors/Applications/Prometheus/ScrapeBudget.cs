@@ -5,10 +5,16 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 /// <summary>
 /// Allocates each endpoint a fair share of the per-node series limit. This class is thread-safe.
 /// </summary>
-internal sealed class ScrapeBudget
+/// <param name="sharedSeries">The limit for all endpoints that have none of their own.</param>
+internal sealed class ScrapeBudget(int sharedSeries = ScrapeBudget.DefaultSharedSeries)
 {
+    public const string ConfigKey = "monitor.agent.shared-series";
+    public const int DefaultSharedSeries = 2_000;
+
+    /// <summary>The limit for shared and configured series together.</summary>
+    public const int MaxSeriesPerNode = DefaultSharedSeries + ApplicationSettings.MaxTotalSeriesLimit;
+
     public static readonly SeriesSize MaxPerEndpoint = new(1_000, 256 << 10);
-    public static readonly SeriesSize MaxPerNode = new(2_000, 512 << 10);
 
     /// <summary>
     /// The buckets and labeled series of histograms get what all other scraped series of a node leave of this limit. It equals the largest
@@ -19,25 +25,48 @@ internal sealed class ScrapeBudget
     // Keeps the schema of a node within the default frame size of 4 MiB.
     private const int BytesPerConfiguredSeries = 128;
 
+    private const int DefaultSharedBytes = 512 << 10;
+
+    private readonly Dictionary<object, int> _configuredLimits = [];
+    private readonly Dictionary<object, SeriesSize> _endpointLimits = [];
     private readonly Dictionary<object, SeriesSize> _demands = [];
     private readonly Dictionary<object, (SeriesSize Other, SeriesSize Demand)> _bucketUsage = [];
     private readonly Dictionary<object, (SeriesSize Other, SeriesSize Demand, SeriesSize Admitted)> _labelUsage = [];
 
+    /// <summary>Gets the shared limit, which endpoints with a configured limit can reduce to the default. Requires the lock.</summary>
+    private SeriesSize MaxPerNode
+    {
+        get
+        {
+            var count = Math.Clamp(MaxSeriesPerNode - _configuredLimits.Values.Sum(), DefaultSharedSeries, sharedSeries);
+            return new SeriesSize(count, DefaultSharedBytes + ((count - DefaultSharedSeries) * BytesPerConfiguredSeries));
+        }
+    }
+
     /// <summary>Returns the limit for the next scrape. An endpoint that has not been scraped yet is assumed to need the maximum.</summary>
     /// <param name="maxSeries">The configured limit. An endpoint that has one does not share the per-node limit.</param>
-    public SeriesSize GetLimit(object endpoint, int? maxSeries)
+    /// <param name="maxSharedSeries">Replaces <see cref="MaxPerEndpoint"/> for an endpoint that shares the per-node limit.</param>
+    public SeriesSize GetLimit(object endpoint, int? maxSeries, int? maxSharedSeries = null)
     {
         lock (_demands)
         {
             _labelUsage.TryAdd(endpoint, default);
             if (maxSeries is { } count)
             {
+                _configuredLimits[endpoint] = count;
                 return new SeriesSize(count, count * BytesPerConfiguredSeries);
             }
 
-            _demands.TryAdd(endpoint, MaxPerEndpoint);
-            var demands = _demands.Select(entry => entry.Key == endpoint ? MaxPerEndpoint : entry.Value);
-            return Clamp(SeriesBudget.ComputeFairShare([.. demands], MaxPerNode));
+            var limit = MaxPerEndpoint;
+            if (maxSharedSeries is { } sharedCount)
+            {
+                limit = new SeriesSize(sharedCount, sharedCount * (MaxPerEndpoint.Bytes / MaxPerEndpoint.SeriesCount));
+            }
+
+            _endpointLimits[endpoint] = limit;
+            _demands.TryAdd(endpoint, limit);
+            var demands = _demands.Select(entry => entry.Key == endpoint ? limit : entry.Value);
+            return Min(SeriesBudget.ComputeFairShare([.. demands], MaxPerNode), limit);
         }
     }
 
@@ -102,7 +131,7 @@ internal sealed class ScrapeBudget
             // A scrape that was abandoned after a timeout can complete after its endpoint has been removed.
             if (_demands.ContainsKey(endpoint))
             {
-                _demands[endpoint] = Clamp(demand);
+                _demands[endpoint] = Min(demand, _endpointLimits[endpoint]);
             }
         }
     }
@@ -114,10 +143,10 @@ internal sealed class ScrapeBudget
             _demands.Remove(endpoint);
             _bucketUsage.Remove(endpoint);
             _labelUsage.Remove(endpoint);
+            _configuredLimits.Remove(endpoint);
+            _endpointLimits.Remove(endpoint);
         }
     }
-
-    private static SeriesSize Clamp(SeriesSize size) => Min(size, MaxPerEndpoint);
 
     private static SeriesSize Min(SeriesSize a, SeriesSize b) => new(Math.Min(a.SeriesCount, b.SeriesCount), Math.Min(a.Bytes, b.Bytes));
 }

@@ -46,6 +46,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private (long All, long Open, long DetectedAtTick) _oomKills = (MetricValue.Missing, 0, -1);
     private IReadOnlyList<string> _statusErrors = [];
     private bool _hasOmittedUnhealthy;
+    private bool _isLogAccessDenied;
     private bool _hasOmittedMetric;
     private double _elapsedSeconds;
     private long _nextDiscoveryTick;
@@ -291,14 +292,21 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private void UpdateErrors()
     {
         var hasOmittedUnhealthy = _selector.OmittedUnhealthyCount > 0;
-        if (_statusReader is null || (_statusErrors == _statusReader.Errors && _hasOmittedUnhealthy == hasOmittedUnhealthy))
+        var isUnchanged = _hasOmittedUnhealthy == hasOmittedUnhealthy && _isLogAccessDenied == names.IsLogAccessDenied;
+        if (_statusReader is null || (_statusErrors == _statusReader.Errors && isUnchanged))
         {
             return;
         }
 
         _statusErrors = _statusReader.Errors;
         _hasOmittedUnhealthy = hasOmittedUnhealthy;
+        _isLogAccessDenied = names.IsLogAccessDenied;
         List<string> errors = [.. _statusErrors];
+        if (_isLogAccessDenied)
+        {
+            errors.Add("containers (pod names and restarts are missing; make /var/log/containers readable and restart the agent)");
+        }
+
         if (hasOmittedUnhealthy)
         {
             errors.Add($"containers (more than {ContainerSelector.MaxContainers} failed in the last hour, so some are not monitored)");

@@ -78,7 +78,7 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
     /// <summary>Returns true if a non-container cgroup can have containers among its descendants.</summary>
     public static bool CanContainContainers(ReadOnlySpan<char> directory) =>
         directory.EndsWith(".service")
-            ? directory.StartsWith("user@") || directory is "docker.service" or "containerd.service" or "k3s.service"
+            ? directory.StartsWith("user@") || directory is "docker.service" or "containerd.service" or "k3s.service" or "k3s-agent.service"
             : !(directory.EndsWith(".scope") || directory.EndsWith(".mount") || directory.EndsWith(".socket") || directory.EndsWith(".swap")
                 || directory.Contains("conmon", StringComparison.Ordinal) || directory.StartsWith("lxc.monitor"));
 

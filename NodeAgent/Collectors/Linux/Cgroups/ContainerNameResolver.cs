@@ -22,6 +22,9 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
 
     public EnginePoller Poller => engines;
 
+    /// <summary>Gets whether the latest attempt to name a Kubernetes container was not permitted to list the log files.</summary>
+    public bool IsLogAccessDenied { get; private set; }
+
     /// <summary>
     /// Creates a resolver that queries the container engines through the helper, or directly if the current user has access.
     /// </summary>
@@ -153,11 +156,16 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
         var directory = $"{root}/var/log/containers";
         try
         {
-            return Directory.Exists(directory) && Directory.EnumerateFiles(directory, $"*-{id}.log").FirstOrDefault() is { } log
-                ? ParseLogFileName(Path.GetFileName(log))
-                : null;
+            var log = Directory.EnumerateFiles(directory, $"*-{id}.log").FirstOrDefault();
+            IsLogAccessDenied = false;
+            return log is null ? null : ParseLogFileName(Path.GetFileName(log));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (UnauthorizedAccessException)
+        {
+            IsLogAccessDenied = true;
+            return null;
+        }
+        catch (IOException)
         {
             return null;
         }

@@ -106,6 +106,64 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
         Assert.Equal((7, double.NaN), (_agent.GetValue("orders"), _agent.GetValue("carts")));
     }
 
+    [Fact]
+    public async Task Series_get_the_namespace_of_the_pod_unless_they_have_one()
+    {
+        await using var server = FakeHttpServer.WithResponse("200 OK", "orders{zone=\"a\"} 7\nquota{namespace=\"ci\"} 2\n");
+        AddPod("x8z2k")["metadata"]!["annotations"]!["prometheus.io/port"] = $"{new Uri(server.Url).Port}";
+        await _agent.TickAsync(3);
+
+        Assert.Equal(
+            ["application=shop/web namespace=shop zone=a", "application=shop/web namespace=ci"],
+            _agent.Schema.Descriptors.Where(metric => metric.Name is "orders" or "quota")
+                .Select(metric => string.Join(' ', metric.Attributes.Select(a => $"{a.Key}={a.Value}"))));
+    }
+
+    [Theory]
+    [InlineData("", 1, 2000, 1500, "raise the clustermonitor/max-series annotation")]
+    [InlineData("2000", 1, 2000, 0, "")]
+    [InlineData("2000", 3, 2000, 1500, "raise monitor.agent.shared-series")]
+    [InlineData("2000", 3, 8000, 0, "")]
+    public async Task A_pod_can_raise_its_series_limit_within_that_of_the_node(
+        string annotation, int replicas, int sharedSeries, int omitted, string advice)
+    {
+        var metrics = string.Concat(Enumerable.Range(0, 1500).Select(i => $"orders{{id=\"{i}\"}} 1\n"));
+        await using var server = FakeHttpServer.WithResponse("200 OK", metrics);
+        using var agent = new ApplicationHarness("", host: _host, configure: c => c with { ScrapeBudget = new ScrapeBudget(sharedSeries) });
+        foreach (var letter in "bcd"[..replicas])
+        {
+            var annotations = AddPod(new string(letter, 5))["metadata"]!["annotations"]!;
+            annotations["prometheus.io/port"] = $"{new Uri(server.Url).Port}";
+            annotations[PodDiscovery.MaxSeriesAnnotation] = annotation;
+        }
+
+        await agent.TickAsync(40);
+
+        Assert.Equal(omitted, agent.GetValue("application.series.omitted", "shop/web", "shop"));
+        Assert.Contains(advice, agent.Lines[0].Application.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_invalid_series_limit_is_reported_and_the_pod_is_still_scraped()
+    {
+        AddPod("x8z2k")["metadata"]!["annotations"]![PodDiscovery.MaxSeriesAnnotation] = "many";
+        await _agent.TickAsync(3);
+
+        Assert.Contains("max-series annotation must be a number", Assert.Single(_agent.Collector.Errors), StringComparison.Ordinal);
+        Assert.Equal(7, _agent.GetValue("orders"));
+    }
+
+    [Fact]
+    public async Task A_pod_that_requires_credentials_is_not_referred_to_the_shared_config_file()
+    {
+        await using var server = FakeHttpServer.WithResponse("401 Unauthorized");
+        AddPod("x8z2k")["metadata"]!["annotations"]!["prometheus.io/port"] = $"{new Uri(server.Url).Port}";
+        await _agent.TickAsync(3);
+
+        Assert.Contains("pods are scraped without credentials", _agent.Info.Message, StringComparison.Ordinal);
+        Assert.Empty(_agent.Info.Setup);
+    }
+
     [Theory]
     [InlineData("kubepods/besteffort")]
     [InlineData("../besteffort")]

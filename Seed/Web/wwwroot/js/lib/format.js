@@ -105,6 +105,7 @@ export const FLAG_METRICS = new Set([
   'application.up', 'check.good', 'container.crashed', 'container.unhealthy', 'exporter.target.up', 'haproxy.backend.up', 'hw.network.up',
   'hw.printer.status', 'kubernetes.job.failed', 'kubernetes.node.not_ready', 'kubernetes.node.ready', 'kubernetes.reason',
   'kubernetes.workload.pods_pending', 'kubernetes.workload.rollout_stuck', 'kubernetes.workload.unavailable',
+  'kubernetes.node.degraded', 'kubernetes.workload.stalled',
   'hw.status', 'mysql.replication.stopped', 'postgresql.archive.failed', 'postgresql.replication.link_down', 'rabbitmq.alarm',
   'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'redis.sentinel.primary.up', 'system.reboot.required',
   'system.filesystem.denied', 'system.filesystem.missing',

@@ -84,7 +84,7 @@ function render() {
   const matches = createTextFilter(getParam('filter'));
   table.update(
     // A Cluster row explains why the other rows are stale or missing.
-    workloads.filter(item => item.kind === 'Cluster' || matches(
+    workloads.filter(item => (item.kind === 'Cluster' && !item.namespace) || matches(
       getQualifiedName(item), item.node, item.state, getStateLabel(item), item.image, item.type, item.address, item.kind, item.reason)),
     total === 0 && !namespace ? EMPTY_TEXTS[kind] : `No ${noun}s match the filter.`);
 }

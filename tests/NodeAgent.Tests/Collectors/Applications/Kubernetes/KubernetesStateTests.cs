@@ -122,7 +122,7 @@ public sealed class KubernetesStateTests
     public async Task A_stopped_node_is_reported_instead_of_its_DaemonSets_unless_it_is_cordoned(string ready, string spec, string failing)
     {
         await using var cluster = new FakeCluster();
-        cluster.Set("nodes", CreateNode(ready, spec));
+        cluster.Set("nodes", CreateNode(ready, spec, cluster.Now));
         cluster.Set("daemonsets", CreateObject("proxy", "", "'desiredNumberScheduled':1"));
         cluster.Set("pods", CreateObject("proxy-x", "'nodeName':'worker'", NotReady, FormatOwner("DaemonSet", "proxy")));
         await cluster.PollAsync();
@@ -264,12 +264,13 @@ public sealed class KubernetesStateTests
     }
 
     [Theory]
-    [InlineData("deployments", "Deployment", "progressing")]
-    [InlineData("statefulsets", "StatefulSet", "unavailable")]
-    public async Task A_pod_that_cannot_terminate_is_ignored_if_it_is_replaced(string list, string kind, string state)
+    [InlineData("deployments", "ReplicaSet", "web-5d", "progressing")]
+    [InlineData("statefulsets", "StatefulSet", "web", "unavailable")]
+    public async Task A_pod_that_cannot_terminate_is_ignored_if_it_is_replaced(string list, string kind, string owner, string state)
     {
         await using var cluster = new FakeCluster();
-        var terminating = CreateObject("web-0", "", NotReady, $"'deletionTimestamp':'{LongAgo}',{FormatOwner(kind, "web")}");
+        var metadata = $"'deletionTimestamp':'{LongAgo}','labels':{{'pod-template-hash':'5d'}},{FormatOwner(kind, owner)}";
+        var terminating = CreateObject("web-0", "", NotReady, metadata);
         cluster.Set(list, CreateObject("web", "'replicas':2", "'availableReplicas':1"));
         cluster.Set("pods", terminating, CreatePod(Creating, cluster.Now));
         await cluster.PollAsync();

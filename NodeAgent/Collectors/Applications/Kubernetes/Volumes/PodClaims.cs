@@ -1,0 +1,51 @@
+using System.Text.Json;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
+
+/// <param name="Name">The namespace and the name of the PersistentVolumeClaim, such as <c>shop/data-db-0</c>.</param>
+internal sealed record VolumeClaim(string Name, bool IsReadOnly);
+
+/// <summary>The volume claims of a running pod.</summary>
+/// <param name="MountCount">The number of claims that the kubelet has mounted.</param>
+/// <param name="HostAddress">The address of the node, or null if the pod has none yet.</param>
+internal sealed record PodClaims(List<VolumeClaim> Claims, int MountCount, IPAddress? HostAddress)
+{
+    private const int MaxNameLength = 200;
+
+    public static string FormatName(string @namespace, string claim) => NameSanitizer.Sanitize($"{@namespace}/{claim}", MaxNameLength);
+
+    /// <summary>Returns null if the pod is not running or has no mounted claim.</summary>
+    /// <param name="mounts">The result of <see cref="VolumeMounts.Parse"/>.</param>
+    public static PodClaims? Parse(JsonElement pod, ILookup<string, string> mounts)
+    {
+        var metadata = pod.Get("metadata");
+        var status = pod.Get("status");
+        var mountedNames = mounts[metadata.GetText("uid")].ToHashSet(StringComparer.Ordinal);
+        var claims = new List<VolumeClaim>();
+        foreach (var volume in pod.Get("spec").GetItems("volumes"))
+        {
+            var source = volume.Get("persistentVolumeClaim");
+            var claim = source.GetText("claimName");
+            if (volume.Get("ephemeral").ValueKind == JsonValueKind.Object)
+            {
+                claim = $"{metadata.GetText("name")}-{volume.GetText("name")}";
+            }
+
+            if (claim.Length > 0)
+            {
+                claims.Add(new VolumeClaim(FormatName(metadata.GetText("namespace"), claim), source.IsTrue("readOnly")));
+            }
+            else
+            {
+                mountedNames.Remove(volume.GetText("name"));
+            }
+        }
+
+        if (status.GetText("phase") != "Running" || claims.Count == 0 || mountedNames.Count == 0)
+        {
+            return null;
+        }
+
+        return new PodClaims(claims, mountedNames.Count, IPAddress.TryParse(status.GetText("hostIP"), out var address) ? address : null);
+    }
+}
