@@ -15,10 +15,10 @@ internal sealed class ProgramMemoryReader(string procPath, CgroupTree cgroups, P
     // The kernel walks the page tables to calculate a proportional set size (PSS), which would delay the sample for a larger program.
     private const long MaxWalkedPages = 1 << 20;
 
-    // These values limit the measurements of one program to roughly 0.1 ms of CPU time per second.
-    private const int MinLifetimeTicks = 15;
-    private const int ProcessesPerTick = 2;
-    private const int WalkedPagesPerTick = 4_000;
+    // These values limit the measurements of one program to roughly 0.05 ms of CPU time per second.
+    private const int MinLifetimeTicks = 45;
+    private const int TicksPerWalkedProcess = 2;
+    private const int WalkedPagesPerTick = 2_000;
 
     public ProgramMemory Read(ProgramUsage program)
     {
@@ -39,10 +39,11 @@ internal sealed class ProgramMemoryReader(string procPath, CgroupTree cgroups, P
             }
         }
 
-        var lifetimeTicks = MinLifetimeTicks + (program.Count / ProcessesPerTick);
+        var lifetimeTicks = MinLifetimeTicks + program.Count;
         if (resident is > 0 and <= MaxWalkedPages && SumProportionalPages(program) is { } proportional)
         {
-            return new ProgramMemory(resident, largest, proportional, lifetimeTicks + (resident / WalkedPagesPerTick));
+            var walkTicks = (program.Count * TicksPerWalkedProcess) + (resident / WalkedPagesPerTick);
+            return new ProgramMemory(resident, largest, proportional, lifetimeTicks + walkTicks);
         }
 
         // Workers map the same files and shared memory. Anonymous pages that they still share after a fork are not visible in statm, so

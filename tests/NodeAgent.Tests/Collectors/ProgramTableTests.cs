@@ -74,12 +74,12 @@ public sealed class ProgramTableTests : IDisposable
         Collect(0);
         SetProportionalPages(10, 200);
         Assert.Equal(1_500, Collect(1)[0].ResidentBytes / PageSize);
-        Assert.Equal(2_000, Collect(60)[0].ResidentBytes / PageSize);
+        Assert.Equal(2_000, Collect(600)[0].ResidentBytes / PageSize);
 
         AddPool("gunicorn", 20, resident: 1_000, shared: 0);
         SetProportionalPages(20, 110);
         _tree.WithFile("proc/loadavg", "0 0 0 1/1 120\n");
-        Assert.Equal(2_200, Collect(61)[0].ResidentBytes / PageSize);
+        Assert.Equal(2_200, Collect(601)[0].ResidentBytes / PageSize);
     }
 
     [Fact]
