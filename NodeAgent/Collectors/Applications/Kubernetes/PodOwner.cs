@@ -26,17 +26,20 @@ internal sealed record PodOwner(ObjectKey Key, bool IsListed, bool UsesReplicaSe
             var labels = metadata.Get("labels");
             if (RemoveSuffix(name, labels.GetText("pod-template-hash")) is { } deployment)
             {
-                (kind, name) = (ObjectKey.Deployment, deployment);
+                kind = ObjectKey.Deployment;
+                name = deployment;
             }
             else if (RemoveSuffix(name, labels.GetText("rollouts-pod-template-hash")) is { } rollout)
             {
-                (kind, name) = ("Rollout", rollout);
+                kind = "Rollout";
+                name = rollout;
             }
         }
         else if (kind == ObjectKey.Node)
         {
             // The kubelet appends the node name to the name of a static pod.
-            (kind, name) = (StaticPodKind, RemoveSuffix(metadata.GetText("name"), name) ?? metadata.GetText("name"));
+            kind = StaticPodKind;
+            name = RemoveSuffix(metadata.GetText("name"), name) ?? metadata.GetText("name");
         }
 
         if (kind.Length == 0)
