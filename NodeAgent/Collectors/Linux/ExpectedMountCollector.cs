@@ -20,8 +20,13 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
-        using var mountInfo = new KernelFile($"{root}/proc/self/mountinfo");
-        var mounted = MountTable.ParseMountpoints(mountInfo.Read(), root);
+        // The file system collector reports a mount table that cannot be read.
+        var mounted = filesystems.GetAllMountpoints();
+        if (mounted.Count == 0)
+        {
+            return;
+        }
+
         var entries = ReadFstab().Select(e => e with { Mountpoint = ResolveLinks(e.Mountpoint, mounted) }).ToList();
         var fstabPaths = entries.Select(entry => entry.Mountpoint).ToHashSet(StringComparer.Ordinal);
         if (!PowerSupplyCollector.IsLaptop($"{root}/sys"))
@@ -42,7 +47,7 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
 
     private List<FstabEntry> ReadFstab()
     {
-        using var file = new KernelFile($"{root}/etc/fstab");
+        using var file = new KernelFile($"{root}/etc/fstab", initialBufferSize: 1024);
         List<FstabEntry> entries = [];
         var isUnreadable = false;
         try

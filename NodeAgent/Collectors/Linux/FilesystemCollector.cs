@@ -31,6 +31,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
     private byte[] _mountInfo = [];
     private List<Mount> _mounts = [];
     private List<BackgroundQuery?> _backgroundQueries = [];
+    private Dictionary<string, bool>? _allMountpoints;
     private bool[] _isDenied = [];
     private long[] _values = [];
 
@@ -42,6 +43,9 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     /// <summary>Gets the monitored file systems as of the last <see cref="Read"/>.</summary>
     public IReadOnlyList<Mount> Mounts => _mounts;
+
+    /// <summary>Returns all mount points, including unmonitored ones, and whether access to each of them can block.</summary>
+    public Dictionary<string, bool> GetAllMountpoints() => _allMountpoints ??= MountTable.ParseMountpoints(_mountInfo, root);
 
     /// <summary>Returns whether the agent cannot enter a parent directory of the mount with the specified index.</summary>
     public bool IsDenied(int index) => _isDenied[index];
@@ -118,6 +122,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
         }
 
         _mountInfo = mountInfo.ToArray();
+        _allMountpoints = null;
         var mounts = MountTable.Parse(mountInfo, root);
         var omittedShares = mounts.Where(m => m.IsShare).Skip(MaxShares).ToHashSet();
         mounts.RemoveAll(omittedShares.Contains);

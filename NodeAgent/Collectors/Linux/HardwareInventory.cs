@@ -55,7 +55,11 @@ internal sealed class HardwareInventory(string? path = null)
     }
 
     /// <summary>Returns the IDs of all known parts of the specified type.</summary>
-    public List<string> GetIds(string type) => [.. GetAll().Where(p => p.Type == type).Select(p => p.Id)];
+    public List<string> GetIds(string type)
+    {
+        Refresh();
+        return [.. _parts.Keys.Where(key => key.Type == type).Select(key => key.Id)];
+    }
 
     /// <summary>
     /// Returns whether a fault should be reported. A faulty part is added to the inventory. Forgetting that part accepts the fault until

@@ -8,6 +8,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollector("kernel-tables", 30)
 {
+    private readonly Dictionary<string, KernelFile> _files = [];
+
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         if (ReadNumber("sys/fs/file-nr") is >= 0 and var handles)
@@ -51,7 +53,15 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
     /// <summary>Returns the number after a key, or <see cref="MetricValue.Missing"/> if the file does not exist.</summary>
     private long ReadNumber(string name, ReadOnlySpan<byte> key = default, int skipTokens = 0)
     {
-        using var file = new KernelFile($"{procPath}/{name}", initialBufferSize: 512);
-        return File.Exists(file.Path) ? KernelTextReader.FindNumber(file.Read(), key, skipTokens) : MetricValue.Missing;
+        if (!_files.TryGetValue(name, out var file))
+        {
+            _files[name] = file = new KernelFile($"{procPath}/{name}", initialBufferSize: 128);
+        }
+
+        // Only the buffer is reused, because a module can be reloaded.
+        using (file)
+        {
+            return File.Exists(file.Path) ? KernelTextReader.FindNumber(file.Read(), key, skipTokens) : MetricValue.Missing;
+        }
     }
 }

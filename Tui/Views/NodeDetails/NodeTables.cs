@@ -242,7 +242,6 @@ internal sealed class NodeTables
     private static void DrawCpu(TableCell cell, double fraction) =>
         cell.DrawNumber(Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetHeatColor(Math.Min(1, fraction))));
 
-    /// <param name="limit">The limit in bytes, or NaN if there is no limit.</param>
     /// <summary>The note comes first, so that it remains visible if the mount point is cut off.</summary>
     private static void DrawMount(TableCell cell, FilesystemUsage usage)
     {
@@ -255,6 +254,7 @@ internal sealed class NodeTables
         cell.DrawText(usage.IsLimitedByInodes ? $"inodes {usage.Mount}" : usage.Mount, cell.DefaultStyle);
     }
 
+    /// <param name="limit">The limit in bytes, or NaN if there is no limit.</param>
     private static void DrawUsage(TableCell cell, double used, double limit)
     {
         cell.Screen.DrawTextRight(cell.Position.Right - 11, cell.Y, Quantity.Size(used, cell.Buffer), cell.DefaultStyle);

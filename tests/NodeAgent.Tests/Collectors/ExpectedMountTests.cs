@@ -22,7 +22,8 @@ public sealed class ExpectedMountTests : IDisposable
         driver.Advance(1);
         driver.Advance(hours * 3600);
 
-        _machine.WithFile("proc/self/mountinfo", "");
+        _machine.WithFile("proc/self/mountinfo", $"19 1 8:1 / {_machine.Root} rw - ext4 /dev/sda1 rw\n");
+        filesystems.Read(default);
 
         Assert.Equal(isExpected, driver.Advance(30).GetValueOrDefault(Missing) == 1);
     }

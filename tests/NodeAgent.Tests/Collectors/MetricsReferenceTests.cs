@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
@@ -151,6 +152,7 @@ public sealed class MetricsReferenceTests : IDisposable
             ("disk-writers", [RecentWrites.Describe(new("unit", "x", "sda")), RecentWrites.Describe(new("container", "x", "sda"))]),
             ("systemd", UnitCollector.CreateDescriptors(["x"], ["x"], ["x"])),
             ("log-rules", [LogRuleMetrics.Describe(new LogWatch())]),
+            ("kubernetes-volumes", VolumeSeries.CreateDescriptors("shop/data")),
             ("jobs", JobCollector.CreateDescriptors("x")),
         })
         {

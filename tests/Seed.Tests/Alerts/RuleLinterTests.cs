@@ -37,7 +37,7 @@ public sealed class RuleLinterTests
     [InlineData("metric = hw.temp, absent = on", "unknown metric \"hw.temp\"")]
     [InlineData(
         DiskMetric + ", above = 90%, attributes { mount = \"/srv\" }",
-        "attributes: unknown attribute \"mount\"; system.filesystem.utilization supports only device, mountpoint, type")]
+        "attributes: unknown attribute \"mount\"; system.filesystem.utilization supports only device, mountpoint, namespace, type")]
     [InlineData("process = \"--port 80\"", "process: \"--port 80\" starts with an option instead of a program name; use \"* --port 80\"")]
     [InlineData("state = down, for = 60", "for is 60, which is interpreted as milliseconds; specify a unit, such as 60s or 60ms")]
     public void Warning_includes_the_position_the_key_and_a_suggested_fix(string rule, string expectedWarning)
