@@ -20,7 +20,8 @@ public sealed class SummaryColumnTests
     [Fact]
     public void Every_NodeVitals_metric_field_has_a_column()
     {
-        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers", "applications"];
+        // The disk column also shows the inodes.
+        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers", "applications", "inodes"];
         Assert.Equal(NodeVitals.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
     }
 
