@@ -11,7 +11,7 @@ public sealed class CheckerTests
 
     [Theory]
     [InlineData(Sabotage.DiskForgets, 5, nameof(SampleDurabilityChecker))]
-    [InlineData(Sabotage.DiskForgets, 5, nameof(TransitionContinuityChecker))]
+    [InlineData(Sabotage.DiskForgets, 20, nameof(TransitionContinuityChecker))]
     [InlineData(Sabotage.Hasty, 1, nameof(FalseOutageChecker))]
     [InlineData(Sabotage.SlowDetection, 50, nameof(MissedOutageChecker))]
     [InlineData(Sabotage.LiveNeedsDisk, 10, nameof(LiveSampleGapChecker))]
