@@ -54,7 +54,7 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
         {
             if (File.Exists(file.Path))
             {
-                entries = FstabReader.Parse(file.Read());
+                entries = FstabReader.Parse(file.Read(), isContainer: File.Exists($"{root}/run/systemd/container"));
             }
         }
         catch (IOException)
@@ -73,7 +73,7 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
         foreach (var entry in entries)
         {
             var mount = filesystems.Mounts.FirstOrDefault(m => m.Mountpoint == entry.Mountpoint);
-            if (mount is null || FindBlockDevice(mount) is not { } device || !IsRemovable(device))
+            if (mount is null || !IsOnBlockDevice(mount) || IsOnFixedDisk(mount))
             {
                 inventory.UpdateBestState(FstabType, entry.Mountpoint, 1);
             }
@@ -86,18 +86,24 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
         _mountedSinceTicks = mounts.ToDictionary(m => m.Mountpoint, m => _mountedSinceTicks.GetValueOrDefault(m.Mountpoint, tick));
         foreach (var mount in mounts.Where(m => tick - _mountedSinceTicks[m.Mountpoint] >= PermanentAfterTicks))
         {
-            if (FindBlockDevice(mount) is { } device && !IsRemovable(device))
+            if (IsOnBlockDevice(mount) && IsOnFixedDisk(mount))
             {
                 inventory.UpdateBestState(ManualType, mount.Mountpoint, 1);
             }
         }
     }
 
-    /// <summary>Returns the link to the device in /sys, or null if there is none. The device number of btrfs identifies no disk.</summary>
-    private string? FindBlockDevice(Mount mount)
+    private static bool IsOnBlockDevice(Mount mount) => mount.Device.StartsWith("/dev/", StringComparison.Ordinal);
+
+    /// <summary>Returns false if the device cannot be found, because it may have just been unplugged.</summary>
+    private bool IsOnFixedDisk(Mount mount)
     {
-        string[] candidates = [$"{root}/sys/dev/block/{mount.DeviceNumber}", $"{root}/sys/class/block/{Path.GetFileName(mount.Device)}"];
-        return mount.Device.StartsWith("/dev/", StringComparison.Ordinal) ? Array.Find(candidates, Directory.Exists) : null;
+        // The device number of btrfs identifies no disk, so the device is then found by its name.
+        var name = Path.GetFileName(mount.Device);
+        string[] candidates = [$"{root}/sys/dev/block/{mount.DeviceNumber}", $"{root}/sys/class/block/{name}"];
+        var device = Array.Find(candidates, Directory.Exists)
+            ?? Sysfs.GetDirectories($"{root}/sys/block", "dm-*").FirstOrDefault(dm => KernelFile.ReadTextOrNull($"{dm}/dm/name") == name);
+        return device is not null && !IsRemovable(device);
     }
 
     /// <summary>Returns true for a disk image, a USB disk, and a volume on top of either, such as an encrypted backup disk.</summary>

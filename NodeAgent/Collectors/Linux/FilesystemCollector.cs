@@ -124,6 +124,13 @@ internal sealed class FilesystemCollector(string root) : ICollector
         _mountInfo = mountInfo.ToArray();
         _allMountpoints = null;
         var mounts = MountTable.Parse(mountInfo, root);
+
+        // The shares of a laptop hang whenever it leaves their network.
+        if (mounts.Exists(m => m.IsShare) && PowerSupplyCollector.IsLaptop($"{root}/sys"))
+        {
+            mounts.RemoveAll(m => m.IsShare);
+        }
+
         var omittedShares = mounts.Where(m => m.IsShare).Skip(MaxShares).ToHashSet();
         mounts.RemoveAll(omittedShares.Contains);
         Errors = omittedShares.Count == 0 ? [] : [$"network shares ({omittedShares.Count} omitted: the limit is {MaxShares})"];

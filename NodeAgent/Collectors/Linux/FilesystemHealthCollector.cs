@@ -15,8 +15,8 @@ internal sealed class FilesystemHealthCollector(string root, FilesystemCollector
         {
             (string, string)[] attributes = [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type)];
 
-            // Container engines and desktops hide their mounts on purpose.
-            var isDenied = filesystems.IsDenied(index) && !mount.IsTransient;
+            // Container engines and desktops hide their mounts on purpose, and so do services with a private tmpfs, such as Ceph.
+            var isDenied = filesystems.IsDenied(index) && mount is { IsTransient: false, Type: not "tmpfs" };
             if (isDenied || deniedBefore.Contains(mount.Mountpoint))
             {
                 var value = inventory.ShouldReport(DeniedType, mount.Mountpoint, isDenied) ? 1 : 0;

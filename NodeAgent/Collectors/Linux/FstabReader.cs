@@ -7,18 +7,22 @@ internal sealed record FstabEntry(string Mountpoint, bool IsOptional);
 /// <summary>Parses /etc/fstab. See fstab(5).</summary>
 internal static class FstabReader
 {
-    public static List<FstabEntry> Parse(ReadOnlySpan<byte> text)
+    private static readonly string[] DevicePrefixes = ["/dev/", "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL="];
+
+    /// <param name="isContainer">Whether to skip the entries of block devices, as systemd does in a container.</param>
+    public static List<FstabEntry> Parse(ReadOnlySpan<byte> text, bool isContainer = false)
     {
         var entries = new List<FstabEntry>();
         var lines = new KernelTextReader(text);
         while (lines.TryReadLine(out var line))
         {
-            var source = line.ReadToken();
+            var source = Encoding.UTF8.GetString(line.ReadToken());
             var path = NameSanitizer.Sanitize(MountTable.Unescape(line.ReadToken()).AsSpan(..^1));
             var type = line.ReadToken();
             var options = Encoding.UTF8.GetString(line.ReadToken()).TrimEnd('\r').Split(',');
-            if (source.StartsWith("#"u8) || !path.StartsWith('/') || type.SequenceEqual("swap"u8) || type.SequenceEqual("ignore"u8)
-                || options.Contains("noauto"))
+            if (source.StartsWith('#') || !path.StartsWith('/') || type.SequenceEqual("swap"u8) || type.SequenceEqual("ignore"u8)
+                || options.Contains("noauto")
+                || (isContainer && DevicePrefixes.Any(prefix => source.StartsWith(prefix, StringComparison.Ordinal))))
             {
                 continue;
             }

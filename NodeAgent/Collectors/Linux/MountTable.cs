@@ -50,8 +50,9 @@ internal static class MountTable
         "/var/lib/lxd", "/var/lib/incus", "/var/snap",
     ];
 
-    // Matches pod volumes such as secrets, regardless of the kubelet root directory.
-    private const string KubernetesVolumeMarker = "/volumes/kubernetes.io~";
+    // These parts of a path identify Kubernetes volumes and the layers of Docker, regardless of their data directories.
+    private static readonly string[] TransientMarkers =
+        ["/volumes/kubernetes.io~", "/plugins/kubernetes.io/", "/zfs/graph/", "/devicemapper/mnt/"];
 
     // These disk-backed file systems can have an anonymous device number that does not identify a block device.
     private static readonly HashSet<string> AnonymousDeviceTypes = new(StringComparer.Ordinal) { "btrfs", "zfs", "bcachefs", "f2fs" };
@@ -210,11 +211,10 @@ internal static class MountTable
     /// <summary>A disk that is mounted at one of the <see cref="TransientPaths"/>, and not below it, is permanent.</summary>
     private static bool IsTransient(ReadOnlySpan<byte> path)
     {
-        // Desktops mount removable disks at /media/USER/LABEL. The kubelet stages volumes below plugins/kubernetes.io.
+        // Desktops mount removable disks at /media/USER/LABEL.
         var hostPath = Encoding.UTF8.GetString(path).TrimEnd('\0');
         return hostPath.Split('/') is ["", "media", _, _]
-            || hostPath.Contains(KubernetesVolumeMarker, StringComparison.Ordinal)
-            || hostPath.Contains("/plugins/kubernetes.io/", StringComparison.Ordinal)
+            || TransientMarkers.Any(marker => hostPath.Contains(marker, StringComparison.Ordinal))
             || TransientPaths.Any(p => hostPath.StartsWith(p + "/", StringComparison.Ordinal));
     }
 

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Reports each sensor chip that has a temperature above its critical limit. The alarm attributes are not used, because some drivers latch
+/// Reports each sensor chip that has reached its critical temperature. The alarm attributes are not used, because some drivers latch
 /// them and others raise them for unused inputs. See hwmon/sysfs-interface in the kernel documentation.
 /// </summary>
 internal sealed class OverheatingCollector(string procPath, string sysPath, HardwareInventory inventory)
@@ -13,8 +13,12 @@ internal sealed class OverheatingCollector(string procPath, string sysPath, Hard
     private const long MinLimitMilliCelsius = 50_000;
     private const long MaxLimitMilliCelsius = 125_000;
 
-    // The 1-minute load average, in hundredths, below which the processors are idle.
-    private const long IdleLoad = 50;
+    // Intel processors never read above their limit, and the kernel shuts down a thermal zone that reaches it.
+    private const long MarginMilliCelsius = 3_000;
+
+    // The processors are lightly loaded below these 1-minute load averages, in hundredths.
+    private const long LightLoad = 50;
+    private const long LightLoadPerCore = 25;
 
     // The unconnected inputs of these mainboard chips read as plausible temperatures above 100 °C.
     private static readonly string[] SuperIoChips = ["nct6", "it8", "w83", "f71", "f81"];
@@ -56,17 +60,21 @@ internal sealed class OverheatingCollector(string procPath, string sysPath, Hard
     }
 
     private bool HasBeenBelowLimit(string chipName, Sensor sensor) =>
-        inventory.UpdateBestState(PartType, $"{chipName} {sensor.Name}", sensor.MilliCelsius < sensor.LimitMilliCelsius ? 1 : 0) > 0;
+        inventory.UpdateBestState(PartType, $"{chipName} {sensor.Name}", sensor.IsNearLimit ? 0 : 1) > 0;
 
-    /// <summary>A busy processor throttles to stay exactly at its limit. An idle one reaches it only if the cooling has failed.</summary>
-    private bool IsOverheated(Sensor sensor) =>
-        sensor.MilliCelsius > sensor.LimitMilliCelsius || (sensor.MilliCelsius == sensor.LimitMilliCelsius && IsIdle());
+    /// <summary>A busy processor throttles to stay at its limit. Under a light load, only failed cooling gets it there.</summary>
+    private bool IsOverheated(Sensor sensor) => sensor.MilliCelsius > sensor.LimitMilliCelsius || (sensor.IsNearLimit && HasLightLoad());
 
-    private bool IsIdle()
+    private bool HasLightLoad()
     {
-        using var file = new KernelFile($"{procPath}/loadavg", initialBufferSize: 128);
-        return new KernelTextReader(file.Read()).ReadFixedPoint(2) < IdleLoad;
+        // One busy core is enough to take a laptop to its limit.
+        var cores = PowerSupplyCollector.IsLaptop(sysPath) ? 1 : MachineInfoReader.CountCores(KernelFile.ReadAllBytes($"{procPath}/stat"));
+        var load = new KernelTextReader(KernelFile.ReadAllBytes($"{procPath}/loadavg")).ReadFixedPoint(2);
+        return load < Math.Max(LightLoad, cores * LightLoadPerCore);
     }
 
-    private readonly record struct Sensor(string Name, long MilliCelsius, long LimitMilliCelsius);
+    private readonly record struct Sensor(string Name, long MilliCelsius, long LimitMilliCelsius)
+    {
+        public bool IsNearLimit => MilliCelsius >= LimitMilliCelsius - MarginMilliCelsius;
+    }
 }

@@ -36,8 +36,9 @@ internal static partial class GrafanaReducer
     }
 
     /// <summary>Returns whether every query is a total per step, so that its sum is the same for any step.</summary>
-    public static bool HasOnlyStepTotals(IEnumerable<string> expressions) =>
-        expressions.All(expression => StepTotal().Count(expression) is > 0 and var count && count == expression.AsSpan().Count('['));
+    public static bool HasOnlyStepTotals(IEnumerable<string> expressions) => expressions.All(expression =>
+        StepTotal().Count(expression) is > 0 and var count && count == expression.AsSpan().Count('[')
+        && !NonAdditive().IsMatch(expression));
 
     private static string? Map(string id) => id switch
     {
@@ -75,4 +76,10 @@ internal static partial class GrafanaReducer
         @"\b(?:increase|delta|changes|resets|sum_over_time|count_over_time)\s*\([^\[]*\[\s*\$\{?__interval\}?\s*\]",
         RegexOptions.NonBacktracking)]
     private static partial Regex StepTotal();
+
+    /// <summary>Matches operations whose results do not add up across steps, such as a ratio of two series or a quantile.</summary>
+    [GeneratedRegex(
+        @"\)\s*[/*]\s*[a-z(]|\b(?:histogram_quantile|quantile|min|max|topk|bottomk)\s*(?:\(|by\b|without\b)",
+        RegexOptions.NonBacktracking)]
+    private static partial Regex NonAdditive();
 }

@@ -96,6 +96,15 @@ public sealed class MountTableTests
         Assert.Equal(("server:/x", true), mounts.Select(m => (m.Device, m.CanBlockIndefinitely)).Single());
     }
 
+    [Theory]
+    [InlineData("/srv/docker/zfs/graph/0a1b", true)]
+    [InlineData("/media/ann/BACKUP", true)]
+    [InlineData("/var/lib/docker/volumes/data", true)]
+    [InlineData("/var/lib/docker", false)]
+    [InlineData("/media/archive", false)]
+    public void Mounts_of_containers_and_desktops_are_transient(string path, bool isTransient) => Assert.Equal(
+        isTransient, MountTable.Parse(Encoding.UTF8.GetBytes($"35 1 0:30 / {path} rw - zfs tank/a rw\n")).Single().IsTransient);
+
     [Fact]
     public void Skips_automounted_shares_and_the_shares_of_containers()
     {

@@ -48,6 +48,12 @@ public sealed class HostFaultTests : IDisposable
         ["missing mount, accepted"] = new("filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Forget("/srv")),
         ["missing mount, removed from fstab"] = new(
             "filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Write("etc/fstab", "")),
+        ["optional btrfs volume missing"] = new(
+            "filesystem-missing",
+            "/data is not mounted",
+            h => h.Write("etc/fstab", "/dev/mapper/data /data btrfs nofail 0 0").Write("sys/block/dm-0/dm/name", "data")
+                .Mount("/data", "0:44", "btrfs", "/dev/mapper/data").Run(1).Unmount("/data"),
+            h => h.Forget("/data")),
         ["optional disk missing after a reboot"] = new(
             "filesystem-missing",
             "/srv is not mounted",
@@ -85,8 +91,16 @@ public sealed class HostFaultTests : IDisposable
         ["uncorrectable memory errors, accepted"] = new(
             "memory-errors-uncorrectable", "uncorrectable ECC", h => h.Write(Uncorrectable, "3"), h => h.Forget("mc0")),
         ["corrected memory errors"] = Fault.InRate("memory-errors-corrected", "keeps correcting", "corrected", 1) with { Minutes = 72 },
-        ["overheated CPU"] = Fault.InFile("temperature-critical", "coretemp has reached", Temperature, "104000", "50000"),
-        ["idle CPU at its limit"] = Fault.InFile("temperature-critical", "coretemp has reached", Temperature, "100000", "50000"),
+        ["overheated disk under load"] = new(
+            "temperature-critical",
+            "nvme has reached",
+            h => h.Write("proc/loadavg", "9 9 9 1/300 9").Write("sys/class/hwmon/hwmon0/name", "nvme").Write(Temperature, "104000"),
+            h => h.Write(Temperature, "50000")),
+        ["lightly loaded CPU near its limit"] = new(
+            "temperature-critical",
+            "coretemp has reached",
+            h => h.SetCores(32).Write("proc/loadavg", "3.00 3.00 3.00 3/300 9").Write(Temperature, "98000"),
+            h => h.Write(Temperature, "50000")),
         ["failed fan"] = new(
             "hardware-failed",
             "fan1 failed",
@@ -118,6 +132,13 @@ public sealed class HostFaultTests : IDisposable
             .Link("sys/dev/block/253:0", "sys/devices/virtual/block/dm-0")
             .Link("sys/devices/virtual/block/dm-0/slaves/sdc1", "sys/devices/pci0/usb2/block/sdc/sdc1")
             .Mount("/backup", "253:0", "ext4", "/dev/mapper/backup").Run(1).Unmount("/backup"),
+        ["removed encrypted USB disk with btrfs"] = h => h.Write("etc/fstab", "/dev/mapper/backup /backup btrfs nofail 0 0")
+            .Write("sys/block/dm-0/dm/name", "backup").Link("sys/block/dm-0/slaves/sdc1", "sys/devices/pci0/usb2/block/sdc/sdc1")
+            .Mount("/backup", "0:44", "btrfs", "/dev/mapper/backup").Run(1).Unmount("/backup"),
+        ["USB disk unplugged while mounted"] = h => h.Write("etc/fstab", "LABEL=backup /backup ext4 nofail 0 2")
+            .Mount("/backup", "8:33", "ext4", "/dev/sdc1").Run(1).Unmount("/backup"),
+        ["container with the fstab of a virtual machine"] = h => h.Write("run/systemd/container", "systemd-nspawn")
+            .Write("etc/fstab", "UUID=5 /boot/efi vfat defaults 0 1"),
         ["fstab entries that need no mount"] = h => h.Write(
             "etc/fstab", "/dev/sr0 /media/cdrom udf user,noauto 0 0\n/dev/sdx /spare ext4 nofail 0 0\n  #/dev/sdy /old ext4 defaults"),
         ["mount point behind a symbolic link"] = h => h.Link("home", "var/home").Write("etc/fstab", "UUID=4 /home ext4 defaults 0 2")
@@ -126,7 +147,7 @@ public sealed class HostFaultTests : IDisposable
         ["no inode limit"] = h => h.Sizes["/srv"] = new FileSystemSize(4096, 100, 80, 80, 0, 0),
         ["laptop"] = h => h.Write("sys/class/power_supply/BAT0/type", "Battery").Write("sys/class/power_supply/BAT0/status", "Discharging")
             .Write("etc/fstab", "nas:/data /nas nfs nofail 0 0").Mount("/nas", "0:50", "nfs4", "nas:/data")
-            .Run(1).Write(Carrier, "0").Unmount("/nas"),
+            .SetUsage("/nas", 100, 1).Run(2).Write(Carrier, "0").Unmount("/nas"),
         ["busy build host"] = h => h.Write("proc/loadavg", "30.00 30.00 30.00 40/9000 9").Write(Temperature, "100000")
             .SetRate("idle", 10).SetRate("user", 90).SetRate("cpu stall", 900_000).SetRate("io stall", 500_000),
         ["sensors with absurd limits"] = h => h.Write("sys/class/hwmon/hwmon0/temp1_crit", "0")

@@ -22,6 +22,7 @@ internal sealed class SimulatedHost : IDisposable
     private readonly Dictionary<string, long> _counters = [];
     private readonly AlertScenario _scenario;
     private CollectorSet? _collectors;
+    private int _cores = 1;
 
     public SimulatedHost()
     {
@@ -133,6 +134,12 @@ internal sealed class SimulatedHost : IDisposable
     public SimulatedHost SetAvailableMemory(int kibibytes) =>
         Write("proc/meminfo", $"MemTotal: 1000000 kB\nMemFree: {kibibytes} kB\nMemAvailable: {kibibytes} kB");
 
+    public SimulatedHost SetCores(int count)
+    {
+        _cores = count;
+        return this;
+    }
+
     public SimulatedHost SetRate(string counter, long perSecond)
     {
         Rates[counter] = perSecond;
@@ -199,7 +206,8 @@ internal sealed class SimulatedHost : IDisposable
         }
 
         var cpu = $"{Get("user")} 0 0 {Get("idle")} 0 0 0 0 0 0";
-        Write("proc/stat", $"cpu  {cpu}\ncpu0 {cpu}\nctxt 1\nbtime 1\nprocesses 1\nprocs_running 1\nprocs_blocked 0");
+        var cores = string.Concat(Enumerable.Range(0, _cores).Select(core => $"cpu{core} {cpu}\n"));
+        Write("proc/stat", $"cpu  {cpu}\n{cores}ctxt 1\nbtime 1\nprocesses 1\nprocs_running 1\nprocs_blocked 0");
         Write("proc/vmstat", $"nr_free_pages 1\npswpin {Get("pswpin")}\npswpout 0\npgfault 1\npgmajfault 0\noom_kill {Get("oom_kill")}");
         Write("proc/net/dev", "Inter-|\n face |\n"
             + string.Join('\n', ActiveInterfaces.Select(name => $"{name}: 7 1 {Get($"{name} errors")} 0 0 0 0 0 7 1 0 0 0 0 0 0")));

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
 /// <param name="Name">The namespace and the name of the PersistentVolumeClaim, such as <c>shop/data-db-0</c>.</param>
 internal sealed record VolumeClaim(string Name, bool IsReadOnly);
 
-/// <summary>The volume claims of a running pod.</summary>
+/// <summary>The volume claims of a pod that has started.</summary>
 /// <param name="MountCount">The number of claims that the kubelet has mounted.</param>
 /// <param name="HostAddress">The address of the node, or null if the pod has none yet.</param>
 internal sealed record PodClaims(List<VolumeClaim> Claims, int MountCount, IPAddress? HostAddress)
@@ -14,7 +14,7 @@ internal sealed record PodClaims(List<VolumeClaim> Claims, int MountCount, IPAdd
 
     public static string FormatName(string @namespace, string claim) => NameSanitizer.Sanitize($"{@namespace}/{claim}", MaxNameLength);
 
-    /// <summary>Returns null if the pod is not running or has no mounted claim.</summary>
+    /// <summary>Returns null if the pod has not started, has ended, or has no mounted claim.</summary>
     /// <param name="mounts">The result of <see cref="VolumeMounts.Parse"/>.</param>
     public static PodClaims? Parse(JsonElement pod, ILookup<string, string> mounts)
     {
@@ -41,11 +41,19 @@ internal sealed record PodClaims(List<VolumeClaim> Claims, int MountCount, IPAdd
             }
         }
 
-        if (status.GetText("phase") != "Running" || claims.Count == 0 || mountedNames.Count == 0)
+        if (!HasStarted(status) || claims.Count == 0 || mountedNames.Count == 0)
         {
             return null;
         }
 
         return new PodClaims(claims, mountedNames.Count, IPAddress.TryParse(status.GetText("hostIP"), out var address) ? address : null);
     }
+
+    /// <summary>A pod remains pending while an init container fails, for example because its volume is full.</summary>
+    private static bool HasStarted(JsonElement status) => status.GetText("phase") switch
+    {
+        "Running" => true,
+        "Pending" => status.GetItems("initContainerStatuses").Any(container => container.GetText("containerID").Length > 0),
+        _ => false,
+    };
 }

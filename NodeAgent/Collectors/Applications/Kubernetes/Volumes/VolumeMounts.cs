@@ -15,7 +15,7 @@ internal static class VolumeMounts
         var volumes = new HashSet<(string PodUid, string Name)>();
         foreach (var line in mountInfo)
         {
-            if (line.Split(' ') is not [_, _, _, _, var mountpoint, ..])
+            if (line.Split(' ') is not [_, _, _, _, var mountpoint, ..] fields || IsElasticFileSystem(fields))
             {
                 continue;
             }
@@ -31,4 +31,8 @@ internal static class VolumeMounts
 
         return volumes.ToLookup(volume => volume.PodUid, volume => volume.Name, StringComparer.Ordinal);
     }
+
+    /// <summary>Amazon EFS cannot fill up, and its driver reports no usage by default. With TLS, its source is a local proxy.</summary>
+    private static bool IsElasticFileSystem(string[] fields) => fields is [.., "nfs4", var source, _]
+        && (source.StartsWith("127.0.0.1:/", StringComparison.Ordinal) || source.Contains(".efs.", StringComparison.Ordinal));
 }

@@ -24,6 +24,7 @@ public sealed class VolumeClaimCollectorTests : IAsyncLifetime
     private volatile string _apiStatus = "200 OK";
     private volatile string _kubeletStatus = "200 OK";
     private volatile string _podVolumes = Claim;
+    private volatile string _podStatus = "'phase':'Running'";
     private volatile string _statistics = FormatStatistics(Full);
     private long _tick;
 
@@ -33,7 +34,7 @@ public sealed class VolumeClaimCollectorTests : IAsyncLifetime
         Mount("csi/pvc-1/mount");
         _api = CreateServer(_apiCertificate, "/api/v1/pods?", () => FormatResponse(_apiStatus,
             "{'items':[{'metadata':{'namespace':'shop','name':'db-0','uid':'u1'},"
-            + $"'spec':{{'volumes':[{_podVolumes}]}},'status':{{'phase':'Running','hostIP':'127.0.0.1'}}}}]}}"));
+            + $"'spec':{{'volumes':[{_podVolumes}]}},'status':{{{_podStatus},'hostIP':'127.0.0.1'}}}}]}}"));
         _kubelet = CreateServer(
             _kubeletCertificate, "/stats/summary ", () => FormatResponse(_kubeletStatus, $"{{'pods':[{{'volume':[{_statistics}]}}]}}"));
         _collector = CreateCollector();
@@ -81,6 +82,25 @@ public sealed class VolumeClaimCollectorTests : IAsyncLifetime
 
         Assert.Equal((0, 0, 0), (_collector.Descriptors.Length, _collector.Errors.Count, _kubelet.ConnectionCount));
     }
+
+    [Theory]
+    [InlineData("'phase':'Pending','initContainerStatuses':[{'containerID':'containerd://1'}]", true)]
+    [InlineData("'phase':'Pending','initContainerStatuses':[{}]", false)]
+    [InlineData("'phase':'Succeeded'", false)]
+    public async Task A_claim_is_measured_once_an_init_container_has_started(string status, bool isMeasured)
+    {
+        _podStatus = status;
+        await PollAsync();
+
+        Assert.Equal(isMeasured, _collector.Descriptors.Length > 0);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:/", 0)]
+    [InlineData("fs-0a1b.efs.eu-west-1.amazonaws.com:/", 0)]
+    [InlineData("nas:/data", 1)]
+    public void An_elastic_file_system_is_not_expected_to_report_usage(string source, int expectedCount) => Assert.Equal(
+        expectedCount, VolumeMounts.Parse([$"90 25 0:60 / /k/pods/u1/volumes/kubernetes.io~csi/pv/mount rw - nfs4 {source} rw"]).Count);
 
     [Fact]
     public async Task A_raw_block_volume_beside_a_measured_one_is_no_error()
