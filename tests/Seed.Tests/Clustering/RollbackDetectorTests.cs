@@ -10,9 +10,10 @@ public sealed class RollbackDetectorTests() : AkkaTestKit(Config.Empty)
     public void A_lost_write_is_reported_once()
     {
         using var schema = new PostgresSchema();
-        var database = HistoryDatabase.CreatePostgres(schema.ConnectionString);
-        database.ValidateAndInitialize(_ => { });
-        var metadata = new DatabaseMetadataStore(database);
+
+        // The metadata table is created only after the journal.
+        schema.Execute("CREATE TABLE journal(ordering BIGINT)");
+        var metadata = new DatabaseMetadataStore(HistoryDatabase.CreatePostgres(schema.ConnectionString));
         var problems = new SeedProblemRegistry(TimeProvider.System, new TestLogger<SeedProblemRegistry>(_ => { }));
         var detector = new RollbackDetector(metadata, "a", Sys, problems);
         Sys.EventStream.Subscribe(TestActor, typeof(JournalRolledBack));
