@@ -58,7 +58,11 @@ public static class EnrollmentClient
 
     private const int MaxResponseSize = 16 * 1024;
 
-    private static readonly TimeSpan EnrollmentTimeout = TimeSpan.FromSeconds(10);
+    /// <summary>The timeout for each step before the seed is verified: the connection, the TLS handshake and the greeting.</summary>
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The timeout for the response of a verified seed. It is long because the seed may already have consumed the token.</summary>
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(60);
 
     /// <exception cref="UserError">Enrollment failed or was rejected.</exception>
     public static async Task<EnrollmentCredentials> RunAsync(
@@ -80,18 +84,23 @@ public static class EnrollmentClient
     private static async Task<EnrollmentCredentials> EnrollWithTimeoutAsync(
         EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
-        using var timeoutSource = new CancellationTokenSource(EnrollmentTimeout, time);
+        using var timeoutSource = new CancellationTokenSource(StepTimeout, time);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(timeoutSource.Token, cancellationToken);
+        var currentTimeout = StepTimeout;
         try
         {
-            return await EnrollAsync(options, time, linkedSource.Token).ConfigureAwait(false);
+            return await EnrollAsync(options, time, RestartTimeout, linkedSource.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested && currentTimeout == ResponseTimeout)
+        {
+            throw CreateError(options, $"the seed did not respond within {ResponseTimeout.TotalSeconds:0}s; check the seed log", e);
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             var remedy = options.Seed.IsTunnel
                 ? "check the URL, or set HTTPS_PROXY if this host needs a proxy"
                 : $"check that no firewall blocks the port, or use https://{options.Seed} if it belongs to a reverse proxy";
-            throw CreateError(options, $"timed out after {EnrollmentTimeout.TotalSeconds:0}s; {remedy}", e);
+            throw CreateError(options, $"timed out after {StepTimeout.TotalSeconds:0}s; {remedy}", e);
         }
         catch (SocketException e)
         {
@@ -111,12 +120,19 @@ public static class EnrollmentClient
         {
             throw CreateError(options, e.Message, e);
         }
+
+        void RestartTimeout(TimeSpan timeout)
+        {
+            currentTimeout = timeout;
+            timeoutSource.CancelAfter(timeout);
+        }
     }
 
     private static async Task<EnrollmentCredentials> EnrollAsync(
-        EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
+        EnrollmentOptions options, TimeProvider time, Action<TimeSpan> restartTimeout, CancellationToken cancellationToken)
     {
         using var connection = await ILinkConnection.OpenAsync(options.Seed, cancellationToken).ConfigureAwait(false);
+        restartTimeout(StepTimeout);
         byte[] seedCertificateData = [];
         await using var tls = await options.CryptoProvider.CreateClient(null, []).ConnectAsync(
             connection.Stream,
@@ -129,9 +145,11 @@ public static class EnrollmentClient
                 return seedCertificateData.Length > 0;
             },
             cancellationToken).ConfigureAwait(false);
+        restartTimeout(StepTimeout);
         using var reader = new FrameReader(tls, MaxResponseSize);
         var greeting = EnrolmentGreeting.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
         var caCertificate = VerifySeed(options, greeting, seedCertificateData);
+        restartTimeout(ResponseTimeout);
         var key = options.CryptoProvider.CreateKey();
         try
         {
