@@ -12,7 +12,6 @@ internal sealed class RollbackDetector(DatabaseMetadataStore metadata, string se
     private const string Warning = "the database was restored or has failed over to a lagging replica; the availability and alert "
         + "history is written again from memory, but the samples since the restore point are lost";
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WarningLifetime = TimeSpan.FromHours(1);
 
     private long _lastCount;
@@ -32,23 +31,5 @@ internal sealed class RollbackDetector(DatabaseMetadataStore metadata, string se
         }
 
         return isRolledBack;
-    }
-
-    /// <summary>Polls until the actor system terminates.</summary>
-    public async Task RunAsync(TimeProvider time)
-    {
-        while (!system.WhenTerminated.IsCompleted)
-        {
-            try
-            {
-                await Task.Run(Poll).ConfigureAwait(false);
-            }
-            catch (DbException)
-            {
-                // The journal reports the outage, and the next poll detects any rollback that happened meanwhile.
-            }
-
-            await Task.WhenAny(Task.Delay(PollInterval, time), system.WhenTerminated).ConfigureAwait(false);
-        }
     }
 }

@@ -90,6 +90,12 @@ internal sealed class SeedDiscovery(
             {
                 _ = CoordinatedShutdown.Get(system).Run(new SeedRejectedShutdownReason(e.Message));
             }
+            catch (Exception e) when (!system.WhenTerminated.IsCompleted)
+            {
+                // This loop is not an actor, because busy actors must not delay the heartbeat.
+                system.Log.Error(e, "Failed to poll the seed table; retrying");
+                system.EventStream.Publish(new ActorFailed("seed discovery", e));
+            }
 
             await Task.WhenAny(Task.Delay(PollInterval, time), system.WhenTerminated).ConfigureAwait(false);
         }

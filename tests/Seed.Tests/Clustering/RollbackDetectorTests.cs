@@ -28,4 +28,22 @@ public sealed class RollbackDetectorTests() : AkkaTestKit(Config.Empty)
         ExpectMsg<JournalRolledBack>();
         Assert.Contains("the samples since the restore point are lost", problems.GetWarning(), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Polling_continues_after_an_unexpected_exception()
+    {
+        var probe = TestActor;
+        var count = 0;
+        Func<bool> poll = () =>
+        {
+            probe.Tell(++count);
+            return count == 1 ? throw new InvalidOperationException("injected") : false;
+        };
+
+        Sys.ActorOf(Props.Create(() => new RollbackWatcher(poll, TimeSpan.FromMilliseconds(10))));
+
+        ExpectMsg(1);
+        ExpectMsg(2);
+        ExpectMsg(3);
+    }
 }
