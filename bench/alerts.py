@@ -232,7 +232,7 @@ def fifty():
     return shipped, "".join("rules.more-%d { metric = %s, above = 1e15, average = 5m }\n" % (i, metrics[i % len(metrics)]) for i in range(50))
 
 
-HOST_FAULT_RULES = r"filesystem-(inodes|error|missing|corrupted|inaccessible)|network-share|kernel-limit|link-|memory-errors|temperature-"
+HOST_FAULT_RULES = r"filesystem-(inodes|error|missing|corrupted|inaccessible)|network-share|kernel-limit|link-|ecc-errors|temperature-"
 
 
 def play_cost():

@@ -87,10 +87,10 @@ public sealed class HostFaultTests : IDisposable
             h => h.Write("sys/class/net/eth2/carrier", "1")),
         ["slow link"] = new(
             "link-slow", "eth1 has negotiated", h => h.Run(1).Write("sys/class/net/eth1/speed", "100"), h => h.Forget("eth1")),
-        ["uncorrectable memory errors"] = Fault.InFile("memory-errors-uncorrectable", "uncorrectable ECC", Uncorrectable, "3", "0"),
+        ["uncorrectable memory errors"] = Fault.InFile("ecc-errors-uncorrectable", "uncorrectable ECC", Uncorrectable, "3", "0"),
         ["uncorrectable memory errors, accepted"] = new(
-            "memory-errors-uncorrectable", "uncorrectable ECC", h => h.Write(Uncorrectable, "3"), h => h.Forget("mc0")),
-        ["corrected memory errors"] = Fault.InRate("memory-errors-corrected", "keeps correcting", "corrected", 1) with { Minutes = 72 },
+            "ecc-errors-uncorrectable", "uncorrectable ECC", h => h.Write(Uncorrectable, "3"), h => h.Forget("mc0")),
+        ["corrected memory errors"] = Fault.InRate("ecc-errors-corrected", "keeps correcting", "corrected", 1) with { Minutes = 72 },
         ["overheated disk under load"] = new(
             "temperature-critical",
             "nvme has reached",
@@ -207,7 +207,7 @@ public sealed class HostFaultTests : IDisposable
         _host.Write(Uncorrectable, "2").Write(Carrier, "0").Run(3);
 
         Assert.Equal(
-            ["memory-errors-uncorrectable", "link-down"], _host.Notifications.Skip(count).Select(n => _host.GetAlert(n.Alerts[0]).Rule));
+            ["ecc-errors-uncorrectable", "link-down"], _host.Notifications.Skip(count).Select(n => _host.GetAlert(n.Alerts[0]).Rule));
     }
 
     [Fact]
