@@ -19,8 +19,8 @@ namespace ClusterMonitor.Messages.Metrics;
 /// <see cref="ProcessTable"/> for their encodings.
 /// </para>
 /// <para>
-/// Column lengths are written only for blocks with more than <see cref="IndexThreshold"/> samples. In smaller blocks, they would cost more
-/// than scanning the columns.
+/// Column lengths are written only for blocks with more than <see cref="IndexThreshold"/> samples, or with many columns of at least
+/// <see cref="WideIndexThreshold"/> samples. In smaller blocks, they would cost more than scanning the columns.
 /// </para>
 /// </remarks>
 public static class SampleBlock
@@ -38,6 +38,8 @@ public static class SampleBlock
     internal const byte HasProcesses = 4;
     internal const int ChecksumBytes = 4;
     internal const int IndexThreshold = 64;
+    internal const int WideIndexThreshold = 30;
+    private const int WideColumnCount = 40;
 
     /// <summary>Encodes samples that share a schema into a block.</summary>
     /// <param name="schema">The schema of the samples.</param>
@@ -123,7 +125,8 @@ public static class SampleBlock
     private static byte[] Encode(ulong schemaHash, SampleColumns samples)
     {
         var flags = samples.Flags.AsSpan().ContainsAnyExcept(SampleFlags.None) ? HasFlags : 0;
-        var index = samples.Count > IndexThreshold ? HasIndex : 0;
+        var isWide = samples.Values.Length > WideColumnCount;
+        var index = samples.Count > IndexThreshold || (isWide && samples.Count >= WideIndexThreshold) ? HasIndex : 0;
         var processes = samples.Processes.Any(p => !p.IsDefaultOrEmpty) ? HasProcesses : 0;
         var encoder = new IntegerColumn();
         var columns = new BitWriter();

@@ -1,11 +1,14 @@
 namespace ClusterMonitor.NodeAgent.Buffering;
 
-/// <param name="SamplesPerBlock">The number of samples at which a block is sealed.</param>
+/// <param name="SamplesPerBlock">The number of samples at which a block is sealed, unless all seeds request longer blocks.</param>
 /// <param name="MaxBytes">The maximum total size of blocks and schemas. 16 MiB holds one day of 120 metrics at 1 s.</param>
-/// <param name="DownsampleBlockCount">The number of blocks merged in one downsampling pass.</param>
+/// <param name="DownsampleBlockCount">The number of blocks of that length that are merged in one downsampling pass.</param>
 /// <param name="DownsampleFactor">The number of samples averaged into one.</param>
 internal sealed record OutboxLimits(
-    int SamplesPerBlock = 10, long MaxBytes = 16L * 1024 * 1024, int DownsampleBlockCount = 36, int DownsampleFactor = 10)
+    int SamplesPerBlock = BlockLength.DefaultSeconds,
+    long MaxBytes = 16L * 1024 * 1024,
+    int DownsampleBlockCount = 36,
+    int DownsampleFactor = 10)
 {
     /// <summary>The agent's default limits, which retain at least one day of samples regardless of the number of metrics.</summary>
     public static OutboxLimits OneDayRetention { get; } = new() { MinRetention = TimeSpan.FromDays(1) };
@@ -114,6 +117,9 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
+    /// <summary>Gets or sets the offset in seconds at which long blocks end, so that those of a fleet do not arrive together.</summary>
+    public uint BlockPhase { get; set; }
+
     /// <summary>Guards all state of the outbox and its cursors.</summary>
     internal Lock SyncRoot { get; } = new();
 
@@ -220,8 +226,7 @@ internal sealed class Outbox(OutboxLimits limits)
 
             _pendingSchema = schema;
             _pendingSamples.Add(sample);
-            var age = sample.TimeMs - _pendingSamples[0].TimeMs;
-            if (_pendingSamples.Count < limits.SamplesPerBlock && age < (limits.SamplesPerBlock - 1) * 1000L)
+            if (!IsPendingBlockComplete())
             {
                 return hasSealed;
             }
@@ -269,6 +274,18 @@ internal sealed class Outbox(OutboxLimits limits)
         {
             _loggedLossLevel = LossLevel.None;
         }
+    }
+
+    private bool IsPendingBlockComplete()
+    {
+        var announcedSeconds = _cursors.Count == 0 ? 0 : _cursors.Values.Min(c => c.BlockSeconds);
+        var seconds = BlockLength.GetSeconds(announcedSeconds, _pendingSchema.Count);
+        var isLong = seconds > BlockLength.DefaultSeconds;
+        var length = isLong ? seconds : limits.SamplesPerBlock;
+        var lastMs = _pendingSamples[^1].TimeMs;
+        return _pendingSamples.Count >= length
+            || lastMs - _pendingSamples[0].TimeMs >= (length - 1) * 1000L
+            || (isLong && ((lastMs / 1000) + BlockPhase) % length == 0);
     }
 
     private void SealPendingBlock()
@@ -338,15 +355,19 @@ internal sealed class Outbox(OutboxLimits limits)
     private int FindMergeRangeEnd(int first, int maxBlocks, bool isDownsampled)
     {
         var end = first;
-        while (end < Blocks.Count - 1 && end - first < maxBlocks && Blocks[end].IsDownsampled == isDownsampled && !IsInDoubt(Blocks[end])
+        var weight = 0;
+        while (end < Blocks.Count - 1 && weight < maxBlocks && Blocks[end].IsDownsampled == isDownsampled && !IsInDoubt(Blocks[end])
             && (end == first || (Blocks[end].FirstMs > Blocks[end - 1].LastMs
                 && !_cursors.Values.Any(c => c.AckedSequence == Blocks[end - 1].Sequence))))
         {
-            end++;
+            weight += GetMergeWeight(Blocks[end++]);
         }
 
         return end;
     }
+
+    /// <summary>A long block counts as several, so that the size of a merged block does not depend on the block length.</summary>
+    private int GetMergeWeight(OutboxBlock block) => block.IsDownsampled ? 1 : Math.Max(1, block.Samples / limits.SamplesPerBlock);
 
     /// <param name="requireFullBatch">
     /// Whether to wait for enough blocks to produce a full block, because small blocks have a high per-sample overhead.
@@ -355,7 +376,8 @@ internal sealed class Outbox(OutboxLimits limits)
     {
         var first = Blocks.FindIndex(b => !b.IsDownsampled && !IsInDoubt(b));
         var end = first < 0 ? first : FindMergeRangeEnd(first, limits.DownsampleBlockCount, isDownsampled: false);
-        if (end == first || (requireFullBatch && end == Blocks.Count - 1 && end - first < limits.DownsampleBlockCount))
+        if (end == first
+            || (requireFullBatch && end == Blocks.Count - 1 && Blocks[first..end].Sum(GetMergeWeight) < limits.DownsampleBlockCount))
         {
             return false;
         }

@@ -49,6 +49,9 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
     /// <summary>Gets or sets whether the seed lacked support for schema deltas in its last handshake.</summary>
     public bool IsLegacySeed { get; set; }
 
+    /// <summary>Gets or sets the block length that the seed announced in its last handshake, or 0 if it announced none.</summary>
+    public int BlockSeconds { get; set; }
+
     public OutboxCursorState State => new(state.Seed, _ackedSequence, _maxSentSequence);
 
     public bool IsDelivering => _windowSize > 0;

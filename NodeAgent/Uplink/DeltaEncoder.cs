@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Uplink;
 
 /// <summary>
 /// Creates the sample and block messages for one seed, omitting the data that the seed has already received. Live samples carry only the
-/// changed values, and a large block whose samples were all sent live is replaced with its hash.
+/// changed values, and a large block of the default length whose samples were all sent live is replaced with its hash.
 /// </summary>
 internal sealed class DeltaEncoder(AgentState state)
 {
@@ -55,7 +55,7 @@ internal sealed class DeltaEncoder(AgentState state)
     {
         var message = item.ToMessage(state.Profile);
         if (_isEnabled && message is BlockOffered { Block.Length: >= MinReferencedBlockBytes } offer
-            && offer.Sequence >= _firstReferencedBlock)
+            && offer.Samples <= BlockLength.DefaultSeconds && offer.Sequence >= _firstReferencedBlock)
         {
             offer.BlockHash = ByteString.CopyFrom(SHA256.HashData(offer.Block.Span));
             offer.Block = ByteString.Empty;

@@ -188,6 +188,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _seedClock.Update(accepted.ClockMs);
         _schemaAnnouncer.UseDeltas = accepted.SupportsSchemaDeltas;
         _outboxCursor.IsLegacySeed = !accepted.SupportsSchemaDeltas;
+        ApplyBlockLength(accepted);
         if (_seed is not null && accepted.SeedIncarnation == _session.SeedIncarnation)
         {
             // The seed resends its acceptance to update the send window or to request a full sample.
@@ -232,6 +233,18 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         BeginSession(accepted);
+    }
+
+    /// <summary>The embedded agent keeps the default length, because it always dies together with its seed.</summary>
+    private void ApplyBlockLength(HelloAccepted accepted)
+    {
+        _outboxCursor.BlockSeconds = _settings.SeedKey.Length == 0 ? 0 : accepted.BlockSeconds;
+        _state.Outbox.BlockPhase = (uint)_state.Profile.Incarnation;
+        if (_seed is null && _outboxCursor.BlockSeconds > BlockLength.DefaultSeconds)
+        {
+            // The seed lacks the earlier samples of the open block, which would leave a gap in its history for up to a minute.
+            _state.Outbox.Flush();
+        }
     }
 
     private void BeginSession(HelloAccepted accepted)

@@ -14,19 +14,22 @@ internal sealed class BoardEvaluator(
 
     private static readonly TimeSpan OptionsLifetime = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan NodeCountLifetime = TimeSpan.FromMinutes(5);
+
     /// <summary>Steps from 15 s on are multiples of the stored resolutions.</summary>
     private static readonly int[] StepSeconds = [1, 2, 5, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21_600, 43_200, 86_400];
 
     private readonly ResultCache _cache = new(time);
     private readonly PanelQueryRunner _runner = new(send, lateSamples, time);
 
+    /// <param name="adaptsToFleet">Whether <see cref="FleetCharts"/> applies if the board covers many nodes.</param>
     /// <exception cref="UserError">The query is invalid.</exception>
-    public async Task<BoardFrame> EvaluateAsync(Board board, BoardQuery query)
+    public async Task<BoardFrame> EvaluateAsync(Board board, BoardQuery query, bool adaptsToFleet = false)
     {
-        var (range, refreshMs) = GetRange(query);
+        var (range, refreshMs) = GetRange(query, minStepMs: 0);
         Validate(board, query);
         var template = new QueryTemplate(query.ToMs - query.FromMs, range.StepMs);
-        var frame = new BoardFrame { StartMs = range.StartMs, StepMs = range.StepMs, RefreshMs = refreshMs };
+        var frame = new BoardFrame { RefreshMs = refreshMs };
         List<string> warnings = [];
         foreach (var variable in board.Variables)
         {
@@ -49,12 +52,25 @@ internal sealed class BoardEvaluator(
                 new BoardVariable { Name = variable.Name, Multiple = variable.IsMultiple, Options = { options }, Selected = { selected } });
         }
 
-        frame.Panels.Add(board.Panels.Select(panel => Describe(panel, template)));
+        // Only charts change their step, so that a value that is reduced over the range does not depend on the size of the fleet.
+        var chart = range;
+        var chartTemplate = template;
+        if (adaptsToFleet && await CoversFleetAsync(board, query, template, range).ConfigureAwait(false))
+        {
+            chart = GetRange(query, FleetCharts.MinStepMs).Range;
+            chartTemplate = template.WithStep(chart.StepMs);
+            board = FleetCharts.KeepPeaks(board);
+        }
+
+        frame.StartMs = chart.StartMs;
+        frame.StepMs = chart.StepMs;
+        frame.Panels.Add(board.Panels.Select(panel => Describe(panel, panel.Type == BoardFormat.Line ? chartTemplate : template)));
         var instant = QueryRange.At(Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds() / refreshMs * refreshMs));
         var indexes = query.Panels.Distinct().Where(i => i >= 0 && i < board.Panels.Length && !board.Panels[i].Queries.IsEmpty);
         var batch = new QueryBatch(query.Scope, query.SkipsSlowPanels);
-        var loads = indexes.ToDictionary(index => index, index => EvaluatePanelAsync(
-            board.Panels[index], template, SelectRange(board.Panels[index], range, instant), batch, refreshMs));
+        var loads = indexes.ToDictionary(index => index, index => board.Panels[index] is { Type: BoardFormat.Line } panel
+            ? EvaluatePanelAsync(panel, chartTemplate, chart, batch, refreshMs)
+            : EvaluatePanelAsync(board.Panels[index], template, GetValueRange(board.Panels[index], range, instant), batch, refreshMs));
         batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope, query.SkipsSlowPanels));
         var colors = new LineColors();
         foreach (var (index, load) in loads.OrderBy(load => load.Key))
@@ -91,21 +107,29 @@ internal sealed class BoardEvaluator(
 
     /// <summary>Returns the values that a label has had since a time, in natural order.</summary>
     /// <exception cref="UserError">The values cannot be read.</exception>
-    public Task<ImmutableArray<string>> ListValuesAsync(string label, string selector, long sinceMs, ResolvedScope? scope)
+    public Task<ImmutableArray<string>> ListValuesAsync(string label, string selector, long sinceMs, ResolvedScope? scope) =>
+        ListValuesAsync(CreateLabelRequest(label, selector.Length > 0 ? [selector] : [], sinceMs, scope), OptionsLifetime);
+
+    private static PromQLRequest CreateLabelRequest(string label, List<string> selectors, long sinceMs, ResolvedScope? scope) => new()
     {
-        var request = new PromQLRequest
-        {
-            Operation = PromQLOperation.LabelValues,
-            Label = label,
-            Selectors = { selector.Length > 0 ? [selector] : Array.Empty<string>() },
-            StartMs = sinceMs / TimeSpan.MillisecondsPerHour * TimeSpan.MillisecondsPerHour,
-            Limit = label == LabelSet.NameLabel ? 0 : MaxOptions,
-            Scope = scope,
-        };
-        return _cache.GetAsync(request, OptionsLifetime, async () => await send(request).ConfigureAwait(false) is var result
+        Operation = PromQLOperation.LabelValues,
+        Label = label,
+        Selectors = { selectors },
+        StartMs = sinceMs / TimeSpan.MillisecondsPerHour * TimeSpan.MillisecondsPerHour,
+        Limit = label == LabelSet.NameLabel ? 0 : MaxOptions,
+        Scope = scope,
+    };
+
+    private Task<ImmutableArray<string>> ListValuesAsync(PromQLRequest request, TimeSpan lifetime) =>
+        _cache.GetAsync(request, lifetime, async () => await send(request).ConfigureAwait(false) is var result
             && result.Error is { } error
-            ? throw new UserError($"cannot list the values of the label {label}: {error.Text}")
+            ? throw new UserError($"cannot list the values of the label {request.Label}: {error.Text}")
             : (result.Strings.Order(NaturalOrder.Comparer).ToImmutableArray(), ResultCache.EstimateBytes(result)));
+
+    private static long GetStepMs(long minStepMs)
+    {
+        var dayMs = StepSeconds[^1] * 1000L;
+        return StepSeconds.Select(s => s * 1000L).FirstOrDefault(step => step >= minStepMs, (minStepMs + dayMs - 1) / dayMs * dayMs);
     }
 
     private static void Validate(Board board, BoardQuery query)
@@ -127,14 +151,33 @@ internal sealed class BoardEvaluator(
         }
     }
 
-    private static QueryRange SelectRange(PanelDefinition panel, QueryRange chart, QueryRange instant)
+    private static QueryRange GetValueRange(PanelDefinition panel, QueryRange range, QueryRange instant) =>
+        panel.Reducer == BoardFormat.Last ? instant : PanelReducer.GetRange(panel.Reducer, range);
+
+    /// <summary>
+    /// Returns whether the charts select many nodes over a range for which a wide display would read raw samples. The result does not
+    /// depend on the display, so that all clients show the same quantity.
+    /// </summary>
+    private async Task<bool> CoversFleetAsync(Board board, BoardQuery query, QueryTemplate template, QueryRange range)
     {
-        if (panel.Type == BoardFormat.Line)
+        var durationMs = query.ToMs - query.FromMs;
+        if (durationMs < FleetCharts.MinRangeMs || GetStepMs(durationMs / MaxPoints) >= FleetCharts.MinStepMs
+            || FleetCharts.GetSelectors(board, template.WithStep(range.StepMs), range) is not [_, ..] selectors)
         {
-            return chart;
+            return false;
         }
 
-        return panel.Reducer == BoardFormat.Last ? instant : PanelReducer.GetRange(panel.Reducer, chart);
+        var request = CreateLabelRequest("node", selectors, range.StartMs, query.Scope);
+        request.Limit = FleetCharts.MaxNodesForRawSamples + 1;
+        try
+        {
+            return (await ListValuesAsync(request, NodeCountLifetime).ConfigureAwait(false)).Length > FleetCharts.MaxNodesForRawSamples;
+        }
+        catch (UserError)
+        {
+            // The panels read the same nodes, and report the error.
+            return false;
+        }
     }
 
     private static BoardPanel Describe(PanelDefinition panel, QueryTemplate template)
@@ -163,7 +206,7 @@ internal sealed class BoardEvaluator(
     }
 
     /// <summary>Aligns the range to its step, so that all viewers send the same queries.</summary>
-    private (QueryRange Range, long RefreshMs) GetRange(BoardQuery query)
+    private (QueryRange Range, long RefreshMs) GetRange(BoardQuery query, long minStepMs)
     {
         var toMs = Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds());
         if (query.FromMs < 0 || query.FromMs >= toMs || query.ToMs - query.FromMs > MaxRangeMs)
@@ -172,9 +215,7 @@ internal sealed class BoardEvaluator(
         }
 
         var durationMs = query.ToMs - query.FromMs;
-        var minStepMs = durationMs / Math.Clamp(query.Points > 0 ? query.Points : MaxPoints, 10, MaxPoints);
-        var dayMs = StepSeconds[^1] * 1000L;
-        var stepMs = StepSeconds.Select(s => s * 1000L).FirstOrDefault(step => step >= minStepMs, (minStepMs + dayMs - 1) / dayMs * dayMs);
+        var stepMs = GetStepMs(Math.Max(minStepMs, durationMs / Math.Clamp(query.Points > 0 ? query.Points : MaxPoints, 10, MaxPoints)));
         var endMs = toMs / stepMs * stepMs;
         var startMs = Math.Max(0, endMs - (durationMs / stepMs * stepMs));
         return (new QueryRange(startMs, endMs, stepMs), Math.Clamp(stepMs / 3000, 1, 30) * 1000);

@@ -12,7 +12,7 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     /// <summary>Leaves half of the seed's query slots to other callers.</summary>
     private const int MaxConcurrentQueries = PromQLLimits.MaxConcurrentQueries / 2;
 
-    /// <summary>Newer steps can still change, because agents send their samples in blocks of 10 s.</summary>
+    /// <summary>Newer steps can still change, because a sample that is not sent live arrives with its block.</summary>
     private const long SettleMs = 12_000;
 
     /// <summary>The maximum time for which a cached result is extended before its whole range is evaluated again.</summary>

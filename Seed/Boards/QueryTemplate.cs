@@ -22,11 +22,13 @@ internal sealed partial class QueryTemplate
 
     /// <summary>The single label values as regular expressions. A value from a fixed list can be a pattern itself.</summary>
     private readonly Dictionary<string, string> _escapedValues = new(StringComparer.Ordinal);
+    private readonly long _rangeMs;
     private readonly long _stepMs;
     private long _insertedLength;
 
     public QueryTemplate(long rangeMs, long stepMs)
     {
+        _rangeMs = rangeMs;
         _stepMs = stepMs;
         AddDuration("__interval", stepMs);
         AddDuration("__rate_interval", Math.Max(stepMs, MinRateIntervalMs));
@@ -48,6 +50,23 @@ internal sealed partial class QueryTemplate
         foreach (var variable in variables)
         {
             template.Add(variable, [variable.Default.Concat(variable.Values).FirstOrDefault("x")]);
+        }
+
+        return template;
+    }
+
+    /// <summary>Returns a template with the same variables and another step.</summary>
+    public QueryTemplate WithStep(long stepMs)
+    {
+        var template = new QueryTemplate(_rangeMs, stepMs);
+        foreach (var (name, value) in _values)
+        {
+            template._values.TryAdd(name, value);
+        }
+
+        foreach (var (name, value) in _escapedValues)
+        {
+            template._escapedValues.Add(name, value);
         }
 
         return template;

@@ -52,7 +52,7 @@ internal sealed class BoardRequestHandler
         var board = isEndpoint ? await _applications.CreateEndpointBoardAsync(query).ConfigureAwait(false)
             : item.Source == ConfigItemSource.Default ? await AdaptAsync(Read(item), query).ConfigureAwait(false)
             : Read(item);
-        var frame = await _evaluator.EvaluateAsync(board, query).ConfigureAwait(false);
+        var frame = await _evaluator.EvaluateAsync(board, query, adaptsToFleet: true).ConfigureAwait(false);
         frame.Board = Describe(item, board);
         return frame;
     }

@@ -8,25 +8,39 @@ namespace ClusterMonitor.Seed.Membership;
 internal sealed class ClusterListener : ReceiveActor
 {
     private readonly AgentClusterManager _clusters = AgentClusterManager.Get(Context.System);
-    private readonly List<IActorRef> _pendingAgents = [];
+    private readonly JoinQueue _joins;
+    private bool _isCreatingCluster;
 
-    public ClusterListener()
+    public ClusterListener(TimeProvider clock)
     {
-        Receive<JoinRequested>(_ => AssignCluster(Sender));
+        _joins = new JoinQueue(clock);
+        Receive<JoinRequested>(_ =>
+        {
+            _joins.Enqueue(Sender);
+            StartJoins();
+        });
         Receive<Cluster>(OnClusterCreated);
         Receive<Status.Failure>(failure =>
         {
-            // The pending requests can be dropped because agents retry every two seconds.
-            _pendingAgents.Clear();
+            // The next attempt follows when an agent repeats its request.
+            _isCreatingCluster = false;
             Context.GetLogger().Error(failure.Cause, "Failed to create an additional agent cluster: {Error}", failure.Cause.Message);
         });
-        Receive<MemberEvent>(NotifyParent);
-        Receive<LinkEstablished>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "")));
-        Receive<LinkTerminated>(e => NotifyParent(
-            new LinkStateChanged(e.Address, IsOpen: false, e.End.Reason, IsGraceful: e is { End.HasLeft: true, Peer.Role: PeerRoles.Agent })
+        Receive<MemberEvent>(e =>
+        {
+            NotifyParent(e);
+            if (e is MemberStatusChanged { Status: MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up })
             {
-                WillReconnect = e.End.IsRestarting,
-            }));
+                EndJoin(e.Address);
+            }
+        });
+        Receive<LinkEstablished>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "")));
+        Receive<LinkTerminated>(e =>
+        {
+            var isGraceful = e is { End.HasLeft: true, Peer.Role: PeerRoles.Agent };
+            NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, e.End.Reason, isGraceful) { WillReconnect = e.End.IsRestarting });
+            EndJoin(e.Address);
+        });
         Receive<QuarantinedEvent>(
             e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost")));
         Receive<LogEvent>(Context.System.EventStream.Publish);
@@ -66,31 +80,35 @@ internal sealed class ClusterListener : ReceiveActor
         }
     }
 
-    private void AssignCluster(IActorRef agent)
+    private void StartJoins()
     {
-        if (_pendingAgents.Count == 0 && _clusters.AssignCluster(agent.Path.Address) is { } cluster)
+        while (!_isCreatingCluster && _joins.Peek() is { } agent)
         {
-            AkkaClusterInternals.ForwardInitJoin(cluster, agent);
-            return;
+            if (_clusters.AssignCluster(agent.Path.Address) is { } cluster)
+            {
+                _joins.StartNext();
+                AkkaClusterInternals.ForwardInitJoin(cluster, agent);
+            }
+            else
+            {
+                _isCreatingCluster = true;
+                _clusters.CreateClusterAsync().PipeTo(Self);
+            }
         }
+    }
 
-        _pendingAgents.Add(agent);
-        if (_pendingAgents.Count == 1)
-        {
-            _clusters.CreateClusterAsync().PipeTo(Self);
-        }
+    private void EndJoin(Address agent)
+    {
+        _joins.Remove(agent);
+        StartJoins();
     }
 
     private void OnClusterCreated(Cluster cluster)
     {
+        _isCreatingCluster = false;
         _clusters.Add(cluster);
         Observe(cluster);
-        var pendingAgents = _pendingAgents.ToList();
-        _pendingAgents.Clear();
-        foreach (var agent in pendingAgents)
-        {
-            AssignCluster(agent);
-        }
+        StartJoins();
     }
 
     private static void NotifyParent(object message) => Context.Parent.Tell(message);

@@ -12,6 +12,7 @@ internal readonly record struct SequenceRange(long From, long To);
 internal sealed class JournalBlockIndex
 {
     private const int BlocksPerEntry = 6;
+    private const long MaxEntrySpanMs = 55_000;
     private const int MaxEntries = 4096;
     private const long MaxGapMs = 60_000;
 
@@ -41,6 +42,7 @@ internal sealed class JournalBlockIndex
     public void Add(long sequenceNr, long firstMs, long lastMs, long receivedMs, int bytes)
     {
         if (_entries.Count > 0 && _entries[^1] is var lastEntry && lastEntry.Blocks < BlocksPerEntry
+            && lastEntry.LastMs - lastEntry.FirstMs < MaxEntrySpanMs
             && firstMs >= lastEntry.FirstMs && firstMs <= lastEntry.LastMs + MaxGapMs)
         {
             lastEntry.LastMs = Math.Max(lastEntry.LastMs, lastMs);

@@ -8,14 +8,18 @@ internal readonly record struct LiveSampleEntry(ulong Incarnation, MetricSchema 
 /// blocks when the agent disconnects.
 /// </summary>
 /// <param name="budget">The limit for the tails of all nodes, or null if the caller limits the number of samples.</param>
-internal sealed class LiveSampleTail(MemoryBudget? budget)
+/// <param name="blockSeconds">The block length that the seed announces.</param>
+internal sealed class LiveSampleTail(MemoryBudget? budget, int blockSeconds = BlockLength.DefaultSeconds)
 {
     /// <summary>
     /// The maximum number of buffered samples, which covers 10 minutes. Older samples are still available in the agent's outbox.
     /// </summary>
     public const int MaxEntries = 600;
 
-    /// <summary>The samples that are kept even if the budget is exceeded. They cover a block reference and an instant query.</summary>
+    /// <summary>
+    /// The samples that are kept with the default block length even if the budget is exceeded. They cover the open block, a block reference
+    /// and an instant query.
+    /// </summary>
     public const int MinEntries = 20;
 
     /// <summary>A schema shares its descriptors with its predecessor, but has its own array and index.</summary>
@@ -50,7 +54,8 @@ internal sealed class LiveSampleTail(MemoryBudget? budget)
 
         _entries.Add(entry);
         UpdateBudget();
-        while (_entries.Count > MaxEntries || (_entries.Count > MinEntries && budget is { IsExceeded: true }))
+        var minEntries = MinEntries + BlockLength.GetSeconds(blockSeconds, entry.Schema.Count) - BlockLength.DefaultSeconds;
+        while (_entries.Count > MaxEntries || (_entries.Count > minEntries && budget is { IsExceeded: true }))
         {
             var droppedMs = _entries[0].Sample.TimeMs;
             Gap = new HistoryGap(droppedMs, droppedMs).Union(Gap);
@@ -59,12 +64,13 @@ internal sealed class LiveSampleTail(MemoryBudget? budget)
         }
     }
 
-    /// <summary>Removes the samples in a time range that has been stored as a block.</summary>
-    public void MarkStored(ulong incarnation, long firstMs, long lastMs)
+    /// <summary>Removes the samples in a time range that has been stored as a block, and returns their number.</summary>
+    public int MarkStored(ulong incarnation, long firstMs, long lastMs)
     {
         _storedRange = (incarnation, firstMs, lastMs);
-        _entries.RemoveAll(e => e.Incarnation == incarnation && e.Sample.TimeMs >= firstMs && e.Sample.TimeMs <= lastMs);
+        var count = _entries.RemoveAll(e => e.Incarnation == incarnation && e.Sample.TimeMs >= firstMs && e.Sample.TimeMs <= lastMs);
         UpdateBudget();
+        return count;
     }
 
     /// <summary>Shortens the gap after all of the node's blocks up to a time have been stored.</summary>

@@ -23,7 +23,7 @@ internal sealed class AgentProtocolHandler(
     private const long ResyncIntervalMs = 500;
 
     private readonly DeltaDecoder _decoder = new();
-    private readonly LiveSampleBuffer _sampleBuffer = new(settings.TailBudget);
+    private readonly LiveSampleBuffer _sampleBuffer = new(settings.TailBudget, settings.BlockSeconds);
     private readonly ILoggingAdapter _log = context.GetLogger();
     private AgentAdmitted? _admission;
     private bool _isAgentDisconnected;
@@ -101,11 +101,12 @@ internal sealed class AgentProtocolHandler(
         {
             SeedIncarnation = settings.SeedIncarnation,
             SeedName = settings.SeedName,
-            Window = store.IsOpen && !store.IsFull ? settings.MaxUnacknowledgedBlocks : 0,
+            Window = store.IsOpen && !store.IsFull ? settings.SendWindow : 0,
             ClockMs = NowMs,
             JoinAfterMs = (int)admission.JoinDelay.TotalMilliseconds,
             SupportsDeltas = true,
             SupportsSchemaDeltas = settings.SupportsSchemaDeltas(),
+            BlockSeconds = settings.BlockSeconds,
         };
         _wasStoreFull = store.IsFull;
         _isAwaitingUpgrade = !accepted.SupportsSchemaDeltas;
@@ -242,17 +243,21 @@ internal sealed class AgentProtocolHandler(
         switch (journalEvent)
         {
             case BlockStored stored:
-                _sampleBuffer.Tail.MarkStored(stored.Offered.Incarnation, stored.Offered.FirstMs, stored.Offered.LastMs);
+                var block = stored.Offered;
+                var liveCount = _sampleBuffer.Tail.MarkStored(block.Incarnation, block.FirstMs, block.LastMs);
+
+                // The start of a long block is old even if each of its samples arrived on time.
+                settings.LateSamples.OnBlockStored(liveCount < block.Samples ? block.FirstMs : block.LastMs, NowMs);
 
                 // A sealed tail overtakes the blocks in the agent's outbox. A device has no outbox.
                 if (!stored.SealedBySeed || DeviceNode.IsDeviceId(nodeId))
                 {
-                    _sampleBuffer.Tail.MarkDelivered(stored.Offered.LastMs);
+                    _sampleBuffer.Tail.MarkDelivered(block.LastMs);
                 }
 
                 if (!stored.SealedBySeed)
                 {
-                    SendAck(stored.Offered.Incarnation);
+                    SendAck(block.Incarnation);
                 }
 
                 break;

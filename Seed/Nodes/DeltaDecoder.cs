@@ -9,7 +9,7 @@ internal sealed record DecodedSample(LiveSample Message, ulong SchemaHash, long[
 /// <summary>Decodes delta-encoded samples and block references. Decoding is lossless, and methods return null on failure.</summary>
 internal sealed class DeltaDecoder
 {
-    // Limits the CPU cost of a single block reference. Agents seal a block every 10 samples.
+    // Limits the CPU cost of a single block reference. Agents send references only for blocks of 10 samples.
     private const int MaxReferencedSamples = 30;
 
     private DecodedSample? _previous;

@@ -2,7 +2,8 @@ namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
 /// Staggers cluster joins when many agents reconnect at once. A join is expensive because the agent receives the full cluster state. Sample
-/// processing starts before an agent has joined and takes priority for CPU time.
+/// processing starts before an agent has joined and takes priority for CPU time. If the seed cannot sustain this rate, the agents also wait
+/// in its join queue.
 /// </summary>
 internal sealed class JoinRateLimiter
 {
@@ -10,7 +11,7 @@ internal sealed class JoinRateLimiter
     public const int BurstSize = 10;
 
     /// <summary>The interval between joins after the burst is exhausted.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     private TimeSpan _lastJoinTime = TimeSpan.MinValue;
 

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Nodes;
 /// Buffers the live samples of a node: the latest sample, the previous sample for rate calculation, and the samples not yet stored in a
 /// block. Agents normally send one sample per second. Excess samples are dropped before processing so that other nodes are not affected.
 /// </summary>
-internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget)
+internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget, int blockSeconds = BlockLength.DefaultSeconds)
 {
     /// <summary>The capacity of the token bucket.</summary>
     public const int BurstSize = 10;
@@ -21,7 +21,7 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget)
     private MetricSchema? _previousSchema;
 
     /// <summary>The samples that are not yet covered by a stored block.</summary>
-    public LiveSampleTail Tail { get; } = new(tailBudget);
+    public LiveSampleTail Tail { get; } = new(tailBudget, blockSeconds);
 
     public Sample? LatestSample { get; private set; }
 

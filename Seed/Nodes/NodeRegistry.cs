@@ -93,7 +93,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         Receive<AgentAdmitted>(admission =>
         {
             var node = GetOrAddNode(admission.Hello);
-            node.Admission = admission with { JoinDelay = _joinLimiter.GetNextDelay(_dependencies.Clock.GetElapsedTime(0)) };
+            node.Admission = admission with { JoinDelay = GetJoinDelay(node, admission.Agent) };
             node.Aggregate?.Tell(node.Admission, Self);
             SendProcessWatches(node);
             SendCheckAssignments(admission.Hello.NodeId, node, isNewConnection: true);
@@ -149,6 +149,12 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             }
         });
     }
+
+    /// <summary>An agent joins once per address, so a repeated handshake does not take another slot.</summary>
+    private TimeSpan GetJoinDelay(NodeEntry node, IActorRef agent) =>
+        node.Admission is { } previous && previous.Agent.Path.Address.Equals(agent.Path.Address)
+            ? previous.JoinDelay
+            : _joinLimiter.GetNextDelay(_dependencies.Clock.GetElapsedTime(0));
 
     private void RegisterRequestHandlers()
     {

@@ -12,6 +12,12 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// <summary>The maximum number of unacknowledged blocks that an agent may send.</summary>
     public int MaxUnacknowledgedBlocks { get; init; } = 32;
 
+    /// <summary>The block length that agents are asked to use.</summary>
+    public int BlockSeconds { get; init; } = BlockLength.DefaultSeconds;
+
+    /// <summary>The window that is announced to agents. It holds the same number of samples for every block length.</summary>
+    public int SendWindow => Math.Max(1, MaxUnacknowledgedBlocks * BlockLength.DefaultSeconds / BlockSeconds);
+
     /// <summary>Returns the retention period for full-resolution samples, which can change at run time.</summary>
     public Func<TimeSpan> GetRawRetention { get; init; } = () => TimeSpan.FromHours(24);
 
@@ -22,7 +28,7 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     public TimeSpan MaxArchiveLag { get; init; } = TimeSpan.Zero;
 
     /// <summary>
-    /// The number of blocks between snapshots, which bounds the replay at startup. The default corresponds to ten minutes of data.
+    /// The number of blocks between snapshots, which bounds the replay at startup. With the default block length, it covers ten minutes.
     /// </summary>
     public int BlocksPerSnapshot { get; init; } = 60;
 

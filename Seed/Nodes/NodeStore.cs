@@ -293,7 +293,6 @@ internal sealed class NodeStore(
                 _nodeState.Apply(stored, written.SequenceNr);
                 _snapshotPolicy.OnBlockStored(stored.Offered.FirstMs);
                 PendingTail.Remove(stored);
-                settings.LateSamples.OnBlockStored(stored.Offered.FirstMs, NowMs);
                 OnWriteSucceeded();
                 break;
             case BlockOffered invalidBlock:

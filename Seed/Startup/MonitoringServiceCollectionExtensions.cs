@@ -158,6 +158,7 @@ internal static class MonitoringServiceCollectionExtensions
         {
             GetRawRetention = provider.WatchSetting(s => s.GetRetention(SettingDefinition.KeepRaw)),
             MaxArchiveLag = TimeSpan.FromHours(6),
+            BlockSeconds = options.BlockSeconds,
             LateSamples = provider.GetRequiredService<LateSampleSignal>(),
             GetScrapeTargets = provider.WatchScrapeTargets(),
         })

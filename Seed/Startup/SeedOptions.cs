@@ -28,6 +28,8 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
     /// <summary>Gets the schedule of backups, or null if there is none.</summary>
     public BackupSchedule? Backups { get; init; }
 
+    public int BlockSeconds { get; init; } = BlockLength.DefaultSeconds;
+
     public string RulesFile => Settings.GetOptionalString("monitor.seed.alerts.file") ?? Folder.RulesFile;
 
     /// <summary>Gets a value indicating whether this seed has joined a monitor or knows of other seeds.</summary>
@@ -63,6 +65,7 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
             Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
             Web = WebSettings.From(settings),
             Backups = BackupSchedule.From(settings, folder),
+            BlockSeconds = ReadBlockSeconds(settings),
         };
     }
 
@@ -99,5 +102,14 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         {
             GetWebUrl = () => shared.Current.ExternalUrl is { Length: > 0 } url ? url : localUrl,
         };
+    }
+
+    private static int ReadBlockSeconds(MonitorSettings settings)
+    {
+        const string Key = "monitor.seed.history.block-length";
+        var seconds = settings.GetDuration(Key).TotalSeconds;
+        return seconds is >= BlockLength.DefaultSeconds and <= BlockLength.MaxSeconds && double.IsInteger(seconds)
+            ? (int)seconds
+            : throw settings.CreateInvalidValueError(Key, "a whole number of seconds from 10s to 60s");
     }
 }

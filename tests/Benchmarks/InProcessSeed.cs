@@ -23,7 +23,8 @@ internal sealed class InProcessSeed
     private readonly ActorSystem _system;
     private readonly List<IActorRef> _agents = [];
 
-    private InProcessSeed(ActorSystem system, string database, ManualWallClock clock, Action<string> log)
+    private InProcessSeed(
+        ActorSystem system, string database, ManualWallClock clock, Action<string> log, ArchiveSettings archiveSettings, int blockSeconds)
     {
         _system = system;
         Clock = clock;
@@ -42,20 +43,19 @@ internal sealed class InProcessSeed
             Problems = problems,
             ProxyFactory = null,
         };
-        var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
+        var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6), BlockSeconds = blockSeconds };
         var nodes = system.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);
-        var archiveSettings = new ArchiveSettings(
-            () => new ArchiveRetention(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
-        {
-            PollInterval = TimeSpan.FromSeconds(1),
-            MaxCpuFraction = 1,
-        };
         system.ActorOf(Props.Create(() => new Compactor(archiveSettings, nodes, fleet, journal, clock, problems)), SeedPaths.Archive);
         Nodes = nodes;
+        Problems = problems;
         History = new NodeHistory(nodes, journal, log);
     }
 
+    public static ArchiveRetention DefaultRetention { get; } = new(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730));
+
     public ManualWallClock Clock { get; }
+
+    public SeedProblemRegistry Problems { get; }
 
     public SqlHistoryStore Journal { get; }
 
@@ -63,8 +63,15 @@ internal sealed class InProcessSeed
 
     public NodeHistory History { get; }
 
-    public static InProcessSeed Start(string database, ManualWallClock clock, Action<string> log)
+    /// <param name="archiveSettings">The compactor's settings, or null to compact without pauses.</param>
+    public static InProcessSeed Start(
+        string database,
+        ManualWallClock clock,
+        Action<string> log,
+        ArchiveSettings? archiveSettings = null,
+        int blockSeconds = BlockLength.DefaultSeconds)
     {
+        archiveSettings ??= new ArchiveSettings(() => DefaultRetention) { PollInterval = TimeSpan.FromSeconds(1), TargetCpuFraction = 1 };
         var history = HistoryDatabase.CreateSqlite($"Data Source={database}");
         history.ValidateAndInitialize(log);
 
@@ -78,7 +85,7 @@ internal sealed class InProcessSeed
         var config = ConfigurationFactory.ParseString($"akka.loglevel = WARNING\nakka.persistence {{ {persistence} }}");
         var system = ActorSystem.Create("clustermonitor", ActorSystemFactory.CreateSetup(config));
         JournalSchema.Prepare(system, history);
-        return new InProcessSeed(system, database, clock, log);
+        return new InProcessSeed(system, database, clock, log, archiveSettings, blockSeconds);
     }
 
     /// <summary>Starts one agent per node ID and waits until each agent has joined.</summary>
@@ -99,6 +106,9 @@ internal sealed class InProcessSeed
     /// <summary>Sends one batch from each agent. The task completes when all blocks are acknowledged.</summary>
     public Task Send(IReadOnlyList<AgentBatch> batches) =>
         Task.WhenAll(_agents.Zip(batches, (agent, batch) => agent.Ask<string>(batch, Timeout)));
+
+    /// <summary>Sends a batch from one agent. The task completes when the block is acknowledged.</summary>
+    public Task Send(int agent, AgentBatch batch) => _agents[agent].Ask<string>(batch, Timeout);
 
     public Task Stop() => _system.Terminate();
 

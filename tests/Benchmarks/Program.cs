@@ -3,6 +3,7 @@ using ClusterMonitor.Benchmarks;
 // Usage: dotnet run -c Release --project tests/Benchmarks COMMAND
 //
 //   history REC.csv [nodes=50] [seconds=all]         storage size, cost and latency (bench/history.sh)
+//   large-fleet [nodes=10000] [block-seconds=10]     whether compaction keeps up with a large fleet
 //   series REC.csv nodes seconds start prefix influx|remote-write  exports the samples for other databases (bench/rivals.py)
 //   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
 //   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, boards.py)
@@ -58,6 +59,23 @@ switch (args)
         Action<Stream> write = format == "influx" ? exporter.WriteInflux : exporter.WriteRemoteWrite;
         write(Console.OpenStandardOutput());
         return;
+}
+
+if (args is ["large-fleet", ..])
+{
+    var folder = Directory.CreateTempSubdirectory("large-fleet-bench-");
+    try
+    {
+        var nodes = args.Length > 1 ? int.Parse(args[1], invariant) : 10_000;
+        var blockSeconds = args.Length > 2 ? int.Parse(args[2], invariant) : 10;
+        Environment.ExitCode = await new LargeFleetBenchmark(folder.FullName, nodes, blockSeconds).RunAsync() ? 0 : 1;
+    }
+    finally
+    {
+        folder.Delete(recursive: true);
+    }
+
+    return;
 }
 
 if (args is ["history", var recording, ..])

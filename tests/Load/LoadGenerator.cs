@@ -96,7 +96,7 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, ProgramContext cont
         var incarnationRandom = new Random(unchecked((int)time.GetUtcNow().Ticks ^ (number * 7919)));
         var nodeId = AgentIdentity.NewNodeId(identityRandom);
         nodeId = await JoinAsync(name, incarnationRandom, cancellationToken).ConfigureAwait(false) ?? nodeId;
-        var source = new SyntheticSampleSource(identityRandom.Next(), loadOptions.Metrics);
+        var source = new SyntheticSampleSource(identityRandom.Next(), loadOptions.Metrics, (loadOptions.RandomSeed * 10_000) + number);
         var profile = new AgentProfile(
             nodeId,
             name,

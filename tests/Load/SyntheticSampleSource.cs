@@ -40,12 +40,13 @@ internal sealed class SyntheticSampleSource : ISampleSource
     /// <param name="metrics">
     /// The number of series to produce. The result always includes the fixed series and those of at least one core.
     /// </param>
-    public SyntheticSampleSource(int seed, int metrics)
+    /// <param name="variant">Selects the name of a device, so that sources can have distinct schemas, as real hosts do.</param>
+    public SyntheticSampleSource(int seed, int metrics, int variant = 0)
     {
         _random = new Random(seed);
         _cores = Math.Max(1, (metrics - FixedSeriesCount - CpuStateCount) / CpuStateCount);
         _schema = new MetricSchema(
-            CreateDescriptors(_cores, Math.Max(0, metrics - FixedSeriesCount - CpuStateCount - (_cores * CpuStateCount))));
+            CreateDescriptors(_cores, Math.Max(0, metrics - FixedSeriesCount - CpuStateCount - (_cores * CpuStateCount)), variant));
         _totalMemoryBytes = Gib << _random.Next(1, 7);
         _trafficScale = Math.Pow(2, (_random.NextDouble() * 4) - 2);
         _baselineUtilization = 0.1 + (0.4 * _random.NextDouble());
@@ -64,6 +65,8 @@ internal sealed class SyntheticSampleSource : ISampleSource
                     300, 60_000), ProcessNames[_random.Next(ProcessNames.Length)], PageSize * _random.Next(500, 200_000), _random.Next(
                         1, 60)))];
     }
+
+    public MetricSchema Schema => _schema;
 
     public MachineInfo Machine => new("Debian GNU/Linux 12 (bookworm)", "6.1.0-28-amd64", _cores, _totalMemoryBytes, 0);
 
@@ -89,7 +92,7 @@ internal sealed class SyntheticSampleSource : ISampleSource
     {
     }
 
-    private static IEnumerable<MetricDescriptor> CreateDescriptors(int cores, int sensors)
+    private static IEnumerable<MetricDescriptor> CreateDescriptors(int cores, int sensors, int variant)
     {
         foreach (var state in CpuStateNames)
         {
@@ -110,7 +113,7 @@ internal sealed class SyntheticSampleSource : ISampleSource
             }
         }
 
-        foreach (var descriptor in CreateSystemDescriptors().Concat(CreateStorageDescriptors()).Concat(CreateCounterDescriptors()))
+        foreach (var descriptor in CreateSystemDescriptors().Concat(CreateStorageDescriptors(variant)).Concat(CreateCounterDescriptors()))
         {
             yield return descriptor;
         }
@@ -142,17 +145,18 @@ internal sealed class SyntheticSampleSource : ISampleSource
         Gauge("system.paging.utilization", "1", -4, ("state", "used")),
     ];
 
-    private static IEnumerable<MetricDescriptor> CreateStorageDescriptors()
+    private static IEnumerable<MetricDescriptor> CreateStorageDescriptors(int variant)
     {
         foreach (var mountpoint in new[] { "/", "/var" })
         {
+            var device = variant == 0 ? $"/dev/sda{mountpoint.Length}" : $"/dev/mapper/vg{variant}-lv{mountpoint.Length}";
             foreach (var state in new[] { "used", "free", "reserved" })
             {
                 yield return Gauge(
                     "system.filesystem.usage",
                     "By",
                     0,
-                    ("device", "/dev/sda" + mountpoint.Length),
+                    ("device", device),
                     ("mountpoint", mountpoint),
                     ("state", state),
                     ("type", "ext4"));
@@ -162,14 +166,14 @@ internal sealed class SyntheticSampleSource : ISampleSource
                 "system.filesystem.limit",
                 "By",
                 0,
-                ("device", "/dev/sda" + mountpoint.Length),
+                ("device", device),
                 ("mountpoint", mountpoint),
                 ("type", "ext4"));
             yield return Gauge(
                 "system.filesystem.utilization",
                 "1",
                 -4,
-                ("device", "/dev/sda" + mountpoint.Length),
+                ("device", device),
                 ("mountpoint", mountpoint),
                 ("type", "ext4"));
         }

@@ -19,8 +19,8 @@ internal sealed record ArchiveSettings(Func<ArchiveRetention> GetRetention)
     /// <summary>The minimum interval between compactions of a node that keeps sending late blocks.</summary>
     public TimeSpan MinRecompactionInterval { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>The maximum fraction of one CPU core that compaction may use.</summary>
-    public double MaxCpuFraction { get; init; } = 0.25;
+    /// <summary>The fraction of one CPU core that compaction uses unless it needs more to meet its deadline.</summary>
+    public double TargetCpuFraction { get; init; } = 0.25;
 }
 
 /// <summary>
@@ -46,6 +46,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private readonly SqlHistoryStore _history;
     private readonly ArchiveWriter _writer;
     private readonly TimeProvider _clock;
+    private readonly CompactionProgress _progress;
     private readonly Queue<string> _pendingNodeIds = [];
     private readonly Queue<string> _urgentNodeIds = [];
     private readonly Dictionary<string, long> _lastCompactedMs = [];
@@ -68,7 +69,12 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         _history = history;
         _writer = new ArchiveWriter(history.Database);
         _clock = clock;
-        Receive<Poll>(_ => _nodeRegistry.Tell(new GetNodeIds(), Self));
+        _progress = new CompactionProgress(settings, clock);
+        Receive<Poll>(_ =>
+        {
+            PublishLag(_progress.IsLagging);
+            _nodeRegistry.Tell(new GetNodeIds(), Self);
+        });
         Receive<NodeIdsResponse>(ids => ScheduleCompactions(ids.Ids));
         Receive<CompactionRequested>(request => ScheduleUrgentCompaction(request.NodeId));
         Receive<CompactionLimit>(StartCompaction);
@@ -111,7 +117,19 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     {
         _failures.Clear();
         PublishWarning();
+        PublishLag(isLagging: false);
     }
+
+    private void PublishLag(bool isLagging)
+    {
+        var text = $"history compaction is more than {CompactionProgress.MaxLag.TotalHours} hours behind; "
+            + "check the seed log, and give the seed more CPU time before unarchived samples expire";
+        _problems.SetAndLog(SeedProblemKind.General, "compaction lag", isLagging ? text : "");
+    }
+
+    /// <summary>All nodes become due when a window ends, so that they form one pass with one deadline.</summary>
+    private bool IsDue(string nodeId) => !IsRecent(_lastCompactedMs, nodeId, _settings.MinRecompactionInterval)
+        || _lastCompactedMs[nodeId] < CompactionBoundaryMs + _settings.GracePeriod.TotalMilliseconds;
 
     // A time in the future was recorded while the clock was ahead.
     private bool IsRecent(Dictionary<string, long> timesMs, string nodeId, TimeSpan maxAge) =>
@@ -133,6 +151,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private void ScheduleCompactions(IReadOnlyList<string> ids)
     {
         ReportSizeIfDue(ids);
+        _progress.SetNodes(ids);
         foreach (var stoppedId in _lastCompactedMs.Keys.Except(ids).ToList())
         {
             _lastCompactedMs.Remove(stoppedId);
@@ -145,7 +164,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             return;
         }
 
-        foreach (var id in ids.Where(id => !IsRecent(_lastCompactedMs, id, _settings.MinRecompactionInterval)))
+        _progress.BeginPass();
+        foreach (var id in ids.Where(IsDue))
         {
             _pendingNodeIds.Enqueue(id);
         }
@@ -312,6 +332,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             else
             {
                 _lastCompactedMs[result.NodeId] = NowMs;
+                _progress.OnNodeUpToDate(result.NodeId);
             }
         }
 
@@ -320,8 +341,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             DeleteNodeArchive(result.NodeId);
         }
 
-        // Delay in proportion to the elapsed time to stay within the CPU budget.
-        var delay = result.Duration * ((1 / _settings.MaxCpuFraction) - 1);
+        var delay = _progress.GetDelay(result.Duration, _pendingNodeIds.Count);
         Timers.StartSingleTimer(
             nameof(ResumeCompaction), new ResumeCompaction(), delay > TimeSpan.Zero ? delay : TimeSpan.FromMilliseconds(1));
     }

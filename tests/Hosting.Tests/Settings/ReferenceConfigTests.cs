@@ -25,6 +25,7 @@ public sealed class ReferenceConfigTests
         ["monitor.seed.alerts.file"] = "",
         ["monitor.seed.history.keep-minutes"] = "30d",
         ["monitor.seed.history.keep-hours"] = "730d",
+        ["monitor.seed.history.block-length"] = "10s",
         ["monitor.seed.history.compact-every"] = "1h",
         ["monitor.seed.history.compact-after"] = "6m",
         ["monitor.seed.history.shorten-after"] = "1d",

@@ -94,6 +94,21 @@ public sealed class UplinkActorTests : AkkaTestKit
         Assert.Equal(1, joinCount);
     }
 
+    [Theory]
+    [InlineData("seed:4053", 60, 1)]
+    [InlineData("", 0, 0)]
+    public void Only_a_remote_agent_adopts_long_blocks_and_seals_the_open_one(string seedKey, int blockSeconds, int sealedBlocks)
+    {
+        var state = CreateStateWithSamples(5);
+        var uplink = StartUplink(state, s => s with { SeedKey = seedKey });
+        _registry.ExpectMsg<NodeHello>();
+
+        uplink.Tell(new HelloAccepted { SeedIncarnation = 1, Window = 5, BlockSeconds = 60 }, _aggregate.Ref);
+
+        ExpectFirstLiveSample();
+        Assert.Equal((blockSeconds, sealedBlocks), (state.Outbox.GetOrCreateCursor(seedKey).BlockSeconds, state.Outbox.Counters.Blocks));
+    }
+
     [Fact]
     public void Sends_a_new_hello_when_machine_info_changes()
     {

@@ -12,7 +12,7 @@ public sealed class AgentClusterManagerTests
         await using var seed = await TlsTestSeed.StartAsync();
         var clusters = AgentClusterManager.Get(seed.System);
         clusters.MaxAgentsPerCluster = 1;
-        seed.System.ActorOf(Props.Create(() => new ClusterListener()));
+        seed.System.ActorOf(Props.Create(() => new ClusterListener(TimeProvider.System)));
         for (var i = 0; i < 2; i++)
         {
             var agent = seed.StartPeer(seed.Folder.LocalAgentCertificate, PeerRoles.Agent);
@@ -36,7 +36,7 @@ public sealed class AgentClusterManagerTests
         await using var seed = await TlsTestSeed.StartAsync();
         var (address, clusters) = (Cluster.Get(seed.System).SelfAddress, AgentClusterManager.Get(seed.System));
         clusters.MaxAgentsPerCluster = 2;
-        seed.System.ActorOf(Props.Create(() => new ClusterListener()));
+        seed.System.ActorOf(Props.Create(() => new ClusterListener(TimeProvider.System)));
         var agents = Enumerable.Range(0, 5).Select(_ => seed.StartPeer(seed.Folder.LocalAgentCertificate, PeerRoles.Agent)).ToList();
         foreach (var a in agents)
         {

@@ -211,6 +211,23 @@ public sealed class ArchiveTests : ArchiveTestBase
     }
 
     [Fact]
+    public async Task A_node_that_is_not_compacted_for_two_hours_raises_a_problem()
+    {
+        var settings = new ArchiveSettings(() => Retention) { PollInterval = TimeSpan.FromMilliseconds(20) };
+        var (nodes, history, clock, problems) = (Harness.Kit.CreateTestProbe(), History, Harness.Clock, Harness.Problems);
+        var compactor = Harness.Kit.Sys.ActorOf(
+            Props.Create(() => new Compactor(settings, nodes.Ref, ActorRefs.Nobody, history, clock, problems)));
+        compactor.Tell(new NodeIdsResponse(["slow"]));
+        nodes.FishForMessage<GetCompactionLimit>(_ => true);
+
+        clock.Advance(CompactionProgress.MaxLag);
+        await NodeRegistryHarness.WaitUntilAsync(() => problems.GetAll() is [{ Kind.IsGeneral: true, Source: "compaction lag" }]);
+
+        compactor.Tell(new CompactionLimit("slow", 0, SchemaLog.Create([])));
+        await NodeRegistryHarness.WaitUntilAsync(() => problems.GetAll().Count == 0);
+    }
+
+    [Fact]
     public async Task Compactor_archives_blocks_periodically_and_truncates_the_journal()
     {
         Harness.Ingest(Harness.ConnectAgent(), last: 500);

@@ -25,6 +25,19 @@ public sealed class LiveSampleTailTests
     }
 
     [Fact]
+    public void Keeps_an_open_long_block_even_if_the_budget_is_exceeded()
+    {
+        var tail = new LiveSampleTail(new MemoryBudget(() => 0), blockSeconds: 60);
+
+        foreach (var sample in NodeTestData.CreateSamples(0, 70))
+        {
+            tail.Add(new LiveSampleEntry(7, NodeTestData.Schema, sample));
+        }
+
+        Assert.Equal((70, null), (tail.Entries.Count, tail.Gap));
+    }
+
+    [Fact]
     public void Ignores_a_duplicate_sample()
     {
         Add(1);
