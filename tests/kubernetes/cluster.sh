@@ -67,7 +67,6 @@ apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 authentication: {x509: {clientCAFile: /etc/kubernetes/ca.crt}}
 cgroupDriver: systemd
-localStorageCapacityIsolation: false
 runtimeRequestTimeout: 10m
 END
     write systemd/system/kubelet.service <<'END'
