@@ -26,6 +26,11 @@ internal static partial class PanelBuilder
             data.Warnings.Insert(0, panel.Note);
         }
 
+        if (panel is { Type: not BoardFormat.Line, Reducer: BoardFormat.Sum } && range.StepMs > PanelReducer.MinSumStepMs)
+        {
+            data.Warnings.Add($"the total omits up to the last {Durations.Say(range.StepMs)}");
+        }
+
         var items = results.SelectMany((result, index) => result.Series.Select(
             series => new Item(index, panel.Queries[index], series.GetLabels(), GetValues(series, range)))).ToList();
         items.RemoveAll(item => Array.TrueForAll(item.Values, double.IsNaN));

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Boards;
 internal static class PanelReducer
 {
     /// <summary>A shorter window would be extended to a whole poll, and a sum would count the overlap several times.</summary>
-    private const long MinSumStepMs = 60_000;
+    public const long MinSumStepMs = 60_000;
 
     /// <summary>Returns the steps to evaluate. Each step of a sum stands for the interval before it, so the start is excluded.</summary>
     /// <param name="chart">The range of the board's charts.</param>

@@ -26,6 +26,9 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
     /// <summary>The features that were dropped from the current panel.</summary>
     private readonly List<string> _panelFeatures = [];
     private bool _isInRepeatedRow;
+
+    /// <summary>Whether the dashboard opens with a calendar period such as today, which titles then often name.</summary>
+    private bool _hasCalendarRange;
     private QueryTemplate _samples = QueryTemplate.CreateSamples([]);
 
     /// <param name="name">The name of the board, or an empty string to derive it from the title.</param>
@@ -92,6 +95,7 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
             name = new BoardsKind().DefaultEntries.ContainsKey(slug) ? $"{slug}-grafana" : slug;
         }
 
+        _hasCalendarRange = dashboard.At("time", "from").Text().Contains('/', StringComparison.Ordinal);
         var variables = new JsonObject();
         var sources = GrafanaPanel.GetPanels(dashboard).ConvertAll(panel => (Panel: resources.ResolveLibraryPanel(panel), Position: panel));
         var expressions = sources.SelectMany(item => GrafanaPanel.GetTargets(item.Panel)).Select(t => Normalize(t.At("expr").Text()))
@@ -284,6 +288,7 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         var groups = GrafanaUnitOverrides.GroupTargets(panel, out var isComplete);
         DropIf(!isComplete, "unit overrides that match no legend", place);
         DropIf(groups.Count == 0, "panels without a query", place);
+        DropIf(_hasCalendarRange && GrafanaPanel.DependsOnTimeRange(panel, type), "the dashboard's time range", place);
         var panels = groups.Select(group => ConvertTargets(panel, type, group.Key, [.. group], place)).OfType<JsonObject>().ToList();
         if (isRepeated || _isInRepeatedRow)
         {

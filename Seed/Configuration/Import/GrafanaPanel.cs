@@ -93,9 +93,12 @@ internal static partial class GrafanaPanel
         var reducer = GrafanaReducer.Find(panel, type);
         var isRangeTotal = reducer == BoardFormat.Sum && GrafanaReducer.HasOnlyStepTotals(expressions);
         var hasZeros = panel.At("nullPointMode").Text() == "null as zero" || defaults.At("nullValueMode").Text() == "null as zero";
+        var hasMinInterval = targets.Append(panel).Any(item => item.At("interval").Text() != "");
         (bool IsUsed, string Feature)[] features =
         [
-            (reducer is null, "the calculation, so the last value is shown"),
+            (reducer is null, $"the calculation {GrafanaReducer.Describe(panel)}, which the import replaced with the last value"),
+            (reducer is BoardFormat.Min or BoardFormat.Max && (hasMinInterval || expressions.Exists(HasRateInterval)),
+                "Grafana's interval, which the minimum or maximum depends on"),
             (reducer == BoardFormat.Sum && !isRangeTotal, "Grafana's step, which the sum depends on"),
             (reducer is BoardFormat.Mean or BoardFormat.Min && hasZeros, "the zeros that gaps contribute to the calculation"),
             (isTable && hasRange, "the earlier values of range queries in tables"),
@@ -121,7 +124,7 @@ internal static partial class GrafanaPanel
             (options.At("textMode").Text() == "name", "names that are shown instead of values"),
             (isTable && (options.At("sortBy").Items().Count > 0 || options.At("footer", "show").IsTrue()),
                 "the sort order and totals of tables"),
-            (targets.Append(panel).Any(item => item.At("interval").Text() != ""), "minimum intervals"),
+            (hasMinInterval, "minimum intervals"),
             (panel.At("targets").Items().Count > targets.Count, "hidden queries"),
             (panel.At("links").Items().Count + defaults.At("links").Items().Count > 0, "links"),
             (panel.At("description").Text() != "", "descriptions"),
@@ -155,6 +158,13 @@ internal static partial class GrafanaPanel
         : GetDefaults(panel).At("color", "mode").Text() is "" or "thresholds" && panel.At("options", "colorMode").Text() != "none";
 
     public static bool IsRange(JsonElement target) => !target.At("instant").IsTrue() || target.At("range").IsTrue();
+
+    /// <summary>Returns whether a panel shows a value that is computed over the time range of the dashboard.</summary>
+    public static bool DependsOnTimeRange(JsonElement panel, string type) =>
+        GrafanaReducer.Find(panel, type) is not (null or BoardFormat.Last)
+        || GetTargets(panel).Exists(target => target.At("expr").Text().Contains("__range", StringComparison.Ordinal));
+
+    private static bool HasRateInterval(string expression) => expression.Contains("__rate_interval", StringComparison.Ordinal);
 
     private static bool HasPostfixAsUnit(JsonElement panel, string unitId) =>
         panel.At("type").Text() == "singlestat" && panel.At("postfix").Text() != "" && unitId is "" or "none" or "short";

@@ -35,6 +35,8 @@ internal static partial class GrafanaReducer
         return reducer == BoardFormat.Last || targets.TrueForAll(GrafanaPanel.IsRange) ? reducer : null;
     }
 
+    public static string Describe(JsonElement panel) => FreeTextTruncator.Truncate(string.Join(" and ", GetIds(panel)));
+
     /// <summary>Returns whether every query is a total per step, so that its sum is the same for any step.</summary>
     public static bool HasOnlyStepTotals(IEnumerable<string> expressions) => expressions.All(expression =>
         StepTotal().Count(expression) is > 0 and var count && count == expression.AsSpan().Count('[')

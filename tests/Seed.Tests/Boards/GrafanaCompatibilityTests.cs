@@ -104,7 +104,9 @@ public sealed class GrafanaCompatibilityTests
     [InlineData("'calcs': ['sum']", "{'expr': 'max(increase(a[$__interval]))'}", "sum", "step")]
     [InlineData("'calcs': ['sum']", "{'expr': 'a', 'instant': true}", "last", "^$")]
     [InlineData("'calcs': ['count']", "{'expr': 'a', 'instant': true}", "last", "the calculation")]
-    [InlineData("'calcs': ['delta']", "{'expr': 'a'}", "last", "the calculation")]
+    [InlineData("'calcs': ['delta']", "{'expr': 'a'}", "last", "the calculation delta")]
+    [InlineData("'calcs': ['max']", "{'expr': 'rate(a[$__rate_interval])'}", "max", "Grafana's interval")]
+    [InlineData("'calcs': ['max']", "{'expr': 'a', 'interval': '10m'}", "max", "Grafana's interval")]
     [InlineData("'calcs': ['min', 'max']", "{'expr': 'a'}", "last", "the calculation")]
     [InlineData("'calcs': ['mean'], 'values': true", "{'expr': 'a'}", "last", "the calculation")]
     [InlineData("'calcs': ['mean']", "{'expr': 'a'}, {'expr': 'b', 'instant': true}", "last", "the calculation")]
@@ -115,6 +117,16 @@ public sealed class GrafanaCompatibilityTests
 
         Assert.Equal(reducer, panel.Reducer);
         Assert.Matches(note, panel.Note);
+    }
+
+    [Theory]
+    [InlineData("now/d", "time range")]
+    [InlineData("now-6h", "^$")]
+    public void A_total_over_a_calendar_period_has_a_note(string from, string note)
+    {
+        const string Panel = "{'type': 'stat', 'targets': [{'expr': 'increase(a[$__range])'}]}";
+
+        Assert.Matches(note, Convert($"{{'time': {{'from': '{from}'}}, 'panels': [{Panel}]}}").Board.Panels[0].Note);
     }
 
     [Theory]

@@ -110,8 +110,8 @@ export async function openPanelEditor(board, index) {
       renderField({ path: 'width', label: 'Width', type: 'number', hint: '1 to 24, where 24 is a whole row.' }, panel),
       renderField({ path: 'warning', label: 'Warning at', placeholder: 'None' }, panel),
       renderField({ path: 'critical', label: 'Critical at', placeholder: 'None' }, panel),
-      renderField({ path: 'reduce', label: 'Calculation', type: 'select', options: REDUCERS, hint: 'Does not apply to lines.' }, panel),
-      renderField({ path: 'note', label: 'Note', placeholder: 'None', hint: 'Shown as a warning with the panel.' }, panel)),
+      renderField({ path: 'reduce', label: 'Calculation', type: 'select', options: REDUCERS, hint: 'Does not apply to lines.' }, panel)),
+    renderField({ path: 'note', label: 'Note', placeholder: 'None', hint: 'Shown as a warning with the panel.' }, panel),
     renderField({ path: 'stacked', label: 'Stack the lines', type: 'checkbox' }, panel));
   const type = renderField({ path: 'type', label: 'Type', type: 'select', options: TYPES }, panel);
   const updateVisibility = () => details.hidden = type.querySelector('select')?.value === 'heading';
