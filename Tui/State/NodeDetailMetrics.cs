@@ -7,7 +7,7 @@ internal sealed class NodeDetailMetrics
 {
     private static readonly (string Metric, string Label)[] FilesystemFaults =
     [
-        ("system.filesystem.missing", "not mounted"),
+        ("system.filesystem.missing", "unmounted"),
         ("system.filesystem.error", "failing"),
         ("system.filesystem.forced_read_only", "read-only"),
         ("system.filesystem.recorded_errors", "has errors"),
@@ -256,7 +256,7 @@ internal sealed record FilesystemUsage(string Mount, double SpaceUtilization, do
 {
     public double InodeUtilization { get; init; }
 
-    public bool IsLimitedByInodes => InodeUtilization > SpaceUtilization;
+    public bool IsLimitedByInodes => Math.Round(InodeUtilization, 2) > Math.Round(SpaceUtilization, 2);
 
     public double Utilization => IsLimitedByInodes ? InodeUtilization : SpaceUtilization;
 

@@ -92,7 +92,7 @@ internal sealed class NodePanes
 
         AddPane("containers", metrics.Containers.Count, _tables.DrawContainers);
         AddPane("units", metrics.Units.Count, _tables.DrawUnits);
-        AddPane("filesystems", metrics.Filesystems.Count, _tables.DrawFilesystems);
+        AddPages("filesystems", metrics.Filesystems, headerRows: 0, _tables.DrawFilesystems);
         AddPane("interfaces", metrics.Ports.Count > 0 ? 0 : metrics.Interfaces.Count, _tables.DrawInterfaces);
         AddPane("disks", metrics.Disks.Count, _tables.DrawDisks);
         AddPages("hardware", metrics.Hardware, headerRows: 0, _tables.DrawHardware);

@@ -22,11 +22,7 @@ internal sealed class NodeTables
     private readonly ViewTable<FilesystemUsage> _filesystems = new()
     {
         { new("", 8, 19, 28, 0), (cell, usage, _) => DrawMount(cell, usage) },
-        {
-            new("", 6, 10, 30, 1),
-            (cell, usage, _) =>
-                BarGauge.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, usage.Utilization, cell.Theme, default)
-        },
+        { new("", 10, 10, 30, 0), (cell, usage, _) => DrawFilesystemGauge(cell, usage) },
         {
             new("", 4, 4, 4, 0),
             (cell, usage, _) =>
@@ -121,8 +117,8 @@ internal sealed class NodeTables
     public void DrawProcesses(Screen screen, Rect inner, IEnumerable<ProcessEntry> processes, AppState state, Theme theme) =>
         _processes.Draw(screen, RemovePadding(inner), processes, state, theme);
 
-    public void DrawFilesystems(Screen screen, Rect inner, AppState state, Theme theme) =>
-        _filesystems.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Filesystems, state, theme);
+    public void DrawFilesystems(Screen screen, Rect inner, IEnumerable<FilesystemUsage> filesystems, AppState state, Theme theme) =>
+        _filesystems.Draw(screen, RemovePadding(inner), filesystems, state, theme);
 
     public void DrawInterfaces(Screen screen, Rect inner, AppState state, Theme theme) =>
         _interfaces.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Interfaces, state, theme);
@@ -242,16 +238,28 @@ internal sealed class NodeTables
     private static void DrawCpu(TableCell cell, double fraction) =>
         cell.DrawNumber(Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetHeatColor(Math.Min(1, fraction))));
 
-    /// <summary>The note comes first, so that it remains visible if the mount point is cut off.</summary>
+    /// <summary>Shortens a long path at its start, because mount points often differ only at the end.</summary>
     private static void DrawMount(TableCell cell, FilesystemUsage usage)
+    {
+        var width = Math.Max(1, cell.Position.Width);
+        var text = usage.Mount.Length > width ? cell.Theme.Ellipsis + usage.Mount[^(width - 1)..] : usage.Mount;
+        cell.DrawText(text, usage.Fault.Length > 0 ? cell.GetStyle(cell.Theme.GetLevelColor(1)) : cell.DefaultStyle);
+    }
+
+    private static void DrawFilesystemGauge(TableCell cell, FilesystemUsage usage)
     {
         if (usage.Fault.Length > 0)
         {
-            cell.DrawText($"{usage.Fault}: {usage.Mount}", cell.GetStyle(cell.Theme.GetLevelColor(1)));
-            return;
+            cell.DrawText(usage.Fault, cell.GetStyle(cell.Theme.GetLevelColor(1)));
         }
-
-        cell.DrawText(usage.IsLimitedByInodes ? $"inodes {usage.Mount}" : usage.Mount, cell.DefaultStyle);
+        else if (usage.IsLimitedByInodes)
+        {
+            cell.DrawText("inodes", cell.GetStyle(cell.Theme.GetLevelColor(usage.Utilization)));
+        }
+        else
+        {
+            BarGauge.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, usage.Utilization, cell.Theme, default);
+        }
     }
 
     /// <param name="limit">The limit in bytes, or NaN if there is no limit.</param>

@@ -19,7 +19,7 @@ public sealed class FilesystemUsageTests
         }
 
         Assert.Equal(
-            [("/data", double.NaN, false, "not mounted"), ("/srv", 0.99, true, ""), ("/", 0.5, false, "")],
+            [("/data", double.NaN, false, "unmounted"), ("/srv", 0.99, true, ""), ("/", 0.5, false, "")],
             new NodeDetailMetrics(detail).Filesystems.Select(f => (f.Mount, f.Utilization, f.IsLimitedByInodes, f.Fault)));
     }
 

@@ -148,14 +148,21 @@ function getDeviceChart(index, device, subtitle, metric, directions) {
  */
 export function getStorageCharts(all) {
   const filesystems = splitByDevice(all, 'system.filesystem.', 'mountpoint').flatMap(([mountpoint, index]) =>
-    findSeries(index, 'system.filesystem.utilization').map(({ attributes }) => ({
+    findSeries(index, 'system.filesystem.utilization').flatMap(({ attributes }) => [{
       title: mountpoint,
       subtitle: `${attributes.device} · ${attributes.type}`,
       stacked: true,
       series: splitBy(index, 'system.filesystem.usage', 'state', { used: 'used', free: 'free' }, attributes),
       defaultRule: FILESYSTEM_RULE,
       ruleMetric: formatSelector('system.filesystem.utilization', { mountpoint }),
-    })));
+    }, {
+      title: mountpoint,
+      subtitle: `${attributes.device} · inodes`,
+      max: 1,
+      series: splitBy(index, 'system.filesystem.inodes.utilization', 'mountpoint', { [mountpoint]: 'used' }),
+      defaultRule: 'filesystem-inodes-nearly-full',
+      ruleMetric: formatSelector('system.filesystem.inodes.utilization', { mountpoint }),
+    }]));
   const disks = splitByDevice(all, 'system.disk.').flatMap(([device, index]) => [
     getDeviceChart(index, device, 'throughput', 'system.disk.io', DISK_DIRECTIONS),
     getDeviceChart(index, device, 'operations', 'system.disk.operations', DISK_DIRECTIONS),

@@ -43,7 +43,7 @@ function renderRow({ mountpoint, device, type, percent, isLimitedByInodes, fault
   return h('tr', {},
     h('td', { class: 'wrap' },
       h('a', { href: '#storage', onclick: () => setParams({ q: `${mountpoint} ${device}` }) }, mountpoint),
-      isLimitedByInodes ? h('span', { class: 'quiet' }, ' (inodes)') : '',
+      isLimitedByInodes ? h('div', { class: 'quiet' }, `${formatPercent(percent)} of inodes used`) : '',
       fault ? h('div', { class: 'tone crit' }, fault) : ''),
     h('td', { class: 'p3 wrap quiet' }, device && `${device} · ${type}`),
     h('td', { class: 'gauge' },

@@ -181,7 +181,7 @@ export function getFilesystems(index) {
   const missing = findSeries(index, 'system.filesystem.missing').filter(metric => metric.value).map(metric => ({ ...metric, value: null }));
   return [...findSeries(index, 'system.filesystem.utilization'), ...missing].map(({ attributes, value: space }) => {
     const inodeShare = inodes.get(attributes.mountpoint) ?? 0;
-    const isLimitedByInodes = space !== null && inodeShare > space;
+    const isLimitedByInodes = space !== null && Math.round(inodeShare * 100) > Math.round(space * 100);
     return {
       attributes,
       used: isLimitedByInodes ? inodeShare : space,
