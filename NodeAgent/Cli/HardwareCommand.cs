@@ -34,7 +34,7 @@ internal static class HardwareCommand
             var name = run.Arguments.GetValue(partArgument)!;
             var removed = QueryInventories(run, inventory => inventory.RemoveByNameOrId(name));
             return removed.Count > 0
-                ? PrintAsync(run, "Removed ", removed)
+                ? PrintAsync(run, "Removed from the inventory: ", removed)
                 : throw new UserError(
                     $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; "
                         + "run `clustermonitor agent hardware list` to list the parts");

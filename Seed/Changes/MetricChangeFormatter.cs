@@ -31,7 +31,7 @@ internal static class MetricChangeFormatter
             "application.up" => $"application {metric.Attribute("application")} {(isSet ? "came up" : "went down")}",
             "hw.status" => $"{metric.Attribute("type")?.Replace('_', ' ')} {metric.Attribute("device")} changed to {state}",
             "hw.printer.status" => $"printer changed to {state}",
-            "system.filesystem.missing" => $"{filesystem} {(isSet ? "went missing" : "is no longer missing")}",
+            "system.filesystem.missing" => $"{filesystem} {(isSet ? "went missing" : "is mounted or no longer expected")}",
             "system.filesystem.error" or "system.filesystem.denied" => $"{filesystem} became {(isSet ? "inaccessible" : "accessible")}",
             "system.filesystem.read_only" or "system.filesystem.forced_read_only" =>
                 $"{filesystem} became {(isSet ? "read-only" : "writable")}",

@@ -105,6 +105,8 @@ internal static class SeriesLabel
             "system.updates.security" => "pending security updates",
             "system.uptime" => "uptime",
             "systemd.units.failed" => "failed units",
+            "system.linux.udp.errors" when find("type") == "no_port" => "UDP datagrams to closed ports",
+            "hw.status" => $"{find("type")?.Replace('_', ' ') ?? "hardware"} {device}",
             "hw.temperature" => $"temperature {find("sensor") ?? device}",
             "job.duration" => $"duration {Prefix("of job", "job")}",
             "container.cpu.time" or "systemd.unit.cpu.time" => $"{workload} CPU",

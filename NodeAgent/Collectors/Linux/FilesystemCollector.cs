@@ -33,6 +33,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
     private List<BackgroundQuery?> _backgroundQueries = [];
     private Dictionary<string, bool>? _allMountpoints;
     private bool[] _isDenied = [];
+    private ulong?[] _ids = [];
     private long[] _values = [];
 
     public string Name => "filesystem";
@@ -77,13 +78,21 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     public void Read(in CollectorTick tick)
     {
-        var hasChanged = (tick.Number % MountRefreshIntervalTicks == 0 || _mountInfo.Length == 0) && ReadMounts(tick.Number);
+        var isRefreshDue = tick.Number % MountRefreshIntervalTicks == 0 || _mountInfo.Length == 0;
+        var hasChanged = isRefreshDue && ReadMounts(tick.Number);
+        if (isRefreshDue)
+        {
+            Array.Clear(_ids);
+        }
 
         for (var m = 0; m < _mounts.Count; m++)
         {
             var destination = _values.AsSpan(m * SeriesPerMount, SeriesPerMount);
             var result = _backgroundQueries[m]?.GetResult(tick.Number) ?? QuerySize(_mounts[m]);
-            WriteUsage(result.Size, destination[..UsageSeriesCount]);
+
+            // After an unmount, the path belongs to the parent file system until the mount table is read again.
+            _ids[m] ??= result.Size.Blocks > 0 ? result.Size.Id : null;
+            WriteUsage((_ids[m] ?? result.Size.Id) == result.Size.Id ? result.Size : default, destination[..UsageSeriesCount]);
             destination[ErrorColumn] = result.Error;
             _isDenied[m] = result.IsDenied;
             if (hasChanged || tick.Number % StateRefreshIntervalTicks == 0)
@@ -149,6 +158,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
             ? existing.GetValueOrDefault((m.Mountpoint, m.DeviceNumber)) ?? new BackgroundQuery(m, tick)
             : null)];
         _isDenied = new bool[mounts.Count];
+        _ids = new ulong?[mounts.Count];
         _values = new long[mounts.Count * SeriesPerMount];
         Descriptors = [.. mounts.SelectMany(CreateDescriptors)];
         return true;

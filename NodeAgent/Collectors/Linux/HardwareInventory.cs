@@ -165,7 +165,9 @@ internal sealed class HardwareInventory(string? path = null)
     /// <exception cref="IOException">The file cannot be read or written.</exception>
     public IReadOnlyList<(string Type, string Id, string? Name)> RemoveByNameOrId(string nameOrId)
     {
-        var matches = GetAll().Where(p => p.Id == nameOrId || p.Name == nameOrId).ToList();
+        // The list shows the type before the name, and fstab allows a trailing slash.
+        string[] spellings = [nameOrId, Path.TrimEndingDirectorySeparator(nameOrId)];
+        var matches = GetAll().Where(p => spellings.Intersect([p.Id, p.Name, $"{p.Type} {p.Name ?? p.Id}"]).Any()).ToList();
         foreach (var part in matches)
         {
             _parts.Remove((part.Type, part.Id));

@@ -10,6 +10,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 internal readonly record struct FileSystemSize(
     long BlockBytes, long Blocks, long FreeBlocks, long AvailableBlocks, long Inodes, long FreeInodes)
 {
+    /// <summary>Gets the ID of the file system, or 0 if its type has none.</summary>
+    public ulong Id { get; init; }
+
     /// <summary>
     /// Reads the first nine fields of a struct statvfs. Values are clamped so that sizes in bytes cannot overflow. ZFS uses blocks of up to
     /// 16 MiB.
@@ -24,7 +27,10 @@ internal readonly record struct FileSystemSize(
             ClampBlocks(fields[3]),
             ClampBlocks(fields[4]),
             (long)Math.Min(fields[5], long.MaxValue),
-            (long)Math.Min(fields[6], long.MaxValue));
+            (long)Math.Min(fields[6], long.MaxValue))
+        {
+            Id = fields[8],
+        };
 
         long ClampBlocks(ulong blocks) => (long)Math.Min(blocks, maxBlocks);
     }

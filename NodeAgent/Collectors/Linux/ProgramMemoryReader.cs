@@ -12,7 +12,7 @@ internal readonly record struct ProgramMemory(long ResidentPages, long LargestPa
 /// <summary>Measures the memory of a program that has several processes. See proc_pid_statm(5) and proc_pid_smaps(5).</summary>
 internal sealed class ProgramMemoryReader(string procPath, CgroupTree cgroups, ProcessScanner scanner)
 {
-    // The kernel walks the page tables to calculate a proportional set size (PSS), which would delay the sample for a larger program.
+    // The kernel walks the page tables to calculate a proportional set size (PSS), so walking more would delay the sample.
     private const long MaxWalkedPages = 1 << 20;
 
     // These values limit the measurements of one program to roughly 0.05 ms of CPU time per second.
@@ -40,9 +40,9 @@ internal sealed class ProgramMemoryReader(string procPath, CgroupTree cgroups, P
         }
 
         var lifetimeTicks = MinLifetimeTicks + program.Count;
-        if (resident is > 0 and <= MaxWalkedPages && SumProportionalPages(program) is { } proportional)
+        if (resident > 0 && SumProportionalPages(program, resident) is { } proportional)
         {
-            var walkTicks = (program.Count * TicksPerWalkedProcess) + (resident / WalkedPagesPerTick);
+            var walkTicks = (program.Count * TicksPerWalkedProcess) + (Math.Min(resident, MaxWalkedPages) / WalkedPagesPerTick);
             return new ProgramMemory(resident, largest, proportional, lifetimeTicks + walkTicks);
         }
 
@@ -52,13 +52,21 @@ internal sealed class ProgramMemoryReader(string procPath, CgroupTree cgroups, P
         return new ProgramMemory(resident, largest, anonymous + largestShared, lifetimeTicks);
     }
 
-    /// <summary>Returns null if a PSS is unavailable. Reading that of another user's process requires CAP_SYS_PTRACE.</summary>
-    private long? SumProportionalPages(ProgramUsage program)
+    /// <summary>
+    /// Returns null if a PSS is unavailable. Reading that of another user's process requires CAP_SYS_PTRACE. The sum for a large program is
+    /// extrapolated from some of its processes, whose PSS already accounts for the pages that they share with the others.
+    /// </summary>
+    private long? SumProportionalPages(ProgramUsage program, long residentPages)
     {
+        var stride = (residentPages + MaxWalkedPages - 1) / MaxWalkedPages;
         long kibibytes = 0;
+        long walkedPages = 0;
+        var index = 0;
         foreach (ref var process in scanner.Processes)
         {
-            if (process.Program != program || process.ResidentPages == 0)
+            // The first process is usually the parent, which is not typical of the workers.
+            if (process.Program != program || process.ResidentPages == 0 || ++index % stride != 0
+                || walkedPages + process.ResidentPages > MaxWalkedPages)
             {
                 continue;
             }
@@ -70,9 +78,12 @@ internal sealed class ProgramMemoryReader(string procPath, CgroupTree cgroups, P
             }
 
             kibibytes += size;
+            walkedPages += process.ResidentPages;
         }
 
-        return ToPages(kibibytes);
+        // A sample that omits the largest processes would not represent the program.
+        var isRepresentative = walkedPages > 0 && walkedPages * stride * 2 >= residentPages;
+        return isRepresentative ? (long)Math.Round((double)ToPages(kibibytes) * residentPages / walkedPages) : null;
     }
 
     private long ReadAnonymousLimit(string cgroup)

@@ -64,6 +64,15 @@ internal static class MissingSeries
         return node.IsDeviceMetricUnavailable(metric);
     }
 
+    /// <summary>Returns whether a series belongs to a file system that is expected but not mounted, so that its state is unknown.</summary>
+    public static bool IsOnMissingMount(NodeEvaluationState node, IEnumerable<KeyValuePair<string, string>> attributes)
+    {
+        var mountpoint = attributes.FirstOrDefault(attribute => attribute.Key == "mountpoint").Value;
+        return mountpoint is not null && node.LatestSample is { } latest && latest.Schema.Descriptors.Index().Any(column =>
+            column.Item.Name == "system.filesystem.missing" && column.Item.Attribute("mountpoint") == mountpoint
+            && latest.Sample.Values[column.Index] == 1);
+    }
+
     /// <summary>Returns the collector of a metric that has a value for as long as its object exists, or null for other metrics.</summary>
     private static string? GetCollector(string metric)
     {

@@ -316,6 +316,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             {
                 foreach (var ruleInstance in source.MissingInstances.Where(s => now.MonotonicMs - s.MissingSinceMs >= StaleTimeoutMs)
                     .Where(s => !s.State.IsFiring || !MissingSeries.IsUnavailable(node, s.State.Rule.Metric))
+                    .Where(s => !s.State.IsFiring || !MissingSeries.IsOnMissingMount(node, s.Target.Attributes))
                     .Where(s => !s.State.IsFiring || Health.Find(s.State.Key.Rule) is null)
                     .ToList())
                 {

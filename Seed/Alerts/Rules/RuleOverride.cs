@@ -48,8 +48,9 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
             var block = overrides.GetSection(key)!;
             if (block.Keys.FirstOrDefault(block.IsBlock) is { } nested)
             {
-                throw block.CreateError(
-                    nested, $"must not be a block; quote names that contain dots: overrides.\"{JoinNestedKeys(key, block)}\"");
+                throw block.CreateError(nested, nested == "attributes"
+                    ? "cannot be overridden for a node; set it for the whole rule"
+                    : $"must not be a block; quote names that contain dots: overrides.\"{JoinNestedKeys(key, block)}\"");
             }
 
             return overrides.ReadBlock(key, fields => Read(key, fields, condition));

@@ -94,6 +94,15 @@ public sealed class ProgramTableTests : IDisposable
     }
 
     [Fact]
+    public void The_memory_of_a_large_pool_is_extrapolated_from_some_of_its_workers()
+    {
+        AddPool("php-fpm", 40, resident: 55_000, shared: 0);
+        SetProportionalPages(40, 5_000);
+
+        Assert.Equal(40 * 5_000L * PageSize, Assert.Single(Collect(0)).ResidentBytes);
+    }
+
+    [Fact]
     public void The_scripts_of_one_interpreter_are_separate_programs()
     {
         AddPool("python3", 3, resident: 10, shared: 0);

@@ -45,7 +45,7 @@ public sealed class HostFaultTests : IDisposable
         ["ext4 errors"] = Fault.InFile("filesystem-corrupted", "has recorded 3 errors", "sys/fs/ext4/sdb1/errors_count", "3", "0"),
         ["missing mount"] = new(
             "filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Mount("/srv", "8:17", "ext4", "/dev/sdb1")),
-        ["missing mount, accepted"] = new("filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Forget("/srv")),
+        ["missing mount, accepted"] = new("filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Forget("/srv/")),
         ["missing mount, removed from fstab"] = new(
             "filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Write("etc/fstab", "")),
         ["optional btrfs volume missing"] = new(
@@ -73,6 +73,12 @@ public sealed class HostFaultTests : IDisposable
         ["interface errors"] = Fault.InRate("interface-errors", "eth1 has receive errors", "eth1 errors", 10),
         ["dead link"] = Fault.InFile("link-down", "eth1 has lost its link", Carrier, "0", "1"),
         ["dead link, accepted"] = new("link-down", "eth1 has lost its link", h => h.Write(Carrier, "0"), h => h.Forget("eth1")),
+        ["dead link, removed"] = new(
+            "link-down",
+            "eth1 has lost its link",
+            h => h.Write(Carrier, "0"),
+            h => h.Delete("sys/class/net/eth1").ActiveInterfaces.Remove("eth1")),
+        ["dead link, accepted as listed"] = new("link-down", "forget eth1", h => h.Write(Carrier, "0"), h => h.Forget("link eth1")),
         ["dead link, disabled"] = new("link-down", "eth1 has lost its link", h => h.Write(Carrier, "0"), h => h.Delete(Carrier)),
         ["dead link after a reboot"] = new(
             "link-down",
@@ -183,7 +189,7 @@ public sealed class HostFaultTests : IDisposable
         _host.Run(fault.Minutes);
 
         Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], _host.Notifications.Select(n => (NotificationKind)n.Kind));
-        Assert.All(_host.Notifications, n => Assert.DoesNotMatch(@"system\.|hw\.|\{", n.Title));
+        Assert.All(_host.Notifications, n => Assert.DoesNotMatch(@"system\.|hw\.|\{|state ", n.Title));
     }
 
     [Theory]
@@ -208,6 +214,16 @@ public sealed class HostFaultTests : IDisposable
 
         Assert.Equal(
             ["ecc-errors-uncorrectable", "link-down"], _host.Notifications.Skip(count).Select(n => _host.GetAlert(n.Alerts[0]).Rule));
+    }
+
+    [Fact]
+    public void A_full_disk_does_not_resolve_while_it_is_missing()
+    {
+        _host.SetUsage("/srv", 100, 1).Run(1).Unmount("/srv").Run(8);
+        Assert.Equal([NotificationKind.Firing, NotificationKind.Firing], _host.Notifications.Select(n => (NotificationKind)n.Kind));
+
+        _host.Forget("/srv").Run(8);
+        Assert.Equal(2, _host.Notifications.Where(n => (NotificationKind)n.Kind == NotificationKind.Resolved).Sum(n => n.Alerts.Count));
     }
 
     [Fact]
