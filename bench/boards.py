@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Measure how soon a board of 12 fleet-wide panels appears, and what it costs the seed and a terminal while it stays open.
 
-usage: bench/boards.py [--nodes 1000] [--seconds 330] [--no-publish | --built Release]
+usage: bench/boards.py [--nodes 1000] [--seconds 330] [--baseline SEED] [--no-publish | --built Release]
 
 The nodes get an hour of history and then send live samples. The agents run at idle priority, because they would run on other hosts. The
 journal grows during the hour, so the report includes the minute. A run must not cross a full hour, when the journal is compacted.
+With --baseline, another build of the seed first opens the board on the same data.
 """
 
 import json
@@ -94,6 +95,22 @@ def measure_terminal(cluster: Cluster, seconds: int) -> float:
     return total / seconds
 
 
+def measure_first_view(cluster: Cluster, nodes: int, label: str) -> tuple[Server, float]:
+    """Start a seed and its agents, and open the board. Return the seed and its CPU usage without viewers."""
+    seed = start_seed(cluster)
+    start_fleet(cluster, nodes)
+
+    # A range with another step shares no cached data, but lets the JIT compiler finish.
+    measure_cores(seed, 45, lambda: open_board(seed, "5m"))
+    idle = measure_cores(seed, 20, lambda: None)
+    print(f"{label} without viewers: {idle:.3f} cores, {rss_mib(seed.pid):.0f} MiB", flush=True)
+    before = cpu_seconds(seed.pid)
+    elapsed = open_board(seed)
+    cpu = cpu_seconds(seed.pid) - before
+    print(f"{label}, first time, at minute {time.gmtime().tm_min}: {elapsed:.2f} s, {cpu:.2f} s of CPU", flush=True)
+    return seed, idle
+
+
 def main() -> None:
     """Print the figures as they are measured."""
     nodes, seconds = option("--nodes", 1000), option("--seconds", 330)
@@ -108,16 +125,12 @@ def main() -> None:
         database = os.path.join(cluster.data, "seed", "journal.db")
         generator = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks")
         subprocess.run([generator, "past", database, "1", "last-hour", "journal"], check=True, stdout=sys.stderr)
-        seed = start_seed(cluster)
-        start_fleet(cluster, nodes)
-
-        # A range with another step shares no cached data, but lets the JIT compiler finish.
-        measure_cores(seed, 45, lambda: open_board(seed, "5m"))
-        idle = measure_cores(seed, 45, lambda: None)
-        print(f"without viewers: {idle:.3f} cores, {rss_mib(seed.pid):.0f} MiB", flush=True)
-        before = cpu_seconds(seed.pid)
-        elapsed = open_board(seed)
-        print(f"first time, at minute {time.gmtime().tm_min}: {elapsed:.2f} s, {cpu_seconds(seed.pid) - before:.2f} s of CPU", flush=True)
+        if "--baseline" in sys.argv:
+            cluster.seed_program = sys.argv[sys.argv.index("--baseline") + 1]
+            measure_first_view(cluster, nodes, "baseline")
+            cluster.end()
+            cluster.seed_program = program("Seed")
+        seed, idle = measure_first_view(cluster, nodes, "seed")
         time.sleep(60)
         print(f"a minute later: {open_board(seed):.2f} s", flush=True)
         one = measure_cores(seed, seconds, lambda: open_board(seed))

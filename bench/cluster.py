@@ -97,6 +97,7 @@ class Cluster:
         self.host, self.port = host, free_port()
         self.prefix = list(prefix)
         self.started = []
+        self.seed_program = program("Seed")
         self.seed_process = None
 
     def __enter__(self):
@@ -126,7 +127,7 @@ class Cluster:
         return p
 
     def start_seed(self, *options):
-        return self.start(*SEED_ENVIRONMENT, program("Seed"), "--headless", "--host", self.host, "--port", str(self.port),
+        return self.start(*SEED_ENVIRONMENT, self.seed_program, "--headless", "--host", self.host, "--port", str(self.port),
                           "--data", self.data, *options, prefix=self.prefix, log="seed.log")
 
     def seed(self, *options):

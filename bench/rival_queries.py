@@ -179,7 +179,9 @@ def load(cluster: Cluster, benchmarks: str, recording: str, nodes: int, find: Ca
     end = int(time.time()) // 3600 * 3600
     database = os.path.join(cluster.data, "seed", "journal.db")
     urls = [f"http://127.0.0.1:{server.port}/api/v1/write" for server in peers]
-    subprocess.run([benchmarks, "query-fleet", recording, database, f"{end}000", *urls, *(f"{i}={name}" for name, i in fleet)], check=True)
+    block_seconds = sys.argv[sys.argv.index("--block") + 1] if "--block" in sys.argv else "10"
+    command = [benchmarks, "query-fleet", recording, database, f"{end}000", block_seconds, *urls]
+    subprocess.run([*command, *(f"{i}={name}" for name, i in fleet)], check=True)
     peers[1].get("/internal/force_flush")
     peers[1].get("/internal/force_merge")
     return peers, fleet[0][0], end

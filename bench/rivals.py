@@ -2,7 +2,7 @@
 """Bytes at rest, processor time to take samples in, and latencies of queries: this history beside Prometheus and VictoriaMetrics, on the same samples, in one run.
 
 usage: bench/rivals.py REC.csv [--nodes 20] [--seconds 7200] [--ingestion] [--no-publish | --built Release]
-       bench/rivals.py REC.csv --queries [--nodes 100] compares PromQL queries on a fleet instead (see rival_queries.py).
+       bench/rivals.py REC.csv --queries [--nodes 100] [--block 10] compares PromQL queries on a fleet instead (see rival_queries.py).
 REC.csv: `bench/record-node.py REC.csv 7200`. The two others are those of Debian: installed ones, or else their packages are fetched and unpacked
 into a temporary folder (apt-get download; nothing is installed or started as a service).
 Every system receives the samples over the network as a backlog, and only the server's processor time counts: a seed from agents over TLS, until

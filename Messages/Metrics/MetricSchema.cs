@@ -148,12 +148,12 @@ public sealed class MetricSchema
         var strings = new Dictionary<string, string>(StringComparer.Ordinal);
         return
         [
-            .. proto.Descriptors.Select(descriptor => new MetricDescriptor(
+            .. proto.Descriptors.Select(descriptor => DescriptorCache.Share(new MetricDescriptor(
                 Intern(descriptor.Name),
                 Intern(descriptor.Unit),
                 descriptor.Kind == MetricKindProto.MetricKindCounter ? MetricKind.Counter : MetricKind.Gauge,
                 descriptor.Scale,
-                [.. descriptor.Attributes.Select(a => KeyValuePair.Create(Intern(a.Key), Intern(a.Value)))])),
+                [.. descriptor.Attributes.Select(a => KeyValuePair.Create(Intern(a.Key), Intern(a.Value)))]))),
         ];
 
         string Intern(string text) => strings.TryAdd(text, text) ? text : strings[text];

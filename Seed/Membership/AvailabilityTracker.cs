@@ -29,6 +29,9 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private ClockReading _lastActivity;
     private long _lastReconnectMonotonicMs = NodeObservations.UnsetTimestamp;
 
+    /// <summary>The number of new links that still extend the grace period. The limit keeps one restarting agent from doing so.</summary>
+    private int _expectedLinkCount;
+
     public MembershipState State => state;
 
     /// <summary>Gets a function that returns the pool recorded for a node's valid certificate, or null if there is none.</summary>
@@ -57,6 +60,9 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var isTakeover = activeSinceMs <= state.LastSeedActivityMs && now.WallMs - state.LastSeedActivityMs < MaxFailoverMs;
         NodeInput outage = new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
         _lastActivity = now;
+
+        // An agent first learns that its seed has been replaced, and then connects again with a new actor system.
+        _expectedLinkCount = 2 * state.Nodes.Count;
         _offlinePeriod = (state.LastSeedActivityMs, now.WallMs);
         var effects = new MembershipEffects();
         foreach (var node in state.Nodes.Values)
@@ -158,8 +164,15 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private MembershipEffects ApplyMemberChange(Address address, MemberState previous, MemberState current, ClockReading now) =>
         current == previous ? new MembershipEffects() : ApplyInputByAddress(address, new NodeInput.MemberChanged(current), now);
 
-    public MembershipEffects HandleLinkOpened(Address address, ClockReading now)
+    /// <param name="isAgent">Whether the peer is an agent. In a large fleet, its handshake can follow its link by many seconds.</param>
+    public MembershipEffects HandleLinkOpened(Address address, ClockReading now, bool isAgent = false)
     {
+        if (isAgent && _expectedLinkCount > 0)
+        {
+            _expectedLinkCount--;
+            _lastReconnectMonotonicMs = now.MonotonicMs;
+        }
+
         _departures.Remove(address);
         return ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
     }
@@ -215,7 +228,9 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                 or AvailabilityState.AvailabilityUnknown
                 }
                 && FailureDetectionTimeouts.AreAgentsReconnecting(
-                    now.MonotonicMs - node.Observations.MonitoredSinceMonotonicMs, now.MonotonicMs - _lastReconnectMonotonicMs))
+                    now.MonotonicMs - node.Observations.MonitoredSinceMonotonicMs,
+                    now.MonotonicMs - _lastReconnectMonotonicMs,
+                    state.Nodes.Count))
             {
                 continue;
             }

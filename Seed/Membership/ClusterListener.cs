@@ -34,7 +34,8 @@ internal sealed class ClusterListener : ReceiveActor
                 EndJoin(e.Address);
             }
         });
-        Receive<LinkEstablished>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "")));
+        Receive<LinkEstablished>(
+            e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "") { IsAgent = e.Peer.Role == PeerRoles.Agent }));
         Receive<LinkTerminated>(e =>
         {
             var isGraceful = e is { End.HasLeft: true, Peer.Role: PeerRoles.Agent };

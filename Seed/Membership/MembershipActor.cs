@@ -215,7 +215,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }
 
         ApplyEffects(change.IsOpen
-            ? _tracker.HandleLinkOpened(change.Address, Now)
+            ? _tracker.HandleLinkOpened(change.Address, Now, change.IsAgent)
             : _tracker.HandleLinkClosed(change.Address, change.Detail, Now, change.WillReconnect));
     }
 

@@ -17,6 +17,9 @@ internal sealed record LinkStateChanged(Address Address, bool IsOpen, string Det
 {
     /// <summary>Whether the peer announced that it will reconnect, possibly to a different seed.</summary>
     public bool WillReconnect { get; init; }
+
+    /// <summary>Whether the peer of a link that has opened is an agent.</summary>
+    public bool IsAgent { get; init; }
 }
 
 /// <summary>

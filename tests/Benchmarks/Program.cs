@@ -5,7 +5,7 @@ using ClusterMonitor.Benchmarks;
 //   history REC.csv [nodes=50] [seconds=all]         storage size, cost and latency (bench/history.sh)
 //   large-fleet [nodes=10000] [block-seconds=10]     whether compaction keeps up with a large fleet
 //   series REC.csv nodes seconds start prefix influx|remote-write  exports the samples for other databases (bench/rivals.py)
-//   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
+//   query-fleet REC.csv JOURNAL.DB END_MS BLOCK_S URL URL ID=NAME...  loads a seed and two peers (bench/rivals.py --queries)
 //   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, boards.py)
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
 //   churn WORKLOAD churn|steady STEP...             generates history with series churn (bench/churn.py)
@@ -21,9 +21,12 @@ switch (args)
         new HistoryGenerator(database)
             .Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, lastHourOnly, !lastHourOnly || args.Contains("journal"));
         return;
-    case ["query-fleet", var samples, var database, var endMs, var first, var second, .. var nodes]:
+    case ["query-fleet", var samples, var database, var endMs, var blockLength, var first, var second, .. var nodes]:
         var generator = new QueryFleetGenerator(
-            SeriesSource.Load(samples), [.. nodes.Select(node => (node.Split('=')[0], node.Split('=')[1]))], long.Parse(endMs, invariant));
+            SeriesSource.Load(samples),
+            [.. nodes.Select(node => (node.Split('=')[0], node.Split('=')[1]))],
+            long.Parse(endMs, invariant),
+            int.Parse(blockLength, invariant));
         generator.WriteDatabase(database);
         await generator.RemoteWriteAsync(new Uri(first), new Uri(second));
         return;

@@ -12,7 +12,8 @@ namespace ClusterMonitor.Benchmarks;
 /// random pieces of a recording, because equal hours would make rollups unrealistically small. All other nodes and days are copies.
 /// </summary>
 /// <param name="endMs">The end of the archive, which is a full hour. The journal holds the following 38 minutes.</param>
-internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(string Id, string Name)> nodes, long endMs)
+internal sealed class QueryFleetGenerator(
+    SeriesSource source, IReadOnlyList<(string Id, string Name)> nodes, long endMs, int blockSeconds)
 {
     private const string FleetMetric = "MemAvailable";
     private const int TemplateCount = 4;
@@ -56,7 +57,7 @@ internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(st
             }));
         }
 
-        for (var block = 0; block < JournalSeconds / 10; block++)
+        for (var block = 0; block < JournalSeconds / blockSeconds; block++)
         {
             Insert(
                 connection,
@@ -179,7 +180,7 @@ internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(st
 
     private BlockStored CreateBlock(NodeSeries day, int index)
     {
-        var samples = GetSamples(day, endMs + (index * 10_000L), 10);
+        var samples = GetSamples(day, endMs + (index * blockSeconds * 1000L), blockSeconds);
         return new BlockStored
         {
             ReceivedMs = samples[^1].TimeMs,

@@ -109,7 +109,7 @@ internal sealed class SeedCoordinator : ReceiveActor
         {
             AgentNews.NewsOneofCase.Status => new MemberStatusChanged(address, (MemberStatus)agentEvent.Status, IsSeed: false),
             AgentNews.NewsOneofCase.Reachable => new ReachabilityChanged(address, agentEvent.Reachable),
-            AgentNews.NewsOneofCase.Linked => new LinkStateChanged(address, IsOpen: true, ""),
+            AgentNews.NewsOneofCase.Linked => new LinkStateChanged(address, IsOpen: true, "") { IsAgent = true },
             _ => new LinkStateChanged(address, IsOpen: false, agentEvent.Unlinked, agentEvent.Left),
         };
     }

@@ -190,6 +190,7 @@ internal static class NotificationTextFormatter
     {
         (_, "") or ("state", "used") or ("phase", "all") => true,
         ("device" or "type", _) => alert.Attributes.ContainsKey("mountpoint"),
+        ("state", "down" or "slow") => alert.Attributes.GetValueOrDefault("type") == "link",
         ("check", _) => alert.CheckTitle.Length > 0,
         _ => false,
     };

@@ -106,6 +106,29 @@ public sealed class AvailabilityTrackerTests
         Assert.Equal(finalState, GetState("n0"));
     }
 
+    [Theory]
+    [InlineData(true, 20, AvailabilityUnknown)]
+    [InlineData(true, 25, AvailabilityDown)]
+    [InlineData(false, 20, AvailabilityDown)]
+    public void Two_links_per_node_extend_the_startup_grace_period(bool isAgent, int linkCount, AvailabilityState state)
+    {
+        foreach (var n in Enumerable.Range(0, 10))
+        {
+            Admit(CreateHello($"n{n}", $"n{n}"), AddressB.WithPort(5_000 + n));
+            SendSample($"n{n}");
+        }
+
+        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        RecordEffects(_tracker.Start(_now));
+        foreach (var n in Enumerable.Range(0, linkCount))
+        {
+            Advance(2_000);
+            RecordEffects(_tracker.HandleLinkOpened(AddressC.WithPort(5_000 + n), _now, isAgent));
+        }
+
+        Assert.Equal(state, GetState("n0"));
+    }
+
     [Fact]
     public void Waits_at_most_two_minutes_for_delayed_agents_after_a_takeover()
     {

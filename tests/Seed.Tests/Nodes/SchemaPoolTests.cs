@@ -14,6 +14,17 @@ public sealed class SchemaPoolTests
     }
 
     [Fact]
+    public void Distinct_schemas_share_their_equal_descriptors()
+    {
+        var descriptors = Enumerable.Range(0, 100).Select(i => MetricDescriptor.Of($"shared_{i}", "1", MetricKind.Gauge, 0)).ToList();
+        var first = MetricSchema.FromProto(new MetricSchema(descriptors).ToProto());
+        var second = MetricSchema.FromProto(new MetricSchema(descriptors.Skip(1)).ToProto());
+
+        // Descriptors can evict each other, and other tests use the same cache.
+        Assert.Contains(second.Descriptors, descriptor => ReferenceEquals(descriptor, first.Descriptors[first.IndexOf(descriptor)]));
+    }
+
+    [Fact]
     public void Throws_when_the_schema_hash_does_not_match()
     {
         var proto = NodeTestData.Schema.ToProto();
