@@ -277,6 +277,7 @@ internal sealed record KnownMetric(string Name, string Description, string Unit,
             new("kubernetes.namespace.workloads", "Workloads", "{workload}", "application", "namespace"),
             new("kubernetes.namespace.failing", "Failing workloads", "{workload}", "application", "namespace"),
             new("kubernetes.namespace.pending_pods", "Pending pods", "{pod}", "application", "namespace"),
+            new("kubernetes.lists.failing", "Lists of all pods or events that fail or time out", "{list}", "application"),
             new("kubernetes.series.omitted", "Series that exceed the limit", "{series}", "application"),
             CreateFlag(
                 "kubernetes.reason", "1 for the current failure reason",

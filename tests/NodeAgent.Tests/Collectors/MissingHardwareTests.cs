@@ -66,7 +66,8 @@ public sealed class MissingHardwareTests : IDisposable
 
         Assert.Equal((ExitCodes.Success, $"raid md0 (id {Uuid})\n"), await RunAsync("hardware"));
         Assert.Equal(ExitCodes.Failure, (await RunAsync("hardware", "forget", "md1")).Code);
-        Assert.Equal((ExitCodes.Success, $"Removed from the inventory: raid md0 (id {Uuid})\n"), await RunAsync("hardware", "forget", "md0"));
+        Assert.Equal(
+            (ExitCodes.Success, $"Removed from the inventory: raid md0 (id {Uuid})\n"), await RunAsync("hardware", "forget", "md0"));
         Assert.Empty(raid.Advance(30));
     }
 

@@ -181,6 +181,16 @@ public sealed class KubernetesRuleTests
     }
 
     [Fact]
+    public void A_list_that_keeps_failing_raises_an_alert()
+    {
+        _scenario.SetOnlyMetric("a", CreateMetric("kubernetes.lists.failing", ("application", "prod")), 1).Advance(600);
+        Assert.Empty(_scenario.EngineState.OpenAlerts);
+
+        _scenario.Advance(130);
+        Assert.Equal("kubernetes-list-failing", Assert.Single(_scenario.EngineState.OpenAlerts.Values).Rule);
+    }
+
+    [Fact]
     public void The_series_limit_raises_a_Kubernetes_alert()
     {
         _scenario.SetOnlyMetric("a", CreateMetric("kubernetes.series.omitted", ("application", "prod")), 7).Advance(40);

@@ -79,6 +79,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         AddNamespaces(series, cluster);
         AddObjects(series, cluster);
         reading.AddGauge("kubernetes.series.omitted", "{series}", series.OmittedCount);
+        reading.AddGauge("kubernetes.lists.failing", "{list}", new[] { _podScanner.Error, _events.Error }.Count(error => error.Length > 0));
         if (series.OmittedCount > 0)
         {
             reading.Status = ApplicationStatus.Ok with

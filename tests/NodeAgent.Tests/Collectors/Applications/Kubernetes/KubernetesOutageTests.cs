@@ -69,6 +69,7 @@ public sealed class KubernetesOutageTests
         cluster.Intercept = target => target.Contains("Running", StringComparison.Ordinal) ? ("500 Internal Server Error", "") : null;
         await cluster.PollAsync();
         Assert.Equal(1, cluster.Agent.GetValue("application.up"));
+        Assert.Equal(1, cluster.Agent.GetValue("kubernetes.lists.failing"));
         Assert.StartsWith("cannot list all pods (HTTP 500", Assert.Single(cluster.Lines).Output, StringComparison.Ordinal);
     }
 
