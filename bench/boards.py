@@ -1,16 +1,17 @@
 #!/usr/bin/env python3
 """Measure how soon a board of 12 fleet-wide panels appears, and what it costs the seed and a terminal while it stays open.
 
-usage: bench/boards.py [--nodes 1000] [--seconds 330] [--baseline SEED] [--no-publish | --built Release]
+usage: bench/boards.py [--nodes 1000] [--seconds 330] [--long-blocks] [--baseline SEED] [--no-publish | --built Release]
 
 The nodes get an hour of history and then send live samples. The agents run at idle priority, because they would run on other hosts. The
 journal grows during the hour, so the report includes the minute. A run must not cross a full hour, when the journal is compacted.
-With --baseline, another build of the seed first opens the board on the same data.
+With --baseline, another build of the seed first opens the board on the same samples, always in blocks of 10 s.
 """
 
 import json
 import os
 import select
+import shutil
 import subprocess
 import sys
 import time
@@ -95,6 +96,16 @@ def measure_terminal(cluster: Cluster, seconds: int) -> float:
     return total / seconds
 
 
+def generate_history(cluster: Cluster, *, long_blocks: bool) -> None:
+    """Give all nodes an archived hour, and the samples since then in the journal."""
+    generator = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks")
+    command = [generator, "past", os.path.join(cluster.data, "seed", "journal.db"), "1", "last-hour", "journal"]
+    if long_blocks:
+        command.append("long-blocks")
+        os.environ["MONITOR_SEED_HISTORY_BLOCK_LENGTH"] = "60s"
+    subprocess.run(command, check=True, stdout=sys.stderr)
+
+
 def measure_first_view(cluster: Cluster, nodes: int, label: str) -> tuple[Server, float]:
     """Start a seed and its agents, and open the board. Return the seed and its CPU usage without viewers."""
     seed = start_seed(cluster)
@@ -122,14 +133,13 @@ def main() -> None:
         start_fleet(cluster, nodes)
         save_board(cluster)
         cluster.end()
-        database = os.path.join(cluster.data, "seed", "journal.db")
-        generator = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks")
-        subprocess.run([generator, "past", database, "1", "last-hour", "journal"], check=True, stdout=sys.stderr)
         if "--baseline" in sys.argv:
-            cluster.seed_program = sys.argv[sys.argv.index("--baseline") + 1]
-            measure_first_view(cluster, nodes, "baseline")
-            cluster.end()
-            cluster.seed_program = program("Seed")
+            with Cluster() as baseline:
+                shutil.copytree(cluster.data, baseline.data)
+                baseline.seed_program = sys.argv[sys.argv.index("--baseline") + 1]
+                generate_history(baseline, long_blocks=False)
+                measure_first_view(baseline, nodes, "baseline")
+        generate_history(cluster, long_blocks="--long-blocks" in sys.argv)
         seed, idle = measure_first_view(cluster, nodes, "seed")
         time.sleep(60)
         print(f"a minute later: {open_board(seed):.2f} s", flush=True)

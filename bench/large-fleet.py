@@ -15,15 +15,17 @@ import sqlite3
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 
 from boards import BENCHMARKS, PANELS, option, save_board
-from cluster import BUILT, Cluster, cpu_seconds, private_mib, publish, until
+from cluster import BUILT, Cluster, cpu_seconds, private_mib, publish
 from rival_queries import Server, start_seed
 
 AGENTS_PER_PROCESS = 1000  # The actors of a process share one thread.
 FAILED_STATES = {"unreachable", "down"}
 RAW_TIER = 1
 REFRESH_SECONDS = 5
+START_TIMEOUT_SECONDS = 900
 MAX_SUM_ERROR = 0.5  # A logged value is at least 100.
 
 
@@ -44,31 +46,38 @@ class Run:
         cluster.end()
         hook = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks.dll")
         self.seed_prefix = ["env", f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_GC_LOG={self.gc_log}"]
-        self.seed = self.start_seed()
+        with self.logging_collections():
+            self.seed: Server = start_seed(cluster)
         for first in range(0, nodes, AGENTS_PER_PROCESS):
             self.sample_logs.append(os.path.join(cluster.dir, f"samples-{first}"))
             count = str(min(AGENTS_PER_PROCESS, nodes - first))
             cluster.load("--nodes", count, "--prefix", f"l{first}", "--random-seed", str(first + 1), "--samples", self.sample_logs[-1])
         self.wait_until_up("start")
 
-    def start_seed(self) -> Server:
-        """Start the seed with the hook that logs its garbage collections."""
+    @contextlib.contextmanager
+    def logging_collections(self) -> Iterator[None]:
+        """Make a seed that starts in this context log its garbage collections."""
         self.cluster.prefix = self.seed_prefix
-        seed = start_seed(self.cluster)
+        yield
         self.cluster.prefix = []
-        return seed
 
     def wait_until_up(self, event: str) -> None:
         """Wait until all nodes are up."""
         began = time.monotonic()
-        until(f"{self.nodes} nodes up", lambda: list(self.cluster.states().values()).count("up") == self.nodes, 900, 3)
+        while (states := collections.Counter(self.cluster.states().values()))["up"] < self.nodes:
+            print(f"{time.monotonic() - began:.0f} s after the {event}: {dict(states)}", flush=True)
+            if time.monotonic() - began > START_TIMEOUT_SECONDS:
+                sys.exit("not all nodes are up")
+            time.sleep(10)
         print(f"all nodes up {time.monotonic() - began:.0f} s after the {event}", flush=True)
 
     def restart(self) -> None:
         """Stop the seed gracefully, and start it again."""
-        self.cluster.seed_process.terminate()
-        self.cluster.seed_process.wait()
-        self.seed = self.start_seed()
+        process = next(process for process in self.cluster.started if process.pid == self.seed.pid)
+        process.terminate()
+        process.wait()
+        with self.logging_collections():
+            self.seed.pid = self.cluster.start_seed("--no-agent").pid
         self.wait_until_up("restart")
 
     def lock(self, seconds: int) -> None:
@@ -81,9 +90,12 @@ class Run:
     def refresh_board(self) -> None:
         """Request all panels, as a browser does."""
         began = time.monotonic()
-        body = self.seed.get("/api/v1/boards/benchmark?since=1h&" + "&".join(f"panel={index}" for index in range(len(PANELS))))
+        try:
+            body = self.seed.get("/api/v1/boards/benchmark?since=1h&" + "&".join(f"panel={index}" for index in range(len(PANELS))))
+            errors = {panel["data"]["error"] for panel in json.loads(body)["panels"] if panel["data"].get("error")}
+        except OSError as error:
+            errors = {str(error)}
         self.slowest_board = max(self.slowest_board, time.monotonic() - began)
-        errors = {panel["data"]["error"] for panel in json.loads(body)["panels"] if panel.get("data", {}).get("error")}
         if errors:
             self.failed_boards += 1
             print(f"board errors: {errors}", flush=True)

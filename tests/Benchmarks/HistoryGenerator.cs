@@ -16,11 +16,11 @@ namespace ClusterMonitor.Benchmarks;
 /// only as rollups, are sampled every ten seconds. Samples since the last full hour are written to the journals, and the availability
 /// history shows every node as up for the whole period.
 /// </summary>
-internal sealed class HistoryGenerator(string database)
+/// <param name="blockSeconds">The length of the blocks in the journals.</param>
+internal sealed class HistoryGenerator(string database, int blockSeconds)
 {
     private const string TemplateNodeId = "model";
     private const int MetricCount = 120;
-    private const int SamplesPerBlock = 10;
 
     private static readonly ArchiveRetention Retention = new(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730));
 
@@ -50,7 +50,7 @@ internal sealed class HistoryGenerator(string database)
 
         Console.WriteLine(
             FormattableString.Invariant($"Generated a {days}-day history for one node in {stopwatch.Elapsed.TotalSeconds:0} s"));
-        session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), blockSeconds);
         CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveIntervals.HourMs), withJournal ? session.Blocks : []);
         Backdate(days);
         Console.WriteLine(FormattableString.Invariant(
@@ -178,14 +178,15 @@ internal sealed class HistoryGenerator(string database)
         public IReadOnlyList<BlockStored> Blocks => _blocks;
 
         /// <summary>Generates the blocks for one hour, stopping early at <paramref name="nowMs"/>.</summary>
-        public void GenerateHour(SyntheticSampleSource source, long hourMs, int stepSeconds, long nowMs = long.MaxValue)
+        public void GenerateHour(
+            SyntheticSampleSource source, long hourMs, int stepSeconds, long nowMs = long.MaxValue, int samplesPerBlock = 10)
         {
             _blocks.Clear();
             for (var blockStartMs = hourMs; blockStartMs < Math.Min(
-                hourMs + ArchiveIntervals.HourMs, nowMs - (SamplesPerBlock * 1000L)); blockStartMs += SamplesPerBlock * stepSeconds * 1000L)
+                hourMs + ArchiveIntervals.HourMs, nowMs - (samplesPerBlock * 1000L)); blockStartMs += samplesPerBlock * stepSeconds * 1000L)
             {
                 var samples = new List<Sample>();
-                for (var i = 0; i < SamplesPerBlock; i++)
+                for (var i = 0; i < samplesPerBlock; i++)
                 {
                     var collected = source.Collect();
                     SchemasByHash[collected.Schema.Hash] = collected.Schema;

@@ -6,7 +6,7 @@ using ClusterMonitor.Benchmarks;
 //   large-fleet [nodes=10000] [block-seconds=10]     whether compaction keeps up with a large fleet
 //   series REC.csv nodes seconds start prefix influx|remote-write  exports the samples for other databases (bench/rivals.py)
 //   query-fleet REC.csv JOURNAL.DB END_MS BLOCK_S URL URL ID=NAME...  loads a seed and two peers (bench/rivals.py --queries)
-//   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, boards.py)
+//   past JOURNAL.DB [days=30] [last-hour [journal [long-blocks]]]  generates history for a stopped seed (bench/past.py, boards.py)
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
 //   churn WORKLOAD churn|steady STEP...             generates history with series churn (bench/churn.py)
 //   promql-suite DIR                                 runs PromQL test scripts (bench/promql-suite.sh)
@@ -18,7 +18,7 @@ switch (args)
 {
     case ["past", var database, ..]:
         var lastHourOnly = args.Contains("last-hour");
-        new HistoryGenerator(database)
+        new HistoryGenerator(database, args.Contains("long-blocks") ? 60 : 10)
             .Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, lastHourOnly, !lastHourOnly || args.Contains("journal"));
         return;
     case ["query-fleet", var samples, var database, var endMs, var blockLength, var first, var second, .. var nodes]:
