@@ -27,10 +27,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private readonly RecentRejections _rejections = new();
     private AssignedLabels? _assignedLabels;
     private ClockReading _lastActivity;
-    private long _lastReconnectMonotonicMs = NodeObservations.UnsetTimestamp;
-
-    /// <summary>The number of new links that still extend the grace period. The limit keeps one restarting agent from doing so.</summary>
-    private int _expectedLinkCount;
+    private readonly ReconnectGrace _grace = new();
 
     public MembershipState State => state;
 
@@ -60,9 +57,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var isTakeover = activeSinceMs <= state.LastSeedActivityMs && now.WallMs - state.LastSeedActivityMs < MaxFailoverMs;
         NodeInput outage = new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
         _lastActivity = now;
-
-        // An agent first learns that its seed has been replaced, and then connects again with a new actor system.
-        _expectedLinkCount = 2 * state.Nodes.Count;
+        _grace.Start(state.Nodes.Count);
         _offlinePeriod = (state.LastSeedActivityMs, now.WallMs);
         var effects = new MembershipEffects();
         foreach (var node in state.Nodes.Values)
@@ -102,7 +97,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         if (existing is { Observations.IsAwaitingContact: true })
         {
-            _lastReconnectMonotonicMs = now.MonotonicMs;
+            _grace.OnReconnect(now);
         }
 
         var previousHello = existing?.Hello;
@@ -167,10 +162,9 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// <param name="isAgent">Whether the peer is an agent. In a large fleet, its handshake can follow its link by many seconds.</param>
     public MembershipEffects HandleLinkOpened(Address address, ClockReading now, bool isAgent = false)
     {
-        if (isAgent && _expectedLinkCount > 0)
+        if (isAgent)
         {
-            _expectedLinkCount--;
-            _lastReconnectMonotonicMs = now.MonotonicMs;
+            _grace.OnAgentLink(now);
         }
 
         _departures.Remove(address);
@@ -201,7 +195,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var effects = BeginUpdate(now);
         if (evidence.AreAgentReconnectsDelayed)
         {
-            _lastReconnectMonotonicMs = now.MonotonicMs;
+            _grace.OnReconnect(now);
         }
 
         AreAllNodesHealthy = true;
@@ -222,15 +216,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             }
 
             AreAllNodesHealthy = false;
-            if (node.Observations is
-                {
-                    IsAwaitingContact: true, EvaluatedState: AvailabilityState.AvailabilityUp
-                or AvailabilityState.AvailabilityUnknown
-                }
-                && FailureDetectionTimeouts.AreAgentsReconnecting(
-                    now.MonotonicMs - node.Observations.MonitoredSinceMonotonicMs,
-                    now.MonotonicMs - _lastReconnectMonotonicMs,
-                    state.Nodes.Count))
+            if (_grace.Covers(node.Observations, now))
             {
                 continue;
             }
@@ -382,6 +368,11 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     public void ApplyInput(NodeRecord node, NodeInput input, ClockReading now, MembershipEffects effects)
     {
+        if (_grace.Ignores(node.Observations, input, now))
+        {
+            return;
+        }
+
         var step = stateMachine.Apply(node.Observations, input, now);
         node.Observations = step.Observations;
         if (input is NodeInput.SeedOffline offline && step.Observations.State == AvailabilityState.AvailabilityLeft)

@@ -37,7 +37,7 @@ internal sealed record FailureDetectionTimeouts(
     /// <param name="sinceArrivalMs">The time since the last agent reconnected.</param>
     /// <param name="nodeCount">The size of the fleet. An agent takes up to about 50 ms of the seed's CPU time to reconnect.</param>
     public static bool AreAgentsReconnecting(double waitedMs, double sinceArrivalMs, int nodeCount = 0) =>
-        sinceArrivalMs < 3_000 && waitedMs < Math.Max(120_000, nodeCount * 100L);
+        sinceArrivalMs < Math.Max(3_000, nodeCount * 5L) && waitedMs < Math.Max(120_000, nodeCount * 100L);
 
     /// <summary>
     /// Creates the default timing, in which a node is suspect after 2.7 seconds without a frame and unreachable after 2.9 seconds.

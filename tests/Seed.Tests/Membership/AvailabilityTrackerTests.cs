@@ -107,10 +107,10 @@ public sealed class AvailabilityTrackerTests
     }
 
     [Theory]
-    [InlineData(true, 20, AvailabilityUnknown)]
-    [InlineData(true, 25, AvailabilityDown)]
+    [InlineData(true, 40, AvailabilityUnknown)]
+    [InlineData(true, 45, AvailabilityDown)]
     [InlineData(false, 20, AvailabilityDown)]
-    public void Two_links_per_node_extend_the_startup_grace_period(bool isAgent, int linkCount, AvailabilityState state)
+    public void A_limited_number_of_agent_links_extends_the_startup_grace_period(bool isAgent, int linkCount, AvailabilityState state)
     {
         foreach (var n in Enumerable.Range(0, 10))
         {
@@ -123,10 +123,35 @@ public sealed class AvailabilityTrackerTests
         foreach (var n in Enumerable.Range(0, linkCount))
         {
             Advance(2_000);
-            RecordEffects(_tracker.HandleLinkOpened(AddressC.WithPort(5_000 + n), _now, isAgent));
+            RecordEffects(_tracker.HandleLinkOpened(AddressB.WithPort(5_000), _now, isAgent));
+            RecordEffects(_tracker.HandleLinkClosed(AddressB.WithPort(5_000), "timed out", _now));
         }
 
-        Assert.Equal(state, GetState("n0"));
+        Assert.Equal((state, state), (GetState("n0"), GetState("n1")));
+    }
+
+    [Fact]
+    public void An_agent_that_restarts_after_its_handshake_waits_with_the_others()
+    {
+        foreach (var n in Enumerable.Range(0, 21))
+        {
+            Admit(CreateHello($"n{n}", $"n{n}"), AddressB.WithPort(5_000 + n));
+            SendSample($"n{n}");
+        }
+
+        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        RecordEffects(_tracker.Start(_now));
+        Admit(CreateHello("n0", "n0"), AddressB.WithPort(5_000));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB.WithPort(5_000), "peer is restarting", _now, willReconnect: true));
+        foreach (var n in Enumerable.Range(1, 20))
+        {
+            Advance(2_000);
+            Admit(CreateHello($"n{n}", $"n{n}"), AddressC.WithPort(5_000 + n));
+        }
+
+        Assert.Equal(AvailabilityUnknown, GetState("n0"));
+        Advance(5_000);
+        Assert.Equal(AvailabilityUnreachable, GetState("n0"));
     }
 
     [Fact]
