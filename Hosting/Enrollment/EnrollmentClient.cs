@@ -86,6 +86,7 @@ public static class EnrollmentClient
     {
         using var timeoutSource = new CancellationTokenSource(StepTimeout, time);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(timeoutSource.Token, cancellationToken);
+        var startTimestamp = time.GetTimestamp();
         var currentTimeout = StepTimeout;
         try
         {
@@ -113,8 +114,10 @@ public static class EnrollmentClient
         catch (Exception e) when (e is AuthenticationException or EndOfStreamException or IOException or InvalidProtocolBufferException
             or CryptographicException)
         {
-            throw CreateError(
-                options, "the server did not respond with the ClusterMonitor protocol over TLS 1.3; check the host and port", e);
+            var remedy = time.GetElapsedTime(startTimestamp) >= LinkSettings.DefaultHandshakeTimeout
+                ? "the handshake was slow, so try again when this host and the seed are less busy"
+                : "check the host and port";
+            throw CreateError(options, $"the server did not respond with the ClusterMonitor protocol over TLS 1.3; {remedy}", e);
         }
         catch (Exception e) when (e is InvalidDataException or EnrollmentRejectedException)
         {

@@ -5,24 +5,26 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// <summary>Writes the error counts and the usage of each ZFS pool as JSON lines (see <see cref="ZfsPoolStatus"/>).</summary>
 internal static class ReadZfsPoolsTask
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(45);
+    // Both commands must finish within the time limit of a helper request.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     public static async Task RunAsync(HelperRequest request)
     {
-        if (SystemTool.Find(request.Root, "zpool") is not { } zpool)
+        var names = await FindResponsivePoolsAsync(request).ConfigureAwait(false);
+        if (names.Count == 0 || SystemTool.Find(request.Root, "zpool") is not { } zpool)
         {
             return;
         }
 
         // -p prints exact counts. JSON output is not used because it requires OpenZFS 2.3.
-        var (exitCode, output) = await zpool.RunAsync(["status", "-p"], Timeout, request.CancellationToken).ConfigureAwait(false);
+        var (exitCode, output) = await zpool.RunAsync(["status", "-p", .. names], Timeout, request.CancellationToken).ConfigureAwait(false);
         var pools = Parse(output);
         if (exitCode != 0 && pools.Count == 0)
         {
             throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool status -p exited with code {exitCode}"));
         }
 
-        var usageByPool = await ReadUsageAsync(zpool, request.CancellationToken).ConfigureAwait(false);
+        var usageByPool = await ReadUsageAsync(zpool, names, request.CancellationToken).ConfigureAwait(false);
         foreach (var pool in pools)
         {
             var (size, allocated) = usageByPool.GetValueOrDefault(pool.Pool);
@@ -31,17 +33,31 @@ internal static class ReadZfsPoolsTask
         }
     }
 
-    /// <summary>The usage of a dataset omits snapshots, volumes and other datasets, so it stays low until the pool is full.</summary>
-    private static async Task<Dictionary<string, (long Size, long Allocated)>> ReadUsageAsync(
-        SystemTool zpool, CancellationToken cancellationToken)
+    /// <summary>Omits suspended pools, because zpool can block on one until its disks return. Reading the state takes no lock.</summary>
+    private static async Task<List<string>> FindResponsivePoolsAsync(HelperRequest request)
     {
-        string[] arguments = ["list", "-H", "-p", "-o", "name,size,allocated"];
-        var (exitCode, output) = await zpool.RunAsync(arguments, Timeout, cancellationToken).ConfigureAwait(false);
-        if (exitCode != 0 && output.Length == 0)
+        var parent = $"{request.Root}/proc/spl/kstat/zfs";
+        var directories = Directory.Exists(parent) ? Directory.GetDirectories(parent) : [];
+        var names = new List<string>();
+        foreach (var directory in directories.Where(d => File.Exists($"{d}/state")).Order(StringComparer.Ordinal))
         {
-            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool list exited with code {exitCode}"));
+            var state = await File.ReadAllTextAsync($"{directory}/state", request.CancellationToken).ConfigureAwait(false);
+            if (state.Trim() != "SUSPENDED")
+            {
+                names.Add(Path.GetFileName(directory));
+            }
         }
 
+        return names;
+    }
+
+    /// <summary>The usage of a dataset omits snapshots, volumes and other datasets, so it stays low until the pool is full.</summary>
+    private static async Task<Dictionary<string, (long Size, long Allocated)>> ReadUsageAsync(
+        SystemTool zpool, List<string> names, CancellationToken cancellationToken)
+    {
+        // A failure must not discard the error counts. The collector reports each pool that has no size.
+        string[] arguments = ["list", "-H", "-p", "-o", "name,size,allocated", .. names];
+        var (_, output) = await zpool.RunAsync(arguments, Timeout, cancellationToken).ConfigureAwait(false);
         var usageByPool = new Dictionary<string, (long Size, long Allocated)>(StringComparer.Ordinal);
         foreach (var line in output.Split('\n'))
         {
@@ -73,11 +89,8 @@ internal static class ReadZfsPoolsTask
                     break;
                 case [_, "ONLINE" or "DEGRADED" or "FAULTED" or "OFFLINE" or "UNAVAIL" or "REMOVED", var read, var write, var checksum, ..]
                     when pools.Count > 0:
-                    pools[^1] = pools[^1] with
-                    {
-                        DeviceErrors = pools[^1].DeviceErrors + ParseCount(read) + ParseCount(write)
-                        + ParseCount(checksum)
-                    };
+                    var errors = ParseCount(read) + ParseCount(write) + ParseCount(checksum);
+                    pools[^1] = pools[^1] with { DeviceErrors = pools[^1].DeviceErrors + errors };
                     break;
             }
         }
@@ -95,7 +108,7 @@ internal static class ReadZfsPoolsTask
 /// <param name="DataErrors">The number of blocks that could not be repaired.</param>
 internal sealed record ZfsPoolStatus(string Pool, long DeviceErrors, long DataErrors)
 {
-    /// <summary>Gets the size of the pool, or 0 if the pool is unavailable.</summary>
+    /// <summary>Gets the size of the pool, or 0 if it is unknown.</summary>
     public long SizeBytes { get; init; }
 
     public long AllocatedBytes { get; init; }

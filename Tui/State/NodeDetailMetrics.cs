@@ -14,6 +14,9 @@ internal sealed class NodeDetailMetrics
         ("system.filesystem.denied", "no access"),
     ];
 
+    // A file system can run out of these before it runs out of space.
+    private static readonly string[] FilesystemResources = ["inodes", "metadata"];
+
     private readonly List<(MetricDescriptorProto Metric, double Value)> _values = [];
 
     public NodeDetailMetrics(NodeDetail detail)
@@ -202,11 +205,20 @@ internal sealed class NodeDetailMetrics
             limit = Sum("system.filesystem.usage", ("mountpoint", mount));
         }
 
-        return new FilesystemUsage(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit)
+        var usage = new FilesystemUsage(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit)
         {
-            InodeUtilization = Find("system.filesystem.inodes.utilization", ("mountpoint", mount)),
             Fault = GetFilesystemFault(mount),
         };
+        foreach (var resource in FilesystemResources)
+        {
+            var utilization = Find($"system.filesystem.{resource}.utilization", ("mountpoint", mount));
+            if (Math.Round(utilization, 2) > Math.Round(usage.Utilization, 2))
+            {
+                usage = usage with { Utilization = utilization, LimitedBy = resource };
+            }
+        }
+
+        return usage;
     }
 
     private string GetFilesystemFault(string mount) =>
@@ -254,11 +266,11 @@ internal sealed class NodeDetailMetrics
 
 internal sealed record FilesystemUsage(string Mount, double SpaceUtilization, double UsedBytes, double LimitBytes)
 {
-    public double InodeUtilization { get; init; }
+    /// <summary>The utilization of the fullest resource.</summary>
+    public double Utilization { get; init; } = SpaceUtilization;
 
-    public bool IsLimitedByInodes => Math.Round(InodeUtilization, 2) > Math.Round(SpaceUtilization, 2);
-
-    public double Utilization => IsLimitedByInodes ? InodeUtilization : SpaceUtilization;
+    /// <summary>The resource that <see cref="Utilization"/> measures, such as "inodes", or an empty string for disk space.</summary>
+    public string LimitedBy { get; init; } = "";
 
     /// <summary>A short description of a fault, or an empty string if there is none.</summary>
     public string Fault { get; init; } = "";

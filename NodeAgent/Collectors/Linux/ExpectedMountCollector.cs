@@ -96,15 +96,7 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
     private static bool IsOnBlockDevice(Mount mount) => mount.Device.StartsWith("/dev/", StringComparison.Ordinal);
 
     /// <summary>Returns false if the device cannot be found, because it may have just been unplugged.</summary>
-    private bool IsOnFixedDisk(Mount mount)
-    {
-        // The device number of btrfs identifies no disk, so the device is then found by its name.
-        var name = Path.GetFileName(mount.Device);
-        string[] candidates = [$"{root}/sys/dev/block/{mount.DeviceNumber}", $"{root}/sys/class/block/{name}"];
-        var device = Array.Find(candidates, Directory.Exists)
-            ?? Sysfs.GetDirectories($"{root}/sys/block", "dm-*").FirstOrDefault(dm => KernelFile.ReadTextOrNull($"{dm}/dm/name") == name);
-        return device is not null && !IsRemovable(device);
-    }
+    private bool IsOnFixedDisk(Mount mount) => BlockDevices.Find(root, mount) is { } device && !IsRemovable(device);
 
     /// <summary>Returns true for a disk image, a USB disk, and a volume on top of either, such as an encrypted backup disk.</summary>
     private static bool IsRemovable(string device) => Sysfs.IsUsbDevice(device)

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
@@ -28,9 +29,11 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     private readonly KernelFile _file = new($"{root}/proc/self/mountinfo");
     private readonly ReadOnlyDetector _readOnlyDetector = new(root);
+    private readonly bool _canBtrfsShutDown = KernelRelease.ReadRunning(root)?.IsAtLeast(6, 19) ?? false;
     private byte[] _mountInfo = [];
     private List<Mount> _mounts = [];
     private List<BackgroundQuery?> _backgroundQueries = [];
+    private List<BtrfsShutdownDetector?> _shutdownDetectors = [];
     private Dictionary<string, bool>? _allMountpoints;
     private bool[] _isDenied = [];
     private ulong?[] _ids = [];
@@ -93,7 +96,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
             // After an unmount, the path belongs to the parent file system until the mount table is read again.
             _ids[m] ??= result.Size.Blocks > 0 ? result.Size.Id : null;
             WriteUsage((_ids[m] ?? result.Size.Id) == result.Size.Id ? result.Size : default, destination[..UsageSeriesCount]);
-            destination[ErrorColumn] = result.Error;
+            destination[ErrorColumn] = _shutdownDetectors[m]?.IsShutDown(tick.Number) == true ? 1 : result.Error;
             _isDenied[m] = result.IsDenied;
             if (hasChanged || tick.Number % StateRefreshIntervalTicks == 0)
             {
@@ -147,6 +150,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
             .Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely))
             .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely)));
         _mounts = mounts;
+        _shutdownDetectors = mounts.ConvertAll(GetShutdownDetector);
         if (hasSameSeries)
         {
             return true;
@@ -162,6 +166,19 @@ internal sealed class FilesystemCollector(string root) : ICollector
         _values = new long[mounts.Count * SeriesPerMount];
         Descriptors = [.. mounts.SelectMany(CreateDescriptors)];
         return true;
+    }
+
+    /// <summary>Reuses the existing detector, because a new one would request another commit.</summary>
+    private BtrfsShutdownDetector? GetShutdownDetector(Mount mount)
+    {
+        // The test must not run on a read-only file system, because it can also clean up deleted files.
+        if (!_canBtrfsShutDown || mount.Type != "btrfs" || !mount.SuperblockOptions.StartsWith("rw", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        return _shutdownDetectors.Find(d => d?.Mount.Mountpoint == mount.Mountpoint && d.Mount.DeviceNumber == mount.DeviceNumber)
+            ?? new BtrfsShutdownDetector(mount);
     }
 
     private static IEnumerable<MetricDescriptor> CreateDescriptors(Mount mount)

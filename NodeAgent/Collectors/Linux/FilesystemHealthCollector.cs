@@ -1,11 +1,15 @@
+using ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Reports file systems that have recorded errors, and those that the agent is not permitted to measure.</summary>
+/// <summary>Reports the recorded errors of ext4, the metadata usage of btrfs, and file systems that the agent cannot access.</summary>
 /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class FilesystemHealthCollector(string root, FilesystemCollector filesystems, HardwareInventory inventory)
     : LowFrequencyCollector("filesystem-health", 30)
 {
     private const string DeniedType = "inaccessible";
+
+    private readonly BtrfsMetadataReader _btrfsMetadata = new(root);
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
@@ -26,6 +30,11 @@ internal sealed class FilesystemHealthCollector(string root, FilesystemCollector
             if (ReadExt4ErrorCount(mount) is >= 0 and var errors)
             {
                 readings.AddGauge("system.filesystem.recorded_errors", "{error}", 0, errors, attributes);
+            }
+
+            if (mount is { Type: "btrfs", CanBlockIndefinitely: false })
+            {
+                readings.AddGauge("system.filesystem.metadata.utilization", "1", -4, _btrfsMetadata.ReadUtilization(mount), attributes);
             }
         }
     }

@@ -19,6 +19,11 @@ internal sealed class KernelRelease
         _version = ExtractNumbers(RemoveDistTag(prefix));
     }
 
+    /// <summary>Returns the release of the running kernel, or null if it cannot be read.</summary>
+    /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+    public static KernelRelease? ReadRunning(string root) =>
+        KernelFile.ReadTextOrNull($"{root}/proc/sys/kernel/osrelease") is { } release ? new KernelRelease(release) : null;
+
     /// <summary>
     /// Returns false if the flavors differ, because a cloud kernel installed alongside a generic kernel is not an update.
     /// </summary>

@@ -35,7 +35,7 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
-        var arrays = new List<(string Name, HardwareState State)>();
+        var arrays = new List<(string Name, ArrayState State)>();
         var startedArrays = new List<ExpectedHardwarePart>();
         foreach (var block in Sysfs.GetDirectories($"{sysPath}/block", "md*"))
         {
@@ -65,12 +65,13 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
 
         foreach (var array in arrays)
         {
-            readings.AddHealth("raid", array.Name, array.State);
+            readings.AddHealth("raid", array.Name, array.State.Health);
+            readings.AddStatus("raid", array.Name, "rebuilding", array.State.IsRebuilding);
         }
     }
 
     /// <summary>Returns null for an array that has never run, which is still being assembled or comes from another host.</summary>
-    private HardwareState? ReadState(string array, string id, string level, long totalDisks)
+    private ArrayState? ReadState(string array, string id, string level, long totalDisks)
     {
         // The kernel reports "broken" only for an array that has been started.
         var arrayState = KernelFile.ReadTextOrNull($"{array}/array_state");
@@ -88,7 +89,8 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             .ToList();
         var hasFaulty = memberFlags.Contains("faulty");
 
-        // mdadm creates a RAID 5 array, and adds a disk for a higher level, by recovering onto a spare.
+        // mdadm creates a RAID 5 array, and adds a disk for a higher level, by recovering onto a spare. In sysfs, that looks the same
+        // as a rebuild that started before the agent was installed, so both are reported as rebuilding.
         var isBeingBuilt = isRunning && !hasFaulty && activeDisks >= maxActiveDisks && !_degradedArrays.Contains(id)
             && KernelFile.ReadTextOrNull($"{array}/sync_action") is "recover" or "reshape"
             && memberFlags.Count(flag => flag == "spare") >= missingDisks;
@@ -111,6 +113,8 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             _degradedArrays.Add(id);
         }
 
-        return state;
+        return new ArrayState(state, IsRebuilding: isBeingBuilt && missingDisks > 0);
     }
+
+    private readonly record struct ArrayState(HardwareState Health, bool IsRebuilding);
 }

@@ -16,8 +16,7 @@ internal enum WriteState
 /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class ReadOnlyDetector(string root)
 {
-    private readonly bool _hasEmergencyOption =
-        KernelFile.ReadTextOrNull($"{root}/proc/sys/kernel/osrelease") is { } release && new KernelRelease(release).IsAtLeast(6, 15);
+    private readonly bool _hasEmergencyOption = KernelRelease.ReadRunning(root)?.IsAtLeast(6, 15) ?? false;
 
     public WriteState GetState(Mount mount)
     {

@@ -71,7 +71,7 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
             .ToList();
         var response = pools.Count > 0 ? _poolQuery.GetLatest(tick) : (null, null);
         IsResponsePending = response is null;
-        SetError(response?.Error);
+        var error = response?.Error;
         readings.MeasuredAtTick = _poolQuery.MeasuredAtTick;
         foreach (var (name, state) in pools)
         {
@@ -83,6 +83,11 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
                 readings.AddCounter("hw.errors", "{error}", 0, status.DeviceErrors + status.DataErrors, attributes);
             }
 
+            if (status is { SizeBytes: 0 } && state is HardwareState.Good or HardwareState.Degraded)
+            {
+                error = $"pools (zpool list reported no usage for {name})";
+            }
+
             // The series has no value while the helper is starting or failing, so that an open alert does not resolve.
             if (response is not (null, null))
             {
@@ -92,6 +97,8 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
                 readings.AddGauge("hw.pool.utilization", "1", -4, utilization, attributes);
             }
         }
+
+        SetError(error);
 
         // A pool that disappears while the agent is running must have been exported. A pool that loses its disks remains listed as
         // SUSPENDED.

@@ -92,6 +92,7 @@ internal static class SeriesLabel
             "system.filesystem.limit" => $"total space {mount}",
             "system.filesystem.inodes.usage" => $"inodes {state} {mount}",
             "system.filesystem.inodes.utilization" => $"inodes used {mount}",
+            "system.filesystem.metadata.utilization" => $"metadata used {mount}",
             "system.filesystem.missing" => $"expected mount {find("mountpoint")}",
             "system.filesystem.error" or "system.filesystem.forced_read_only" or "system.filesystem.denied"
                 => $"file system {find("mountpoint")}",

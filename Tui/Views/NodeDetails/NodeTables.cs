@@ -252,9 +252,9 @@ internal sealed class NodeTables
         {
             cell.DrawText(usage.Fault, cell.GetStyle(cell.Theme.GetLevelColor(1)));
         }
-        else if (usage.IsLimitedByInodes)
+        else if (usage.LimitedBy.Length > 0)
         {
-            cell.DrawText("inodes", cell.GetStyle(cell.Theme.GetLevelColor(usage.Utilization)));
+            cell.DrawText(usage.LimitedBy, cell.GetStyle(cell.Theme.GetLevelColor(usage.Utilization)));
         }
         else
         {

@@ -188,7 +188,8 @@ public sealed class MetricsReferenceTests : IDisposable
         }
 
         _machine
-            .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n")
+            .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n"
+                + $"37 36 0:44 / {_machine.Root}/var rw - btrfs /dev/vdc rw\n")
             .WithFile("sys/block/vda/device/x", "").WithFile("etc/fstab", "/dev/vdb /srv ext4 defaults 0 2\n")
             .WithFile("sys/fs/ext4/vda1/errors_count", "0\n").WithFile("sys/dev/block/x", "")
             .WithFile("sys/class/net/eth0/type", "1\n").WithFile("sys/class/hwmon/hwmon0/temp1_crit", "100000\n")

@@ -89,13 +89,14 @@ public sealed class MissingHardwareTests : IDisposable
     [Fact]
     public void Online_ZFS_pool_reports_errors_and_usage_and_is_degraded_by_data_errors()
     {
-        _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n").WithFile("proc/spl/kstat/zfs/fast/state", "ONLINE\n");
+        _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n").WithFile("proc/spl/kstat/zfs/fast/state", "ONLINE\n")
+            .WithFile("proc/spl/kstat/zfs/hung/state", "SUSPENDED\n");
         FakeTool.Install(_tree, "usr/sbin/zpool", """
-            if [ "$*" = "list -H -p -o name,size,allocated" ]; then
+            if [ "$*" = "list -H -p -o name,size,allocated fast tank" ]; then
                 printf 'fast\t-\t-\ntank\t10995116277760\t10445360463872\n'
                 exit
             fi
-            [ "$*" = "status -p" ] || exit 2
+            [ "$*" = "status -p fast tank" ] || exit 2
             cat <<END
               pool: fast
              state: ONLINE
@@ -130,6 +131,8 @@ public sealed class MissingHardwareTests : IDisposable
         Assert.Equal((0, 0), (values["hw.errors{device=fast,type=pool}"], values["hw.status{device=fast,state=degraded,type=pool}"]));
         Assert.Equal(9_500, values["hw.pool.utilization{device=tank,type=pool}"]);
         Assert.Equal(MetricValue.Missing, values["hw.pool.utilization{device=fast,type=pool}"]);
+        Assert.Equal(["hung"], GetFailedDevices(values));
+        Assert.Equal(["pools (zpool list reported no usage for fast)"], pools.Faults);
     }
 
     [Fact]

@@ -41,14 +41,15 @@ public sealed class NodeScriptTests
         Evaluate("getComponents(metrics).map(({ name, readings, status }) => `${name}: ${readings}: ${status?.label ?? ''}`).join('\\n')"));
 
     [Fact]
-    public void Lists_faulty_file_systems_first_and_shows_inodes_if_they_are_fuller() => Assert.Equal(
-        "/data null false Not mounted,/srv 0.99 true ,/ 0.5 false ",
+    public void Lists_faulty_file_systems_first_and_shows_the_fullest_resource() => Assert.Equal(
+        "/data null  Not mounted,/srv 0.99 inodes ,/pool 0.95 metadata ,/ 0.5  ",
         Evaluate("""
             getFilesystems(indexMetrics([
               ['utilization', '/', 0.5], ['inodes.utilization', '/', 0.1], ['utilization', '/srv', 0.01],
               ['inodes.utilization', '/srv', 0.99], ['missing', '/srv', 0], ['missing', '/data', 1],
+              ['utilization', '/pool', 0.6], ['metadata.utilization', '/pool', 0.95],
             ].map(([name, mountpoint, value]) => metric(`system.filesystem.${name}`, '1', value, { mountpoint }))))
-              .map(f => `${f.attributes.mountpoint} ${f.used} ${f.isLimitedByInodes} ${f.fault}`)
+              .map(f => `${f.attributes.mountpoint} ${f.used} ${f.limitedBy} ${f.fault}`)
             """));
 
     [Theory]

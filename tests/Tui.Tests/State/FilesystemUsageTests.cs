@@ -3,13 +3,14 @@ namespace ClusterMonitor.Tui.Tests.State;
 public sealed class FilesystemUsageTests
 {
     [Fact]
-    public void Lists_faulty_file_systems_first_and_shows_inodes_if_they_are_fuller()
+    public void Lists_faulty_file_systems_first_and_shows_the_fullest_resource()
     {
         var detail = new NodeDetail();
         (string Name, string Mountpoint, double Value)[] series =
         [
             ("utilization", "/", 0.5), ("inodes.utilization", "/", 0.1), ("utilization", "/srv", 0.01),
             ("inodes.utilization", "/srv", 0.99), ("missing", "/srv", 0), ("missing", "/data", 1),
+            ("utilization", "/pool", 0.6), ("metadata.utilization", "/pool", 0.95),
         ];
         foreach (var (name, mountpoint, value) in series)
         {
@@ -19,8 +20,8 @@ public sealed class FilesystemUsageTests
         }
 
         Assert.Equal(
-            [("/data", double.NaN, false, "unmounted"), ("/srv", 0.99, true, ""), ("/", 0.5, false, "")],
-            new NodeDetailMetrics(detail).Filesystems.Select(f => (f.Mount, f.Utilization, f.IsLimitedByInodes, f.Fault)));
+            [("/data", double.NaN, "", "unmounted"), ("/srv", 0.99, "inodes", ""), ("/pool", 0.95, "metadata", ""), ("/", 0.5, "", "")],
+            new NodeDetailMetrics(detail).Filesystems.Select(f => (f.Mount, f.Utilization, f.LimitedBy, f.Fault)));
     }
 
     [Theory]

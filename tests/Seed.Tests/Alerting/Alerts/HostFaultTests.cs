@@ -154,6 +154,27 @@ public sealed class HostFaultTests : IDisposable
             "raid md0 is degraded",
             h => h.SetRaidArray("raid5", 3, 1, "idle").Run(3).SetRaidArray("raid5", 3, 1, "recover", "in_sync", "in_sync", "spare"),
             h => h.SetRaidArray("raid5", 3, 0, "idle", "in_sync", "in_sync", "in_sync")),
+        ["rebuild that started before the installation"] = new(
+            "raid-rebuilding",
+            "md0 is being built or rebuilt",
+            h => h.SetRaidArray("raid1", 2, 1, "recover", "in_sync", "spare"),
+            h => h.SetRaidArray("raid1", 2, 0, "idle", "in_sync", "in_sync")),
+        ["conversion from RAID 5 to RAID 6"] = new(
+            "raid-rebuilding",
+            "not fully redundant",
+            h => h.SetRaidArray("raid5", 3, 0, "idle").Run(1)
+                .SetRaidArray("raid6", 4, 1, "recover", "in_sync", "in_sync", "in_sync", "spare"),
+            h => h.SetRaidArray("raid6", 4, 0, "idle", "in_sync", "in_sync", "in_sync", "in_sync")),
+        ["full btrfs metadata"] = new(
+            "filesystem-metadata-full",
+            "metadata on /pool is 100% full",
+            h => h.SetBtrfsMetadata(usedMebibytes: 990, unallocatedMebibytes: 1),
+            h => h.SetBtrfsMetadata(usedMebibytes: 990, unallocatedMebibytes: 2000)),
+        ["nearly full btrfs metadata"] = new(
+            "filesystem-metadata-nearly-full",
+            "metadata on /pool is 92% full",
+            h => h.SetBtrfsMetadata(usedMebibytes: 900, unallocatedMebibytes: 1),
+            h => h.SetBtrfsMetadata(usedMebibytes: 500, unallocatedMebibytes: 1)),
         ["nearly full ZFS pool"] = new(
             "zfs-pool-nearly-full", "ZFS pool tank is 95% full", h => h.ZfsPoolPercent = 95, h => h.ZfsPoolPercent = 50),
         ["btrfs errors"] = Fault.InFile("btrfs-errors", "btrfs scrub", $"{BtrfsDisks}/1/error_stats", "write_errs 7", "write_errs 0"),
@@ -216,9 +237,10 @@ public sealed class HostFaultTests : IDisposable
             .Write("sys/class/hwmon/hwmon1/temp3_input", "110000").Write("sys/class/hwmon/hwmon1/temp3_crit", "100000"),
         ["LACP bond"] = h => h.Write(LacpState, "63"),
         ["active-backup bond"] = h => h.Write(LacpState, "N/A"),
-        ["new RAID 5 array"] = h => h.SetRaidArray("raid5", 3, 1, "recover", "in_sync", "in_sync", "spare"),
-        ["conversion from RAID 5 to RAID 6"] = h => h.SetRaidArray("raid5", 3, 0, "idle").Run(1)
-            .SetRaidArray("raid6", 4, 1, "recover", "in_sync", "in_sync", "in_sync", "spare"),
+        ["new mirror"] = h => h.SetRaidArray("raid1", 2, 0, "resync", "in_sync", "in_sync", "spare"),
+        ["growing RAID 5 array"] = h => h.SetRaidArray("raid5", 3, 0, "idle").Run(1).SetRaidArray("raid5", 4, 0, "reshape"),
+        ["btrfs with full metadata chunks and unallocated space"] = h => h.SetBtrfsMetadata(usedMebibytes: 990, unallocatedMebibytes: 2000),
+        ["fully allocated btrfs"] = h => h.SetBtrfsMetadata(usedMebibytes: 700, unallocatedMebibytes: 1),
         ["read-only remount of XFS with a bind mount"] = h => h.Mount("/srv", "8:17", "xfs", "/dev/sdb1", "ro", "ro")
             .Write("proc/1/mountinfo", "20 1 8:17 / /srv ro - xfs /dev/sdb1 ro\n21 1 8:17 /a /mnt/a rw - xfs /dev/sdb1 ro"),
         ["NAS with empty bays"] = h => h.Write("sys/block/md0/md/raid_disks", "16").Write(MirrorDegraded, "14"),

@@ -143,6 +143,21 @@ internal sealed class SimulatedHost : IDisposable
             .Write("sys/block/md0/md/degraded", $"{missing}").Write("sys/block/md0/md/sync_action", syncAction);
     }
 
+    /// <summary>Mounts btrfs at /pool, with 1,000 MiB of metadata chunks and a global reserve of 16 MiB.</summary>
+    public SimulatedHost SetBtrfsMetadata(long usedMebibytes, long unallocatedMebibytes)
+    {
+        const string FileSystem = "sys/fs/btrfs/5d1c7e40-22f1";
+        const string Metadata = $"{FileSystem}/allocation/metadata";
+
+        // The size of the file system is that of the disk that holds the test's files.
+        var dataBytes = new DriveInfo(_root.Path).TotalSize - ((2_000 + unallocatedMebibytes) << 20);
+        return Mount("/pool", "0:44", "btrfs", "/dev/sdc").Write("sys/class/block/sdc/ro", "0").Write($"{FileSystem}/devices/sdc/ro", "0")
+            .Write($"{FileSystem}/allocation/data/disk_total", $"{dataBytes}").Write($"{FileSystem}/allocation/system/disk_total", "0")
+            .Write($"{FileSystem}/allocation/global_rsv_size", $"{16 << 20}").Write($"{Metadata}/dup/total_bytes", $"{1_000 << 20}")
+            .Write($"{Metadata}/total_bytes", $"{1_000 << 20}").Write($"{Metadata}/disk_total", $"{2_000 << 20}")
+            .Write($"{Metadata}/bytes_used", $"{usedMebibytes << 20}");
+    }
+
     public SimulatedHost SetTcpPages(int pages) =>
         Write("proc/net/sockstat", $"sockets: used 9\nTCP: inuse 5 orphan 0 tw 2 alloc 7 mem {pages}\nUDP: inuse 1 mem 4");
 

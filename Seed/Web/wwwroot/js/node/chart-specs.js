@@ -162,6 +162,13 @@ export function getStorageCharts(all) {
       series: splitBy(index, 'system.filesystem.inodes.utilization', 'mountpoint', { [mountpoint]: 'used' }),
       defaultRule: 'filesystem-inodes-nearly-full',
       ruleMetric: formatSelector('system.filesystem.inodes.utilization', { mountpoint }),
+    }, {
+      title: mountpoint,
+      subtitle: `${attributes.device} · metadata`,
+      max: 1,
+      series: splitBy(index, 'system.filesystem.metadata.utilization', 'mountpoint', { [mountpoint]: 'used' }),
+      defaultRule: 'filesystem-metadata-nearly-full',
+      ruleMetric: formatSelector('system.filesystem.metadata.utilization', { mountpoint }),
     }]));
   const disks = splitByDevice(all, 'system.disk.').flatMap(([device, index]) => [
     getDeviceChart(index, device, 'throughput', 'system.disk.io', DISK_DIRECTIONS),

@@ -31,19 +31,19 @@ function describeForecast(timeToFull) {
  * @param {Filesystem} filesystem
  * @param {number | null | undefined} timeToFull
  */
-function toRow({ attributes: { mountpoint, device = '', type = '' }, used, isLimitedByInodes, fault, free, size }, timeToFull) {
+function toRow({ attributes: { mountpoint, device = '', type = '' }, used, limitedBy, fault, free, size }, timeToFull) {
   const percent = used === null ? null : Math.round(used * 100);
   const forecast = describeForecast(timeToFull);
-  return { mountpoint, device, type, percent, isLimitedByInodes, fault, free: formatSize(free), size: formatSize(size), forecast };
+  return { mountpoint, device, type, percent, limitedBy, fault, free: formatSize(free), size: formatSize(size), forecast };
 }
 
 /** @param {ReturnType<typeof toRow>} row */
-function renderRow({ mountpoint, device, type, percent, isLimitedByInodes, fault, free, size, forecast }) {
+function renderRow({ mountpoint, device, type, percent, limitedBy, fault, free, size, forecast }) {
   const tone = getUsageTone(percent);
   return h('tr', {},
     h('td', { class: 'wrap' },
       h('a', { href: '#storage', onclick: () => setParams({ q: `${mountpoint} ${device}` }) }, mountpoint),
-      isLimitedByInodes ? h('div', { class: 'quiet' }, `${formatPercent(percent)} of inodes used`) : '',
+      limitedBy ? h('div', { class: 'quiet' }, `${formatPercent(percent)} of ${limitedBy} used`) : '',
       fault ? h('div', { class: 'tone crit' }, fault) : ''),
     h('td', { class: 'p3 wrap quiet' }, device && `${device} · ${type}`),
     h('td', { class: 'gauge' },

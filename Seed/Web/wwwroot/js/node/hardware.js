@@ -13,6 +13,7 @@ const FAULTS = [
   { state: 'no_lacp_partner', label: 'No LACP partner', tone: 'warn' },
   { state: 'slow', label: 'Slow', tone: 'warn' },
   { state: 'degraded', label: 'Degraded', tone: 'warn' },
+  { state: 'rebuilding', label: 'Rebuilding', tone: 'warn' },
   { state: 'errors', label: 'Errors', tone: 'warn' },
   { state: 'low', label: 'Low battery', tone: 'warn' },
   { state: 'discharging', label: 'On battery', tone: 'warn' },

@@ -167,7 +167,7 @@ const FILESYSTEM_FAULTS = [
 ];
 
 /**
- * Returns the filesystems, faulty and fullest first. `used` is the share of the space or of the inodes, whichever is higher.
+ * Returns the filesystems, faulty and fullest first. `used` is the share of the space, unless `limitedBy` names a fuller resource.
  * @param {MetricIndex} index
  */
 export function getFilesystems(index) {
@@ -176,16 +176,16 @@ export function getFilesystems(index) {
     new Map(findSeries(index, name, attributes).map(metric => [metric.attributes.mountpoint, metric.value]));
   const free = getValues('system.filesystem.usage', { state: 'free' });
   const limits = getValues('system.filesystem.limit');
-  const inodes = getValues('system.filesystem.inodes.utilization');
+  const resources = ['inodes', 'metadata'].map(name => ({ name, values: getValues(`system.filesystem.${name}.utilization`) }));
   const faults = FILESYSTEM_FAULTS.map(([name, label]) => ({ label, values: getValues(name) }));
   const missing = findSeries(index, 'system.filesystem.missing').filter(metric => metric.value).map(metric => ({ ...metric, value: null }));
   return [...findSeries(index, 'system.filesystem.utilization'), ...missing].map(({ attributes, value: space }) => {
-    const inodeShare = inodes.get(attributes.mountpoint) ?? 0;
-    const isLimitedByInodes = space !== null && Math.round(inodeShare * 100) > Math.round(space * 100);
+    const fuller = resources.map(({ name, values }) => ({ name, share: values.get(attributes.mountpoint) ?? 0 }))
+      .find(({ share }) => space !== null && Math.round(share * 100) > Math.round(space * 100));
     return {
       attributes,
-      used: isLimitedByInodes ? inodeShare : space,
-      isLimitedByInodes,
+      used: fuller?.share ?? space,
+      limitedBy: fuller?.name ?? '',
       fault: faults.find(({ values }) => values.get(attributes.mountpoint))?.label ?? '',
       free: free.get(attributes.mountpoint) ?? null,
       size: limits.get(attributes.mountpoint) ?? null,

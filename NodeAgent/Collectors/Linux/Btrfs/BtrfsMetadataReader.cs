@@ -1,0 +1,100 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
+
+/// <summary>
+/// Measures how much of the space that btrfs can use for metadata is in use. Data and metadata have separate chunks, so writes can fail
+/// while statvfs(3) reports the free space in the data chunks. See "Storage model" in btrfs(5).
+/// </summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+internal sealed class BtrfsMetadataReader(string root)
+{
+    // Writes fail a few MiB before the metadata chunks are full. btrfs_statfs in the kernel uses the same margin.
+    private const long MarginBytes = 4 << 20;
+
+    // The first MiB of each device is never allocated.
+    private const long DeviceHeaderBytes = 1 << 20;
+
+    /// <summary>Returns the size of the chunks that fit into the unallocated space. See "Profiles" in mkfs.btrfs(8).</summary>
+    public static long GetAllocatableBytes(string profile, IEnumerable<long> unallocatedBytes)
+    {
+        long[] devices = [.. unallocatedBytes.OrderDescending()];
+        return profile switch
+        {
+            "dup" => devices.Sum() / 2,
+            "raid1" or "raid10" => GetMirroredBytes(devices, copies: 2),
+            "raid1c3" => GetMirroredBytes(devices, copies: 3),
+            "raid1c4" => GetMirroredBytes(devices, copies: 4),
+            "raid5" => devices.Skip(1).Sum(),
+            "raid6" => devices.Skip(2).Sum(),
+            _ => devices.Sum(),
+        };
+    }
+
+    /// <summary>Returns the utilization in permyriad, or <see cref="MetricValue.Missing"/> if it cannot be determined.</summary>
+    public long ReadUtilization(Mount mount)
+    {
+        if (FindDirectory(mount) is not { } directory)
+        {
+            return MetricValue.Missing;
+        }
+
+        // A file system with mixed block groups has no such directory. Its metadata counts as used space.
+        var metadata = $"{directory}/allocation/metadata";
+        var profiles = Sysfs.GetDirectories(metadata, "*").Select(profile => Path.GetFileName(profile)).ToList();
+        var total = Sysfs.ReadNumber($"{metadata}/total_bytes");
+        var used = Sysfs.ReadNumber($"{metadata}/bytes_used");
+        var reserve = Sysfs.ReadNumber($"{directory}/allocation/global_rsv_size");
+        if (profiles.Count == 0 || total <= 0 || used < 0 || reserve < 0 || ReadUnallocatedBytes(mount, directory) is not { } devices)
+        {
+            return MetricValue.Missing;
+        }
+
+        // There are several profiles during a conversion, and new chunks normally use the most redundant one.
+        var usable = devices.ConvertAll(bytes => Math.Max(0, bytes - DeviceHeaderBytes));
+        var capacity = total + profiles.Min(profile => GetAllocatableBytes(profile, usable));
+        return PermyriadMath.FromRatio(Math.Min(used + reserve + MarginBytes, capacity), capacity);
+    }
+
+    /// <summary>Each copy needs a different device, so the largest devices can have space that the others cannot match.</summary>
+    private static long GetMirroredBytes(long[] largestFirst, int copies) =>
+        Enumerable.Range(0, copies).Min(skipped => largestFirst.Skip(skipped).Sum() / (copies - skipped));
+
+    /// <summary>Returns the unallocated bytes of each device, or null if they cannot be determined.</summary>
+    private static List<long>? ReadUnallocatedBytes(Mount mount, string directory)
+    {
+        if (Sysfs.GetDirectories($"{directory}/devices", "*").Count() == 1)
+        {
+            return ReadSingleDevice(mount, directory) is { } bytes ? [bytes] : null;
+        }
+
+        // devinfo requires Linux 5.6 or later.
+        var devices = Sysfs.GetDirectories($"{directory}/devinfo", "*")
+            .Select(device => BtrfsIoctl.GetUnallocatedBytes(mount, Sysfs.ParseIndex(device)))
+            .ToList();
+        return devices.Count == 0 || devices.Contains(null) ? null : [.. devices.OfType<long>()];
+    }
+
+    /// <summary>Unlike the ioctl, this works if the agent cannot read the mount point, as with the data directory of Docker.</summary>
+    private static long? ReadSingleDevice(Mount mount, string directory)
+    {
+        var data = Sysfs.ReadNumber($"{directory}/allocation/data/disk_total");
+        var metadata = Sysfs.ReadNumber($"{directory}/allocation/metadata/disk_total");
+        var system = Sysfs.ReadNumber($"{directory}/allocation/system/disk_total");
+        if (data < 0 || metadata < 0 || system < 0 || !NativeMethods.TryGetFileSystemSize(mount.Path, out var size))
+        {
+            return null;
+        }
+
+        // The device can be larger than the file system, so the size comes from statvfs, which halves it if data is stored twice.
+        var copies = Sysfs.GetDirectories($"{directory}/allocation/data", "*").Any(IsStoredTwice) ? 2 : 1;
+        return (size.Blocks * size.BlockBytes * copies) - data - metadata - system;
+    }
+
+    private static bool IsStoredTwice(string profileDirectory) => Path.GetFileName(profileDirectory) is "dup" or "raid1" or "raid10";
+
+    /// <summary>Returns the directory of a file system in /sys/fs/btrfs.</summary>
+    private string? FindDirectory(Mount mount) =>
+        BlockDevices.Find(root, mount) is { } device
+            ? Sysfs.GetDirectories($"{root}/sys/fs/btrfs", "*-*")
+                .FirstOrDefault(directory => Directory.Exists($"{directory}/devices/{Path.GetFileName(device)}"))
+            : null;
+}

@@ -1,0 +1,43 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
+
+/// <summary>
+/// Detects that btrfs has shut down, which Linux 6.19 and later do on request or when too many disks are lost. The file system then fails
+/// all reads and writes, but sysfs, statvfs(3) and the mount options do not change.
+/// </summary>
+internal sealed class BtrfsShutdownDetector
+{
+    // One tick is one second.
+    private const int IntervalTicks = 60;
+
+    // The kernel warns about commit intervals above 300 s. After that much time without a new transaction, there is nothing to commit, so
+    // the test causes no I/O and does not wake a disk.
+    private const int IdleChecksBeforeTest = 300 / IntervalTicks;
+
+    private readonly BackgroundReader<bool> _reader;
+    private long? _generation;
+
+    // The first check always runs the test, so that an open alert does not resolve when the agent restarts.
+    private int _idleChecks = IdleChecksBeforeTest;
+
+    public BtrfsShutdownDetector(Mount mount)
+    {
+        Mount = mount;
+        _reader = new BackgroundReader<bool>("btrfs", Check, IntervalTicks, maxAgeTicks: int.MaxValue);
+    }
+
+    public Mount Mount { get; }
+
+    public bool IsShutDown(long tick) => _reader.GetLatest(tick);
+
+    private bool Check()
+    {
+        if (BtrfsIoctl.GetGeneration(Mount) is not { } generation)
+        {
+            return false;
+        }
+
+        _idleChecks = _generation is null || generation == _generation ? _idleChecks + 1 : 0;
+        _generation = generation;
+        return _idleChecks >= IdleChecksBeforeTest && BtrfsIoctl.IsCommitRefused(Mount);
+    }
+}

@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""Causes faults on real btrfs file systems, and checks what an agent without privileges reports.
+
+usage: sudo unshare --mount tests/btrfs.py AGENT
+
+Requires btrfs-progs, loop devices and a kernel with btrfs. The shutdown test requires a kernel that supports the shutdown ioctl.
+"""
+
+import contextlib
+import errno
+import fcntl
+import itertools
+import json
+import os
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+MIB = 1 << 20
+METADATA = "system.filesystem.metadata.utilization"
+ERROR = "system.filesystem.error"
+NOBODY = 65534
+
+# BTRFS_IOC_SHUTDOWN and BTRFS_SHUTDOWN_FLAGS_NOLOGFLUSH in linux/btrfs.h.
+SHUTDOWN_REQUEST = 0x8004587D
+NO_LOG_FLUSH = 2
+
+
+def run(*command: str | Path) -> str:
+    return subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE).stdout.strip()
+
+
+class FileSystem:
+    """A btrfs file system on loop devices of 300 MiB."""
+
+    def __init__(self, cleanup: contextlib.ExitStack, device_count: int, options: list[str]) -> None:
+        self.cleanup = cleanup
+        self.folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
+        self.path = self.folder / "mount"
+        self.images: dict[str, Path] = {}
+        devices = [self.attach_device() for _ in range(device_count)]
+        run("mkfs.btrfs", "--quiet", *options, *devices)
+        self.path.mkdir()
+        run("mount", "-o", ",".join(f"device={device}" for device in devices), devices[0], self.path)
+        cleanup.callback(run, "umount", self.path)
+
+    def attach_device(self) -> str:
+        image = self.folder / f"{len(self.images)}.img"
+        run("truncate", "--size", "300M", image)
+        device = run("losetup", "--find", "--show", image)
+        self.cleanup.callback(run, "losetup", "--detach", device)
+        self.images[device] = image
+        return device
+
+    def fill_metadata(self) -> None:
+        """Allocates all space to data chunks, frees most of it inside them, and then creates files that are stored as metadata."""
+        with (self.path / "large").open("wb") as file, until_full():
+            for offset in itertools.count(0, MIB):
+                os.posix_fallocate(file.fileno(), offset, MIB)
+        run("sync", "--file-system", self.path)
+        for offset in range(0, (self.path / "large").stat().st_size, 4 * MIB):
+            run("fallocate", "--punch-hole", "--offset", str(offset), "--length", "2M", self.path / "large")
+        run("sync", "--file-system", self.path)
+        self.expect("full allocation alone is healthy", METADATA, has_space)
+        with until_full():
+            for number in itertools.count():
+                (self.path / str(number)).write_text("x" * 1900)
+        run("sync", "--file-system", self.path)
+
+    def read(self, name: str) -> float | None:
+        output = run("setpriv", "--bounding-set=-all", "--inh-caps=-all", sys.argv[1], "sample", "--json")
+        metrics = json.loads(output.splitlines()[0])["metrics"]
+        (metric,) = [m for m in metrics if m["name"] == name and m["attributes"]["mountpoint"] == str(self.path)]
+        value: float | None = metric.get("value")
+        return value
+
+    def expect(self, description: str, name: str, condition: Callable[[float | None], bool]) -> None:
+        # The agent tests for a shutdown in the background, so the result can be too late for a sample.
+        deadline = time.monotonic() + 30
+        while not condition(value := self.read(name)):
+            if time.monotonic() > deadline:
+                sys.exit(f"FAIL  {description}: {name} is {value}")
+        print(f"ok    {description}: {name} is {value}", flush=True)
+
+
+@contextlib.contextmanager
+def until_full() -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        if error.errno != errno.ENOSPC:
+            raise
+
+
+def is_full(value: float | None) -> bool:
+    return value is not None and value > 0.97
+
+
+def has_space(value: float | None) -> bool:
+    return value is not None and value < 0.87
+
+
+def test_single_device(cleanup: contextlib.ExitStack) -> None:
+    system = FileSystem(cleanup, 1, [])
+    system.fill_metadata()
+    system.expect("df reports free space", "system.filesystem.utilization", has_space)
+    os.chown(system.path, NOBODY, NOBODY)
+    system.path.chmod(0o700)
+    system.expect("full metadata behind an unreadable mount point", METADATA, is_full)
+
+    ((device, image),) = system.images.items()
+    run("truncate", "--size", "1G", image)
+    run("losetup", "--set-capacity", device)
+    system.expect("a larger device alone does not help", METADATA, is_full)
+    run("btrfs", "filesystem", "resize", "max", system.path)
+    system.expect("a resize helps", METADATA, has_space)
+
+
+def test_mirrored_metadata(cleanup: contextlib.ExitStack) -> None:
+    system = FileSystem(cleanup, 2, ["--data", "single", "--metadata", "raid1"])
+    system.fill_metadata()
+    system.expect("full mirrored metadata", METADATA, is_full)
+    run("btrfs", "device", "add", system.attach_device(), system.path)
+    system.expect("one more device does not help a mirror", METADATA, is_full)
+    run("btrfs", "device", "add", system.attach_device(), system.path)
+    system.expect("two more devices help", METADATA, has_space)
+
+
+def test_shutdown(cleanup: contextlib.ExitStack) -> None:
+    system = FileSystem(cleanup, 1, [])
+    system.expect("a new file system is healthy", ERROR, lambda value: value == 0)
+    directory = os.open(system.path, os.O_RDONLY)
+    cleanup.callback(os.close, directory)
+    try:
+        fcntl.ioctl(directory, SHUTDOWN_REQUEST, struct.pack("I", NO_LOG_FLUSH))
+    except OSError as error:
+        if error.errno != errno.ENOTTY:
+            raise
+        print("skipped: this kernel cannot shut down btrfs")
+        return
+    system.expect("a shutdown is an error", ERROR, lambda value: value == 1)
+
+
+if __name__ == "__main__":
+    for test in (test_single_device, test_mirrored_metadata, test_shutdown):
+        with contextlib.ExitStack() as stack:
+            test(stack)
