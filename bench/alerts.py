@@ -232,8 +232,8 @@ def fifty():
     return shipped, "".join("rules.more-%d { metric = %s, above = 1e15, average = 5m }\n" % (i, metrics[i % len(metrics)]) for i in range(50))
 
 
-HOST_FAULT_RULES = r"filesystem-(inodes|metadata|error|missing|corrupted|inaccessible)|network-share|kernel-limit|link-|ecc-errors|temperature-"
-HOST_FAULT_RULES += r"|memory-corrupted|btrfs-errors|zfs-pool|raid-rebuilding"
+HOST_FAULT_RULES = r"filesystem-(inodes|metadata|error|missing|corrupted|inaccessible)|network-share|kernel-limit|link-"
+HOST_FAULT_RULES += r"|ecc-errors|temperature-|memory-corrupted|btrfs-errors|zfs-pool|thin-pool|raid-rebuilding"
 
 
 def play_cost():

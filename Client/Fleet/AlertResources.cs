@@ -18,7 +18,8 @@ internal static class AlertResources
         ["system", "linux", "psi", ..] when attributes.GetValueOrDefault("resource") == "memory" => AlertResource.Memory,
         ["system", "linux", "psi", ..] when attributes.GetValueOrDefault("resource") == "io" => AlertResource.Disk,
         ["system", "disk", ..] when attributes.GetValueOrDefault("direction") != "read" => AlertResource.Disk,
-        ["system", "filesystem", "usage" or "utilization" or "inodes" or "metadata", ..] when IsOnBlockDevice(attributes) => AlertResource.Disk,
+        ["system", "filesystem", "usage" or "utilization" or "inodes" or "metadata", ..] when IsOnBlockDevice(attributes) =>
+            AlertResource.Disk,
         _ => AlertResource.None,
     };
 

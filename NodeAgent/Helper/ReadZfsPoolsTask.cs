@@ -5,8 +5,8 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// <summary>Writes the error counts and the usage of each ZFS pool as JSON lines (see <see cref="ZfsPoolStatus"/>).</summary>
 internal static class ReadZfsPoolsTask
 {
-    // Both commands must finish within the time limit of a helper request.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    // Both commands must finish within the time limit of the task.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
 
     public static async Task RunAsync(HelperRequest request)
     {

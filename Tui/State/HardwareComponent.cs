@@ -44,6 +44,8 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
             FormatReading("hw.physical_disk.endurance_utilization", "1", " life"),
             FormatReading("hw.pool.utilization", "1", " used"),
             FormatReading("hw.printer.supply.level", "1"),
+            .. values.Where(v => v.Metric.Name == "hw.thin_pool.utilization" && !double.IsNaN(v.Value))
+                .Select(v => $"{Quantity.Say(v.Value, "1")} {GetAttribute(v.Metric, "resource")}"),
         ];
         var states = values.Where(v => v.Metric.Name is "hw.status" or "hw.printer.status").ToList();
         var (_, label, severityLevel) = Array.Find(

@@ -40,7 +40,8 @@ internal sealed class HostHealthSampleSource(ISampleSource inner) : ISampleSourc
 
         yield return MetricDescriptor.Of("system.filesystem.missing", "1", MetricKind.Gauge, 0, ("mountpoint", "/var"));
         yield return MetricDescriptor.Of("system.linux.edac.errors", "{error}", MetricKind.Counter, 0, ("type", "correctable"));
-        foreach (var resource in new[] { "file handles", "tracked connections", "process IDs", "threads", "TCP memory" })
+        string[] limits = ["file handles", "tracked connections", "process IDs", "threads", "TCP memory", "orphaned sockets", "semaphores"];
+        foreach (var resource in limits)
         {
             yield return MetricDescriptor.Of("system.linux.limit.utilization", "1", MetricKind.Gauge, -4, ("resource", resource));
         }

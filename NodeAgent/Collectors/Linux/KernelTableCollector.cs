@@ -39,6 +39,35 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
         // The line is "TCP: inuse N orphan N tw N alloc N mem PAGES".
         var tcpPages = ReadNumber("net/sockstat", "\nTCP:"u8, skipTokens: 9);
         AddUtilization(readings, "TCP memory", "net.ipv4.tcp_mem", tcpPages, ReadNumber("sys/net/ipv4/tcp_mem", skipTokens: 2));
+        var orphans = ReadNumber("net/sockstat", "\nTCP:"u8, skipTokens: 3);
+        AddUtilization(readings, "orphaned sockets", "net.ipv4.tcp_max_orphans", orphans, ReadNumber("sys/net/ipv4/tcp_max_orphans"));
+        AddSemaphores(readings);
+    }
+
+    /// <summary>Reports the fuller of the limits for System V semaphores and their sets. See proc_sys_kernel(5).</summary>
+    private void AddSemaphores(ReadingsBuilder readings)
+    {
+        var lines = new KernelTextReader(Read("sysvipc/sem"));
+        if (!lines.TryReadLine(out _))
+        {
+            return;
+        }
+
+        // After the header, each line starts with "KEY ID PERMISSIONS SEMAPHORES".
+        var sets = 0L;
+        var semaphores = 0L;
+        while (lines.TryReadLine(out var line))
+        {
+            line.Skip(3);
+            semaphores += line.ReadInt64();
+            sets++;
+        }
+
+        var maxSemaphores = ReadNumber("sys/kernel/sem", skipTokens: 1);
+        var maxSets = ReadNumber("sys/kernel/sem", skipTokens: 3);
+        var areSetsFuller = PermyriadMath.FromRatio(sets, maxSets) > PermyriadMath.FromRatio(semaphores, maxSemaphores);
+        var (usage, limit) = areSetsFuller ? (sets, maxSets) : (semaphores, maxSemaphores);
+        AddUtilization(readings, "semaphores", "kernel.sem", usage, limit);
     }
 
     private static void AddUtilization(ReadingsBuilder readings, string resource, string sysctl, long usage, long limit)
@@ -51,7 +80,11 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
     }
 
     /// <summary>Returns the number after a key, or <see cref="MetricValue.Missing"/> if the file does not exist.</summary>
-    private long ReadNumber(string name, ReadOnlySpan<byte> key = default, int skipTokens = 0)
+    private long ReadNumber(string name, ReadOnlySpan<byte> key = default, int skipTokens = 0) =>
+        Read(name) is { IsEmpty: false } text ? KernelTextReader.FindNumber(text, key, skipTokens) : MetricValue.Missing;
+
+    /// <summary>Returns the content of a file, or nothing if the file does not exist.</summary>
+    private ReadOnlySpan<byte> Read(string name)
     {
         if (!_files.TryGetValue(name, out var file))
         {
@@ -61,7 +94,7 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
         // Only the buffer is reused, because a module can be reloaded.
         using (file)
         {
-            return File.Exists(file.Path) ? KernelTextReader.FindNumber(file.Read(), key, skipTokens) : MetricValue.Missing;
+            return File.Exists(file.Path) ? file.Read() : [];
         }
     }
 }

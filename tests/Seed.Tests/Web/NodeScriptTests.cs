@@ -41,6 +41,15 @@ public sealed class NodeScriptTests
         Evaluate("getComponents(metrics).map(({ name, readings, status }) => `${name}: ${readings}: ${status?.label ?? ''}`).join('\\n')"));
 
     [Fact]
+    public void Shows_the_data_and_metadata_usage_of_a_thin_pool() => Assert.Equal(
+        "thin pool pve-data: 98% data, 25% metadata",
+        Evaluate("""
+            getComponents([['data', 0.98], ['metadata', 0.25]].map(([resource, value]) =>
+              metric('hw.thin_pool.utilization', '1', value, { type: 'thin pool', device: 'pve-data', resource })))
+              .map(c => `${c.name}: ${c.readings}`)
+            """));
+
+    [Fact]
     public void Lists_faulty_file_systems_first_and_shows_the_fullest_resource() => Assert.Equal(
         "/data null  Not mounted,/srv 0.99 inodes ,/pool 0.95 metadata ,/ 0.5  ",
         Evaluate("""

@@ -24,6 +24,25 @@ public sealed class FilesystemUsageTests
             new NodeDetailMetrics(detail).Filesystems.Select(f => (f.Mount, f.Utilization, f.LimitedBy, f.Fault)));
     }
 
+    [Fact]
+    public void Shows_the_data_and_metadata_usage_of_a_thin_pool()
+    {
+        var pool = Assert.Single(HardwareComponent.FromMetrics([(Describe("data"), 0.98), (Describe("metadata"), 0.25)]));
+
+        Assert.Equal(("thin pool pve-data", "98% data  25% metadata"), (pool.Name, pool.Readings));
+
+        static MetricDescriptorProto Describe(string resource) => new()
+        {
+            Name = "hw.thin_pool.utilization",
+            Attributes =
+            {
+                new MetricAttribute { Key = "type", Value = "thin pool" },
+                new MetricAttribute { Key = "device", Value = "pve-data" },
+                new MetricAttribute { Key = "resource", Value = resource },
+            },
+        };
+    }
+
     [Theory]
     [InlineData(0.25f, 0.5)]
     [InlineData(0.75f, 0.75)]

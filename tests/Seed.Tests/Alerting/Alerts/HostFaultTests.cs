@@ -84,6 +84,10 @@ public sealed class HostFaultTests : IDisposable
         ["no process IDs"] = Fault.InFile("kernel-limit-reached", "process IDs", "proc/loadavg", "1 1 1 1/32000 9", "1 1 1 1/300 9"),
         ["no threads"] = Fault.InFile("kernel-limit-reached", "for threads", "proc/sys/kernel/threads-max", "310", "100000"),
         ["no TCP memory"] = new("kernel-limit-reached", "TCP memory", h => h.SetTcpPages(990), h => h.SetTcpPages(1)),
+        ["too many orphaned sockets"] = new(
+            "kernel-limit-reached", "orphaned sockets", h => h.SetTcpPages(1, orphans: 990), h => h.SetTcpPages(1)),
+        ["no semaphore sets"] = new("kernel-limit-reached", "raise kernel.sem", h => h.SetSemaphores(128, 1), h => h.SetSemaphores(0, 1)),
+        ["no semaphores"] = new("kernel-limit-reached", "at 100%", h => h.SetSemaphores(8, 4_000), h => h.SetSemaphores(8, 250)),
         ["interface errors"] = Fault.InRate("interface-errors", "eth1 has receive errors", "eth1 errors", 10),
         ["dead link"] = Fault.InFile("link-down", "eth1 has lost its link", Carrier, "0", "1"),
         ["dead link, accepted"] = new("link-down", "eth1 has lost its link", h => h.Write(Carrier, "0"), h => h.Forget("eth1")),
@@ -177,6 +181,9 @@ public sealed class HostFaultTests : IDisposable
             h => h.SetBtrfsMetadata(usedMebibytes: 500, unallocatedMebibytes: 1)),
         ["nearly full ZFS pool"] = new(
             "zfs-pool-nearly-full", "ZFS pool tank is 95% full", h => h.ZfsPoolPercent = 95, h => h.ZfsPoolPercent = 50),
+        ["full thin pool"] = Fault.InThinPool("thin-pool-full", "100% of its data space", "1 1/100 50/50 - out_of_data_space"),
+        ["nearly full thin pool"] = Fault.InThinPool("thin-pool-nearly-full", "92% of its metadata space", "1 92/100 5/50 - rw"),
+        ["failed thin pool"] = Fault.InThinPool("hardware-failed", "thin pool pve-data failed", "Fail"),
         ["btrfs errors"] = Fault.InFile("btrfs-errors", "btrfs scrub", $"{BtrfsDisks}/1/error_stats", "write_errs 7", "write_errs 0"),
         ["failed ZFS pool"] = Fault.InFile("hardware-failed", "pool tank failed", ZfsState, "SUSPENDED", "ONLINE"),
         ["missing btrfs disk"] = new(
@@ -380,6 +387,9 @@ public sealed class HostFaultTests : IDisposable
 
         public static Fault InFile(string rule, string text, string path, string faulty, string healthy) =>
             new(rule, text, host => host.Write(path, faulty), host => host.Write(path, healthy));
+
+        public static Fault InThinPool(string rule, string text, string status) =>
+            new(rule, text, host => host.ThinPool = status, host => host.ThinPool = "2 1/100 5/50 - rw");
 
         public static Fault InRate(string rule, string text, string counter, long perSecond) =>
             new(rule, text, host => host.SetRate(counter, perSecond), host => host.SetRate(counter, 0));

@@ -34,6 +34,7 @@ internal sealed class SimulatedHost : IDisposable
         Write("proc/loadavg", "0.10 0.10 0.10 1/300 9000").Write("proc/sys/kernel/pid_max", "32768");
         Write("proc/sys/kernel/threads-max", "1000000").Write("proc/sys/fs/file-nr", "1000\t0\t100000");
         Write("proc/sys/net/netfilter/nf_conntrack_count", "10").Write("proc/sys/net/netfilter/nf_conntrack_max", "65536");
+        Write("proc/sys/kernel/sem", "250\t32000\t32\t128").Write("proc/sys/net/ipv4/tcp_max_orphans", "1000").SetSemaphores(2, 17);
         Write("proc/sys/net/ipv4/tcp_mem", "500\t700\t1000").SetTcpPages(1).SetAvailableMemory(500_000);
         Write("sys/devices/system/edac/mc/mc0/ue_count", "0").Write("sys/class/hwmon/hwmon0/name", "coretemp");
         Write("sys/class/hwmon/hwmon0/temp1_input", "50000").Write("sys/class/hwmon/hwmon0/temp1_crit", "100000");
@@ -53,6 +54,9 @@ internal sealed class SimulatedHost : IDisposable
 
     /// <summary>The usage of a ZFS pool, which comes from the privileged helper instead of a file.</summary>
     public int? ZfsPoolPercent { get; set; }
+
+    /// <summary>The status of a thin pool as printed by dmsetup, which the privileged helper runs.</summary>
+    public string? ThinPool { get; set; }
 
     public IReadOnlyList<PagePlanned> Notifications => _scenario.Notifications;
 
@@ -158,8 +162,13 @@ internal sealed class SimulatedHost : IDisposable
             .Write($"{Metadata}/bytes_used", $"{usedMebibytes << 20}");
     }
 
-    public SimulatedHost SetTcpPages(int pages) =>
-        Write("proc/net/sockstat", $"sockets: used 9\nTCP: inuse 5 orphan 0 tw 2 alloc 7 mem {pages}\nUDP: inuse 1 mem 4");
+    public SimulatedHost SetSemaphores(int sets, int semaphoresPerSet) => Write(
+        "proc/sysvipc/sem",
+        "       key      semid perms      nsems   uid   gid  cuid  cgid      otime      ctime"
+            + string.Concat(Enumerable.Range(0, sets).Select(id => $"\n  -1234567 {id,10}   600 {semaphoresPerSet,10}    33    33")));
+
+    public SimulatedHost SetTcpPages(int pages, int orphans = 0) =>
+        Write("proc/net/sockstat", $"sockets: used 9\nTCP: inuse 5 orphan {orphans} tw 2 alloc 7 mem {pages}\nUDP: inuse 1 mem 4");
 
     public SimulatedHost SetAvailableMemory(int kibibytes) =>
         Write("proc/meminfo", $"MemTotal: 1000000 kB\nMemFree: {kibibytes} kB\nMemAvailable: {kibibytes} kB");
@@ -266,6 +275,11 @@ internal sealed class SimulatedHost : IDisposable
             if (host.ZfsPoolPercent is { } percent)
             {
                 readings.AddGauge("hw.pool.utilization", "1", -4, percent * 100, ("type", "pool"), ("device", "tank"));
+            }
+
+            if (host.ThinPool is { } status)
+            {
+                ThinPoolStatus.Parse($"pve-data-tpool: 0 8192 thin-pool {status}").AddTo(readings);
             }
         }
     }

@@ -78,6 +78,9 @@ export function getComponents(metrics) {
       const metric = series.find(candidate => candidate.name === metricName && candidate.value !== null);
       return metric ? [getFormatter(metric.unit)(metric.value) + suffix] : [];
     });
+    for (const metric of series.filter(candidate => candidate.name === 'hw.thin_pool.utilization' && candidate.value !== null)) {
+      readings.push(`${getFormatter(metric.unit)(metric.value)} ${metric.attributes.resource}`);
+    }
     return {
       name,
       status: fault ?? (states.length ? { label: 'OK', tone: 'ok' } : null),

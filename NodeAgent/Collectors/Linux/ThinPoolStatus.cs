@@ -1,0 +1,54 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>The state of a thin pool. See admin-guide/device-mapper/thin-provisioning in the kernel documentation.</summary>
+/// <param name="State">The health of the pool, or null if it is unknown. A full pool has not failed.</param>
+internal sealed record ThinPoolStatus(string Name, HardwareState? State)
+{
+    // LVM adds this suffix to the name of the pool while it has thin volumes.
+    private const string LayerSuffix = "-tpool";
+
+    /// <summary>Gets the share of the data blocks in use, in permyriad.</summary>
+    public long DataUtilization { get; init; } = MetricValue.Missing;
+
+    /// <summary>Gets the share of the metadata blocks in use, in permyriad.</summary>
+    public long MetadataUtilization { get; init; } = MetricValue.Missing;
+
+    /// <summary>Parses "NAME: START LENGTH thin-pool TRANSACTION USED/TOTAL USED/TOTAL FLAGS", where metadata precedes data.</summary>
+    /// <exception cref="FormatException">The line has a different format.</exception>
+    public static ThinPoolStatus Parse(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
+    {
+        [var name, _, _, "thin-pool", "Fail" or "Error"] => new ThinPoolStatus(ParseName(name), HardwareState.Failed),
+        [var name, _, _, "thin-pool", _, var metadata, var data, .. var flags] =>
+            new ThinPoolStatus(ParseName(name), flags.Contains("needs_check") ? HardwareState.Failed : HardwareState.Good)
+            {
+                DataUtilization = ParseUtilization(data),
+                MetadataUtilization = ParseUtilization(metadata),
+            },
+        _ => throw new FormatException($"unexpected output from dmsetup: {line}"),
+    };
+
+    public void AddTo(ReadingsBuilder readings)
+    {
+        const string Type = "thin pool";
+        readings.AddStatus(Type, Name, "failed", State is { } state ? state == HardwareState.Failed : null);
+        foreach (var (resource, value) in new[] { ("data", DataUtilization), ("metadata", MetadataUtilization) })
+        {
+            readings.AddGauge("hw.thin_pool.utilization", "1", -4, value, ("type", Type), ("device", Name), ("resource", resource));
+        }
+    }
+
+    private static string ParseName(string field)
+    {
+        var name = field.TrimEnd(':');
+
+        // LVM joins the volume group, the volume and the layer with hyphens, and doubles the hyphens within each name.
+        var hasLayer = name.EndsWith(LayerSuffix, StringComparison.Ordinal)
+            && name.Replace("--", "", StringComparison.Ordinal).Count('-') == 2;
+        return NameSanitizer.Sanitize(hasLayer ? name[..^LayerSuffix.Length] : name);
+    }
+
+    private static long ParseUtilization(string field) =>
+        field.Split('/') is [var used, var total]
+            ? PermyriadMath.FromRatio(long.Parse(used, CultureInfo.InvariantCulture), long.Parse(total, CultureInfo.InvariantCulture))
+            : throw new FormatException($"unexpected usage from dmsetup: {field}");
+}
