@@ -7,8 +7,7 @@ usage: bench/alerts.py page|together|kills|many|cost|replay [--rounds N] [--no-p
   kills     a seed killed -9 about the time when an alert fires and its page is sent, 20 times: one page and one end after each
   many      a rule that matches everything, on 1,000 nodes: one page, and the seed goes on showing what is live
   cost      what 50 rules with `average` cost a seed of 1,000 nodes at 1 Hz: switched on and off in turn while they stream.
-            [--queries] uses 50 query rules, each with its own range, instead. [--host-faults] switches the default rules
-            for inodes, mounts, kernel limits, links, memory errors and temperatures, while the other default rules stay on
+            [--queries] uses 50 query rules, each with its own range, instead
   replay    Seed rules test over 24 h of 1,000 nodes. [--folder DIR] keeps the day that was made, which takes some minutes, for the next time
 
 Exit code 1 when something did not hold.
@@ -232,24 +231,18 @@ def fifty():
     return shipped, "".join("rules.more-%d { metric = %s, above = 1e15, average = 5m }\n" % (i, metrics[i % len(metrics)]) for i in range(50))
 
 
-HOST_FAULT_RULES = r"filesystem-(inodes|metadata|error|missing|corrupted|inaccessible)|network-share|kernel-limit|link-"
-HOST_FAULT_RULES += r"|ecc-errors|temperature-|memory-corrupted|btrfs-errors|zfs-pool|thin-pool|raid-rebuilding"
-
-
 def play_cost():
     nodes, rounds, window = option("--nodes", 1000), option("--rounds", 4), option("--seconds", 15)
     shipped, averages = fifty()
-    host_faults = "--host-faults" in sys.argv
-    disabled = [r for r in shipped if not host_faults or re.match(HOST_FAULT_RULES, r)]
-    off = "rules {\n%s\n}\n" % "\n".join("  %s.enabled = off" % r for r in disabled)
+    off = "rules {\n%s\n}\n" % "\n".join("  %s.enabled = off" % r for r in shipped)
     with Alerts(off) as c:
         seed = c.seed("--no-agent")
-        c.load("--nodes", str(nodes), "--metrics", "120", *(["--host-health"] if host_faults else ["--backlog", "300"]))
+        c.load("--nodes", str(nodes), "--metrics", "120", "--backlog", "300")
         until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 300, 1)
         time.sleep(option("--warm", 90))
         cores, memory = {"off": [], "on": []}, {"off": [], "on": []}
         for _ in range(rounds):
-            for name, text in (("off", off), ("on", "" if host_faults else off + averages)):
+            for name, text in (("off", off), ("on", off + averages)):
                 c.rules(text)
                 # It is read within 2 s, every node's columns are matched again, and the windows are filled from the history.
                 time.sleep(option("--settle", 30 if "--queries" in sys.argv else 15))
@@ -265,7 +258,7 @@ def play_cost():
         print("%d nodes at 1 Hz, %d series: %.3f cores without the rules (%s), %.3f with them (%s): %.3f cores and %.0f MiB more; load average %.1f" % (
             nodes, series, mean["off"], " ".join("%.3f" % v for v in cores["off"]), mean["on"], " ".join("%.3f" % v for v in cores["on"]),
             more_cores, more_mib, os.getloadavg()[0]))
-        max_cores, max_mib = (0.05, 100) if "--queries" in sys.argv else (0.05 * mean["off"] if host_faults else 0.02, 64)
+        max_cores, max_mib = (0.05, 100) if "--queries" in sys.argv else (0.02, 64)
         return series > 0 and more_cores <= max_cores and more_mib <= max_mib
 
 
