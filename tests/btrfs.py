@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Causes faults on real btrfs file systems, and checks what an agent without privileges reports.
+"""Injects faults into real btrfs file systems and checks what an unprivileged agent reports.
 
 usage: sudo unshare --mount tests/btrfs.py AGENT
 
@@ -79,7 +79,7 @@ class FileSystem:
         return value
 
     def expect(self, description: str, name: str, condition: Callable[[float | None], bool]) -> None:
-        # The agent tests for a shutdown in the background, so the result can be too late for a sample.
+        # The agent tests for a shutdown in the background, so a sample can be taken before the result is available.
         deadline = time.monotonic() + 30
         while not condition(value := self.read(name)):
             if time.monotonic() > deadline:

@@ -115,7 +115,7 @@ public static class EnrollmentClient
             or CryptographicException)
         {
             var remedy = time.GetElapsedTime(startTimestamp) >= LinkSettings.DefaultHandshakeTimeout
-                ? "the handshake was slow, so try again when this host and the seed are less busy"
+                ? "the handshake may have timed out, so retry when this host and the seed are under less load"
                 : "check the host and port";
             throw CreateError(options, $"the server did not respond with the ClusterMonitor protocol over TLS 1.3; {remedy}", e);
         }

@@ -52,12 +52,21 @@ internal static class ReadZfsPoolsTask
     }
 
     /// <summary>The usage of a dataset omits snapshots, volumes and other datasets, so it stays low until the pool is full.</summary>
+    /// <remarks>A failure must not discard the error counts. The collector reports an error if an available pool has no size.</remarks>
     private static async Task<Dictionary<string, (long Size, long Allocated)>> ReadUsageAsync(
         SystemTool zpool, List<string> names, CancellationToken cancellationToken)
     {
-        // A failure must not discard the error counts. The collector reports each pool that has no size.
         string[] arguments = ["list", "-H", "-p", "-o", "name,size,allocated", .. names];
-        var (_, output) = await zpool.RunAsync(arguments, Timeout, cancellationToken).ConfigureAwait(false);
+        string output;
+        try
+        {
+            (_, output) = await zpool.RunAsync(arguments, Timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return [];
+        }
+
         var usageByPool = new Dictionary<string, (long Size, long Allocated)>(StringComparer.Ordinal);
         foreach (var line in output.Split('\n'))
         {

@@ -123,7 +123,7 @@ def break_and_repair_workloads() -> None:
     wait_until("each failure notifies", lambda: all(notifications[("shop", "firing", *failure)] for failure in FAILURES))
     file_systems = run(*CLI, "query", "system_filesystem_utilization")
     if "shop/data" not in file_systems or "shop/config" in file_systems:
-        sys.exit("FAIL  only the claim with its own disk is a file system")
+        sys.exit("FAIL  expected only the claim with its own disk to be reported as a file system")
     kubectl("-n shop delete pod/broken pod/unschedulable job/backup --wait=false")
     kubectl("-n shop exec deployment/web -c web -- touch /tmp/ready")
     kubectl("-n shop exec writer -- rm /data/fill")

@@ -88,7 +88,7 @@ spec:
     - {name: data, persistentVolumeClaim: {claimName: data}}
     - {name: config, persistentVolumeClaim: {claimName: config}}
 ---
-# A directory of the root file system, as the default storage class of k3s creates.
+# A directory on the root file system, like the volumes that the default k3s storage class creates.
 apiVersion: v1
 kind: PersistentVolume
 metadata: {name: config}

@@ -6,7 +6,7 @@ internal static class BlockDevices
     /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
     public static string? Find(string root, Mount mount)
     {
-        // The device number of btrfs identifies no disk, so its device is found by name. The name can be that of a link in /dev/disk.
+        // btrfs uses an anonymous device number, so look up the device by name. The name can be a symbolic link in /dev/disk.
         var name = Path.GetFileName(mount.Device);
         var targetName = Path.GetFileName(new FileInfo(root + mount.Device).LinkTarget) ?? name;
         string[] candidates = [$"{root}/sys/dev/block/{mount.DeviceNumber}", $"{root}/sys/class/block/{targetName}"];

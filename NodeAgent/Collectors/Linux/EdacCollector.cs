@@ -31,7 +31,8 @@ internal sealed class EdacCollector(string procPath, string sysPath, HardwareInv
             readings.AddStatus(PartType, name, "uncorrectable", uncorrected == MetricValue.Missing ? null : HasErrors(name, uncorrected));
         }
 
-        // This needs no EDAC driver, so it also works in virtual machines. Healthy hosts have no series, because it is not a component.
+        // HardwareCorrupted needs no EDAC driver, so it also works in virtual machines. Pages are not a hardware component, so healthy
+        // hosts have no series.
         var corruptedKiB = ReadCorruptedKiB();
         var hasCorruptedPages = HasErrors(PagesPart, corruptedKiB);
         if (corruptedKiB > 0)
@@ -40,11 +41,11 @@ internal sealed class EdacCollector(string procPath, string sysPath, HardwareInv
         }
     }
 
-    /// <summary>The line exists only with CONFIG_MEMORY_FAILURE.</summary>
+    /// <summary>The kernel reports HardwareCorrupted only if it was built with CONFIG_MEMORY_FAILURE.</summary>
     private long ReadCorruptedKiB() =>
         File.Exists(_meminfo.Path) ? KernelTextReader.FindNumber(_meminfo.Read(), "\nHardwareCorrupted:"u8) : MetricValue.Missing;
 
-    /// <param name="count">A measure of the errors since boot.</param>
+    /// <param name="count">The number of uncorrectable errors, or the corrupted memory in KiB, since boot.</param>
     private bool HasErrors(string name, long count)
     {
         // Accepting the earlier errors must not hide a new one.

@@ -171,7 +171,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
     /// <summary>Reuses the existing detector, because a new one would request another commit.</summary>
     private BtrfsShutdownDetector? GetShutdownDetector(Mount mount)
     {
-        // The test must not run on a read-only file system, because it can also clean up deleted files.
+        // Skip read-only file systems, because the detector's commit request can also trigger the cleanup of deleted files.
         if (!_canBtrfsShutDown || mount.Type != "btrfs" || !mount.SuperblockOptions.StartsWith("rw", StringComparison.Ordinal))
         {
             return null;

@@ -44,7 +44,7 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
         AddSemaphores(readings);
     }
 
-    /// <summary>Reports the fuller of the limits for System V semaphores and their sets. See proc_sys_kernel(5).</summary>
+    /// <summary>Reports the utilization of System V semaphores or semaphore sets, whichever is higher. See proc_sys_kernel(5).</summary>
     private void AddSemaphores(ReadingsBuilder readings)
     {
         var lines = new KernelTextReader(Read("sysvipc/sem"));
@@ -83,7 +83,7 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
     private long ReadNumber(string name, ReadOnlySpan<byte> key = default, int skipTokens = 0) =>
         Read(name) is { IsEmpty: false } text ? KernelTextReader.FindNumber(text, key, skipTokens) : MetricValue.Missing;
 
-    /// <summary>Returns the content of a file, or nothing if the file does not exist.</summary>
+    /// <summary>Returns the content of a file, or an empty span if the file does not exist.</summary>
     private ReadOnlySpan<byte> Read(string name)
     {
         if (!_files.TryGetValue(name, out var file))

@@ -100,7 +100,7 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
         _guestReader?.Dispose();
     }
 
-    /// <summary>lxcfs subtracts the usage from the limit as unsigned numbers, and a cgroup can exceed its limit.</summary>
+    /// <summary>Returns 0 if the value has underflowed, which happens in lxcfs when a cgroup exceeds its limit.</summary>
     private static long ParseFreeBytes(ReadOnlySpan<byte> text, ReadOnlySpan<byte> key, long total)
     {
         var free = ParseBytes(text, key);
@@ -112,7 +112,7 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
         var total = ParseBytes(text, "\nSwapTotal:"u8);
         var used = total > 0 ? total - ZeroIfMissing(ParseFreeBytes(text, "\nSwapFree:"u8, total)) : MetricValue.Missing;
 
-        // With cgroup v2, lxcfs reports no swap space before version 6.0. The limit can be set on a parent that the guest cannot see.
+        // With cgroup v2, lxcfs reports no swap space before version 6.0. The limit can be on a parent cgroup, hidden from the guest.
         if (total <= 0 && guest is { SwapUsed: > 0 } swapping)
         {
             total = swapping.SwapLimit;

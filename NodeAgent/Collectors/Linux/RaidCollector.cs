@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed class RaidCollector(string sysPath, HardwareInventory inventory) : LowFrequencyCollector("raid", 30)
 {
-    /// <summary>These arrays recover only when their rebuild is complete.</summary>
+    /// <summary>The IDs of the arrays that were degraded or failed at the last poll. They stay degraded during a rebuild.</summary>
     private readonly HashSet<string> _degradedArrays = new(StringComparer.Ordinal);
 
     /// <param name="level">The RAID level, such as raid1 or raid5.</param>
@@ -70,7 +70,7 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
         }
     }
 
-    /// <summary>Returns null for an array that has never run, which is still being assembled or comes from another host.</summary>
+    /// <summary>Returns null if the array has never run, because it is still being assembled or comes from another host.</summary>
     private ArrayState? ReadState(string array, string id, string level, long totalDisks)
     {
         // The kernel reports "broken" only for an array that has been started.
@@ -89,8 +89,8 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             .ToList();
         var hasFaulty = memberFlags.Contains("faulty");
 
-        // mdadm creates a RAID 5 array, and adds a disk for a higher level, by recovering onto a spare. In sysfs, that looks the same
-        // as a rebuild that started before the agent was installed, so both are reported as rebuilding.
+        // mdadm recovers onto a spare when it creates a RAID 5 array or converts an array to a higher level. In sysfs, that looks the
+        // same as a rebuild that started before the agent was installed, so both are reported as rebuilding.
         var isBeingBuilt = isRunning && !hasFaulty && activeDisks >= maxActiveDisks && !_degradedArrays.Contains(id)
             && KernelFile.ReadTextOrNull($"{array}/sync_action") is "recover" or "reshape"
             && memberFlags.Count(flag => flag == "spare") >= missingDisks;

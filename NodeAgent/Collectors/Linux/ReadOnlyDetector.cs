@@ -41,7 +41,7 @@ internal sealed class ReadOnlyDetector(string root)
             : WriteState.Writable;
     }
 
-    /// <summary>Returns "ro" or "rw" for each mount of the file system outside the sandbox, or nothing if hidepid hides PID 1.</summary>
+    /// <summary>Returns "ro" or "rw" for each mount of the file system outside the sandbox. Empty if hidepid hides PID 1.</summary>
     private List<string> ReadHostMountModes(Mount mount)
     {
         using var file = new KernelFile($"{root}/proc/1/mountinfo");
@@ -62,10 +62,10 @@ internal sealed class ReadOnlyDetector(string root)
         return modes;
     }
 
-    /// <summary>Identifies an intentional remount through one mount point, which leaves the others "rw".</summary>
+    /// <summary>Distinguishes an error from an intentional remount of one mount point, which also leaves the others "rw".</summary>
     private bool IsKnownToHaveNoErrors(Mount mount)
     {
-        // XFS shuts down after an error instead.
+        // After an error, XFS shuts down instead of becoming read-only.
         if (mount.Type == "xfs")
         {
             return true;

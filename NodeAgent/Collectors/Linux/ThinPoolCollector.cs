@@ -23,7 +23,7 @@ internal sealed class ThinPoolCollector(string sysPath, HelperClient helper) : L
         IsResponsePending = response is null;
         SetError(response?.Error);
 
-        // While the helper fails, the series have no value, so that an open alert does not resolve.
+        // While the helper is failing, the series have no value, so that an open alert does not resolve.
         _pools = response?.Error is null ? response?.Items ?? [] : [.. _pools.Select(pool => new ThinPoolStatus(pool.Name, State: null))];
         foreach (var pool in _pools)
         {

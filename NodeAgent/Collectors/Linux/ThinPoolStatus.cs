@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>The state of a thin pool. See admin-guide/device-mapper/thin-provisioning in the kernel documentation.</summary>
-/// <param name="State">The health of the pool, or null if it is unknown. A full pool has not failed.</param>
+/// <param name="State">The health of the pool, or null if it is unknown. A full pool does not count as failed.</param>
 internal sealed record ThinPoolStatus(string Name, HardwareState? State)
 {
     // LVM adds this suffix to the name of the pool while it has thin volumes.
@@ -50,5 +50,5 @@ internal sealed record ThinPoolStatus(string Name, HardwareState? State)
     private static long ParseUtilization(string field) =>
         field.Split('/') is [var used, var total]
             ? PermyriadMath.FromRatio(long.Parse(used, CultureInfo.InvariantCulture), long.Parse(total, CultureInfo.InvariantCulture))
-            : throw new FormatException($"unexpected usage from dmsetup: {field}");
+            : throw new FormatException($"unexpected block counts from dmsetup: {field}");
 }

@@ -49,7 +49,7 @@ internal sealed class AlertFollower(
         var state = new AlertsState();
         state.Load(snapshot, Now);
 
-        // Later differences come from a partition, in which each side has alerts of its own.
+        // Warn only for the first snapshot. Later differences come from a network partition, in which each side has its own alerts.
         if (_hasOnlyRecoveredState && LostAlerts.Describe(engine.State, state, leaderName) is { Length: > 0 } warning)
         {
             log.Warning("Replacing the alert state: {Warning}", warning);

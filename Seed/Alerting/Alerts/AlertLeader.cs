@@ -46,7 +46,7 @@ internal sealed class AlertLeader
 
     private ClockReading Now => ClockReading.From(_dependencies.Clock);
 
-    /// <summary>Discards the inputs of the previous term. Called whenever the role of this seed changes.</summary>
+    /// <summary>Resets the rule history and the check for unmatched names. Called at startup and whenever the role changes.</summary>
     public void Reset()
     {
         _unmatchedNameMonitor.Reset(Now);
@@ -76,7 +76,7 @@ internal sealed class AlertLeader
         _engine.ResolveOrphanedAlerts(Now);
     }
 
-    /// <summary>Other messages are ignored, because they are relevant only to the fleet actor.</summary>
+    /// <summary>Dispatches a message. Updates that are relevant only to the fleet actor are ignored.</summary>
     /// <param name="canWrite">Whether the journal is writable.</param>
     public void Handle(object message, IActorRef sender, bool canWrite)
     {

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Storage.Legacy;
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
 /// <summary>
-/// Recovers and persists the state of the <see cref="AlertEngine"/>, and runs it in the role of this seed. With multiple seeds, only the
+/// Recovers and persists the state of the <see cref="AlertEngine"/>, and runs it as leader or follower. With multiple seeds, only the
 /// <see cref="AlertLeader"/> evaluates alerts. Each <see cref="AlertFollower"/> persists the same events, so that it can take over.
 /// </summary>
 internal sealed class AlertsActor : WriteBehindActor<AlertsState>

@@ -14,7 +14,7 @@ internal sealed class RuleDistributor(
     public bool HasStoredChanges => _reloader.HasStoredChanges;
 
     /// <param name="onLeaderRulesChanged">Invoked on the leader after the engine has received new rules.</param>
-    /// <returns>True if the rules or their error changed.</returns>
+    /// <returns>True if the rules or the error state changed.</returns>
     public bool TryReload(bool isLeader, Action onLeaderRulesChanged)
     {
         if (!_reloader.TryReload(Apply))

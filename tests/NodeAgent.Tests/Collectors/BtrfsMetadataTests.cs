@@ -2,7 +2,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>tests/btrfs.py tests the collectors against real file systems.</summary>
+/// <summary>See tests/btrfs.py for tests against real file systems.</summary>
 public sealed class BtrfsMetadataTests
 {
     [Theory]

@@ -36,7 +36,7 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public int Available { get; init; } = -1;
 
-    /// <summary>Gets the number of DaemonSet pods on nodes that no longer count as desired.</summary>
+    /// <summary>Gets the number of nodes that run a pod of the DaemonSet but are not supposed to.</summary>
     public int Misscheduled { get; init; }
 
     /// <summary>Gets whether the replica counts come from the pods. Such a workload is known only while it has a problem.</summary>

@@ -37,7 +37,7 @@ internal static partial class CronJobLimits
             return ParseDuration(duration);
         }
 
-        // Within a range such as Monday to Friday, a job runs as often as without the restriction.
+        // Treat a range such as MON-FRI as "*", because it does not change the interval between the runs within it.
         return Array.ConvertAll(fields, field => ConsecutiveValuesRegex().IsMatch(field) ? "*" : field) switch
         {
             ["@hourly"] or [_, "*", "*", "*", "*"] => TimeSpan.FromHours(1),

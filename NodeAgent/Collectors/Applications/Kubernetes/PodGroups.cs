@@ -86,7 +86,7 @@ internal sealed class PodGroups(KubernetesClient client, Func<string, bool> isNo
 
     private static DateTimeOffset? GetDeletionTime(JsonElement pod) => pod.Get("metadata").GetTime("deletionTimestamp");
 
-    /// <summary>Pods that run to completion, such as workflow steps, become unready when their first container ends.</summary>
+    /// <summary>Excludes pods that run to completion, such as workflow steps, which become unready when a container exits.</summary>
     private bool IsMonitored(JsonElement pod, PodOwner owner) =>
         pod.Get("spec").GetText("restartPolicy") is not ("Never" or "OnFailure") && (!owner.IsBoundToNode || IsOnReadyNode(pod));
 

@@ -10,7 +10,7 @@ internal sealed class PodScanner(KubernetesClient client)
 {
     private const string AllPodsPath = "api/v1/pods";
 
-    /// <summary>Includes pods that have ended, because the kubelet ends a deleted pod before it unmounts its volumes.</summary>
+    /// <summary>Includes terminated pods, because the kubelet terminates a deleted pod before unmounting its volumes.</summary>
     private const string Query = "fieldSelector=status.phase!%3DPending,spec.restartPolicy!%3DNever,spec.restartPolicy!%3DOnFailure";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);

@@ -9,13 +9,13 @@ internal static class BtrfsIoctl
     private const uint DeviceInfoRequest = 0xD000941E;
     private const uint FileSystemInfoRequest = 0x8400941F;
 
-    // The positions of 64-bit fields in struct btrfs_ioctl_dev_info_args, and its length.
+    // Field offsets and size of struct btrfs_ioctl_dev_info_args, in 64-bit words.
     private const int DeviceIdField = 0;
     private const int BytesUsedField = 3;
     private const int TotalBytesField = 4;
     private const int DeviceInfoLength = 512;
 
-    // The positions of 64-bit fields in struct btrfs_ioctl_fs_info_args, and its length.
+    // Field offsets and size of struct btrfs_ioctl_fs_info_args, in 64-bit words.
     private const int FlagsField = 6;
     private const int GenerationField = 7;
     private const int FileSystemInfoLength = 128;
@@ -24,7 +24,7 @@ internal static class BtrfsIoctl
     private const int GenerationFlag = 2;
     private const int ReadOnlyFileSystem = 30;
 
-    /// <summary>Returns the bytes of a device that belong to no chunk, or null if the request fails.</summary>
+    /// <summary>Returns the number of bytes on a device that are not allocated to a chunk, or null if the request fails.</summary>
     public static long? GetUnallocatedBytes(Mount mount, long deviceId)
     {
         Span<long> fields = stackalloc long[DeviceInfoLength];

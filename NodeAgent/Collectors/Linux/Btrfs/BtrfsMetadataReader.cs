@@ -54,7 +54,7 @@ internal sealed class BtrfsMetadataReader(string root)
         return PermyriadMath.FromRatio(Math.Min(used + reserve + MarginBytes, capacity), capacity);
     }
 
-    /// <summary>Each copy needs a different device, so the largest devices can have space that the others cannot match.</summary>
+    /// <summary>Each copy must be on a different device, so some space on the largest devices can be unusable.</summary>
     private static long GetMirroredBytes(long[] largestFirst, int copies) =>
         Enumerable.Range(0, copies).Min(skipped => largestFirst.Skip(skipped).Sum() / (copies - skipped));
 
@@ -73,7 +73,7 @@ internal sealed class BtrfsMetadataReader(string root)
         return devices.Count == 0 || devices.Contains(null) ? null : [.. devices.OfType<long>()];
     }
 
-    /// <summary>Unlike the ioctl, this works if the agent cannot read the mount point, as with the data directory of Docker.</summary>
+    /// <summary>Unlike the ioctl, this works even if the agent cannot read the mount point, such as Docker's data directory.</summary>
     private static long? ReadSingleDevice(Mount mount, string directory)
     {
         var data = Sysfs.ReadNumber($"{directory}/allocation/data/disk_total");

@@ -54,7 +54,7 @@ internal sealed class GuestCpuCollector(string procPath, CgroupTree cgroups) : I
         var system = current.System - baseline.System;
         var unused = Math.Max(0, (long)(tick.Elapsed.TotalMicroseconds * _cores) - user - system);
 
-        // Proxmox sets its CPU limit on a parent that the guest cannot see. The throttling shows only as time in which no task could run.
+        // Proxmox sets its CPU limit on a parent cgroup that the guest cannot see, so throttling is visible only as full CPU pressure.
         var steal = _hasQuota ? 0 : Math.Clamp((long)((current.Stalled - baseline.Stalled) * _cores), 0, unused);
         PermyriadMath.FromDeltas([0, 0, 0, 0], [user, system, steal, unused - steal], _shares);
     }

@@ -44,7 +44,7 @@ internal sealed class GuestMemoryReader(CgroupTree cgroups) : IDisposable
         return File.Exists(path) ? new KernelFile(path) : null;
     }
 
-    /// <summary>A limit of "max" is missing.</summary>
+    /// <summary>Returns <see cref="MetricValue.Missing"/> if the file does not exist or contains "max".</summary>
     private static long ReadNumber(KernelFile? file) =>
         file is not null && file.Read() is [>= (byte)'0' and <= (byte)'9', ..] text
             ? new KernelTextReader(text).ReadInt64()

@@ -63,7 +63,7 @@ internal static class KubeletClient
     /// <summary>Returns null for a raw block volume, which has only a capacity.</summary>
     private static VolumeUsage? ParseUsage(JsonElement volume)
     {
-        // CephFS has no inode limit, but ceph-csi 3.5 to 3.7 reports no free inodes, and one more in use than the total.
+        // CephFS has no inode limit, but ceph-csi 3.5 to 3.7 reports 0 free inodes and a used count that exceeds the total by one.
         var inodes = GetCount("inodesUsed") > GetCount("inodes") ? 0 : GetCount("inodes");
         var usage = new VolumeUsage(
             GetCount("capacityBytes"), GetCount("usedBytes"), GetCount("availableBytes"), inodes, GetCount("inodesFree"));

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
 internal sealed record VolumeClaim(string Name, bool IsReadOnly);
 
 /// <summary>The volume claims of a pod that has started.</summary>
-/// <param name="Mounts">The mounts of the claims. The agent cannot read the claims, so it does not know which belongs to which.</param>
+/// <param name="Mounts">The mounted volumes. They cannot be mapped to claims, because the agent cannot read claim objects.</param>
 /// <param name="HostAddress">The address of the node, or null if the pod has none yet.</param>
 internal sealed record PodClaims(List<VolumeClaim> Claims, List<VolumeMount> Mounts, IPAddress? HostAddress, bool HasRunningContainer)
 {

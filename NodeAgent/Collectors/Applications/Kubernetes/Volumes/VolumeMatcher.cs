@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
 
 /// <param name="Usage">The usage, or null if the claim cannot be measured.</param>
 /// <param name="IsNfs">Whether the claim is known to be on an NFS share, whose usage can include other directories.</param>
-/// <param name="HasRunningContainer">Whether a container runs in any pod that uses the claim.</param>
+/// <param name="HasRunningContainer">Whether any pod that uses the claim has a running container.</param>
 internal sealed record VolumeStatus(VolumeUsage? Usage, bool IsNfs, bool HasRunningContainer);
 
 /// <summary>Matches the claims of pods with the kubelet's statistics, and omits those that the node's own file systems cover.</summary>
@@ -56,7 +56,7 @@ internal sealed class VolumeMatcher(IReadOnlyList<string> ignoredClaims)
         var matches = pod.Claims.FindAll(claim => usageByClaim.TryGetValue(claim.Name, out var usage)
             && capacities.Exists(capacity => Math.Abs(usage.CapacityBytes - capacity) <= capacity * CapacityTolerance));
 
-        // With more matches than directories, one of them is a separate disk of the same size.
+        // If more claims match than there are directories, at least one is a separate disk of the same size, so report them all.
         return matches.Count <= capacities.Count ? matches : [];
     }
 

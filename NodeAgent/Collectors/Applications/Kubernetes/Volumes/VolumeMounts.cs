@@ -3,7 +3,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
 
 /// <param name="Name">The name of the PersistentVolume for a claim, or the name in the pod for any other volume.</param>
-/// <param name="HostMount">The file system of the node that a <c>local</c> volume is a directory of, or null.</param>
+/// <param name="HostMount">The host file system that contains the directory of a <c>local</c> volume, or null.</param>
 internal sealed record VolumeMount(string Name, bool IsNfs, Mount? HostMount);
 
 /// <summary>Finds the kubelet's volume mounts, whose paths end with <c>pods/UID/volumes/kubernetes.io~PLUGIN/NAME[/mount]</c>.</summary>

@@ -34,7 +34,7 @@ internal static class VolumeSeries
 
     public static IEnumerable<long> GetValues(VolumeStatus volume)
     {
-        // NFS servers often report made-up inode counts.
+        // NFS servers often report synthetic inode counts.
         var usage = volume is { IsNfs: true, Usage: { } share } ? share with { Inodes = 0 } : volume.Usage;
         return Columns.Select(column => usage is null ? MetricValue.Missing : column.GetValue(usage));
     }

@@ -167,7 +167,7 @@ const FILESYSTEM_FAULTS = [
 ];
 
 /**
- * Returns the filesystems, faulty and fullest first. `used` is the share of the space, unless `limitedBy` names a fuller resource.
+ * Returns the filesystems, faulty and fullest first. `used` is the utilization of the `limitedBy` resource, or else of the disk space.
  * @param {MetricIndex} index
  */
 export function getFilesystems(index) {
