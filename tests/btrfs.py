@@ -34,6 +34,11 @@ def run(*command: str | Path) -> str:
     return subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE).stdout.strip()
 
 
+def sample() -> subprocess.CompletedProcess[str]:
+    command = ["setpriv", "--bounding-set=-all", "--inh-caps=-all", sys.argv[1], "sample", "--json"]
+    return subprocess.run(command, check=True, text=True, capture_output=True)
+
+
 class FileSystem:
     """A btrfs file system on loop devices of 300 MiB."""
 
@@ -72,8 +77,7 @@ class FileSystem:
         run("sync", "--file-system", self.path)
 
     def read(self, name: str) -> float | None:
-        output = run("setpriv", "--bounding-set=-all", "--inh-caps=-all", sys.argv[1], "sample", "--json")
-        metrics = json.loads(output.splitlines()[0])["metrics"]
+        metrics = json.loads(sample().stdout.splitlines()[0])["metrics"]
         (metric,) = [m for m in metrics if m["name"] == name and m["attributes"]["mountpoint"] == str(self.path)]
         value: float | None = metric.get("value")
         return value
@@ -128,6 +132,22 @@ def test_mirrored_metadata(cleanup: contextlib.ExitStack) -> None:
     system.expect("one more device does not help a mirror", METADATA, is_full)
     run("btrfs", "device", "add", system.attach_device(), system.path)
     system.expect("two more devices help", METADATA, has_space)
+    run("btrfs", "balance", "start", "-dusage=50", system.path)
+    os.chown(system.path, NOBODY, NOBODY)
+    system.path.chmod(0o700)
+    system.expect("several devices behind an unreadable mount point are not measured", METADATA, lambda value: value is None)
+    if f"cannot read {system.path}" not in sample().stderr:
+        sys.exit("FAIL  the agent does not report the unreadable mount point")
+
+
+def test_degraded_mirror(cleanup: contextlib.ExitStack) -> None:
+    system = FileSystem(cleanup, 2, ["--data", "raid1", "--metadata", "raid1"])
+    remaining, lost = system.images
+    run("umount", system.path)
+    run("btrfs", "device", "scan", "--forget", lost)
+    run("wipefs", "--all", lost)
+    run("mount", "-o", "degraded", remaining, system.path)
+    system.expect("a degraded mirror can use the remaining device", METADATA, lambda value: value is not None and value < 0.1)
 
 
 def test_shutdown(cleanup: contextlib.ExitStack) -> None:
@@ -146,6 +166,6 @@ def test_shutdown(cleanup: contextlib.ExitStack) -> None:
 
 
 if __name__ == "__main__":
-    for test in (test_single_device, test_mirrored_metadata, test_shutdown):
+    for test in (test_single_device, test_mirrored_metadata, test_degraded_mirror, test_shutdown):
         with contextlib.ExitStack() as stack:
             test(stack)

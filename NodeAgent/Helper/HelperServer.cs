@@ -79,6 +79,11 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
             log($"Refused task {task.Name}: {e.Message}");
             return RefusedPrefix + e.Message;
         }
+        catch (OperationCanceledException) when (!disconnectCts.IsCancellationRequested)
+        {
+            log($"Task {task.Name} timed out");
+            return $"{FailedPrefix}the task timed out";
+        }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             log($"Task {task.Name} failed: {e.Message}");

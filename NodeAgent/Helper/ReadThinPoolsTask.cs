@@ -5,7 +5,11 @@ internal static class ReadThinPoolsTask
 {
     public const string Name = "thin-pools";
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(45);
+    // Both attempts must finish within the time limit of the task.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
+
+    // Without --noflush, the kernel commits the metadata of each pool first.
+    private static readonly string[] Arguments = ["status", "--target", "thin-pool", "--noflush"];
 
     public static async Task RunAsync(HelperRequest request)
     {
@@ -14,9 +18,19 @@ internal static class ReadThinPoolsTask
             return;
         }
 
-        // Without --noflush, the kernel commits the metadata of each pool first.
-        string[] arguments = ["status", "--target", "thin-pool", "--noflush"];
-        var (exitCode, output) = await dmsetup.RunAsync(arguments, Timeout, request.CancellationToken).ConfigureAwait(false);
+        // While the metadata device of a pool hangs, dmsetup cannot be killed, so each request would leave another process behind.
+        if (dmsetup.IsRunning(Arguments))
+        {
+            throw new IOException("dmsetup status is blocked; check the disks of the thin pools");
+        }
+
+        // dmsetup fails if any device is removed while it runs.
+        var (exitCode, output) = await dmsetup.RunAsync(Arguments, Timeout, request.CancellationToken).ConfigureAwait(false);
+        if (exitCode != 0)
+        {
+            (exitCode, output) = await dmsetup.RunAsync(Arguments, Timeout, request.CancellationToken).ConfigureAwait(false);
+        }
+
         if (exitCode != 0)
         {
             throw new IOException(string.Create(CultureInfo.InvariantCulture, $"dmsetup status exited with code {exitCode}"));

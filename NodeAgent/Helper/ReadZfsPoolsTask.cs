@@ -24,7 +24,7 @@ internal static class ReadZfsPoolsTask
             throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool status -p exited with code {exitCode}"));
         }
 
-        var usageByPool = await ReadUsageAsync(zpool, names, request.CancellationToken).ConfigureAwait(false);
+        var usageByPool = await ReadUsageAsync(request, names).ConfigureAwait(false);
         foreach (var pool in pools)
         {
             var (size, allocated) = usageByPool.GetValueOrDefault(pool.Pool);
@@ -42,27 +42,35 @@ internal static class ReadZfsPoolsTask
         foreach (var directory in directories.Where(d => File.Exists($"{d}/state")).Order(StringComparer.Ordinal))
         {
             var state = await File.ReadAllTextAsync($"{directory}/state", request.CancellationToken).ConfigureAwait(false);
-            if (state.Trim() != "SUSPENDED")
+            var name = Path.GetFileName(directory);
+            if (state.Trim() != "SUSPENDED" && !ZfsPoolStatus.IsTemporary(name))
             {
-                names.Add(Path.GetFileName(directory));
+                names.Add(name);
             }
         }
 
         return names;
     }
 
-    /// <summary>The usage of a dataset omits snapshots, volumes and other datasets, so it stays low until the pool is full.</summary>
+    /// <summary>
+    /// Reads the usage of each root dataset, which includes snapshots, volumes and reservations. The size in zpool list also counts
+    /// parity, special vdevs and reserved space, so writes can fail long before it is used up.
+    /// </summary>
     /// <remarks>A failure must not discard the error counts. The collector reports an error if an available pool has no size.</remarks>
-    private static async Task<Dictionary<string, (long Size, long Allocated)>> ReadUsageAsync(
-        SystemTool zpool, List<string> names, CancellationToken cancellationToken)
+    private static async Task<Dictionary<string, (long Size, long Allocated)>> ReadUsageAsync(HelperRequest request, List<string> names)
     {
-        string[] arguments = ["list", "-H", "-p", "-o", "name,size,allocated", .. names];
+        if (SystemTool.Find(request.Root, "zfs") is not { } zfs)
+        {
+            return [];
+        }
+
+        string[] arguments = ["list", "-H", "-p", "-o", "name,used,available", .. names];
         string output;
         try
         {
-            (_, output) = await zpool.RunAsync(arguments, Timeout, cancellationToken).ConfigureAwait(false);
+            (_, output) = await zfs.RunAsync(arguments, Timeout, request.CancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (!request.CancellationToken.IsCancellationRequested)
         {
             return [];
         }
@@ -70,10 +78,9 @@ internal static class ReadZfsPoolsTask
         var usageByPool = new Dictionary<string, (long Size, long Allocated)>(StringComparer.Ordinal);
         foreach (var line in output.Split('\n'))
         {
-            // The sizes of an unavailable pool are "-".
-            if (line.Split('\t') is [var name, var size, var allocated])
+            if (line.Split('\t') is [var name, var used, var available])
             {
-                usageByPool[name] = (ParseCount(size), ParseCount(allocated));
+                usageByPool[name] = (ParseCount(used) + ParseCount(available), ParseCount(used));
             }
         }
 
@@ -117,10 +124,13 @@ internal static class ReadZfsPoolsTask
 /// <param name="DataErrors">The number of blocks that could not be repaired.</param>
 internal sealed record ZfsPoolStatus(string Pool, long DeviceErrors, long DataErrors)
 {
-    /// <summary>Gets the size of the pool, or 0 if it is unknown.</summary>
+    /// <summary>Gets the usable size of the pool, or 0 if it is unknown.</summary>
     public long SizeBytes { get; init; }
 
     public long AllocatedBytes { get; init; }
+
+    /// <summary>While <c>zpool import</c> scans a pool, the kernel lists it under a name that starts with "$import".</summary>
+    public static bool IsTemporary(string pool) => pool.StartsWith('$');
 
     public string ToJson() => new JsonObject
     {

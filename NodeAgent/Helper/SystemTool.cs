@@ -15,6 +15,13 @@ internal sealed record SystemTool(string Path)
             ? new SystemTool(path)
             : null;
 
+    /// <summary>Returns whether a process is running the program with the specified arguments.</summary>
+    public bool IsRunning(IEnumerable<string> arguments)
+    {
+        var commandLine = $"{string.Join('\0', [Path, .. arguments])}\0";
+        return Directory.EnumerateDirectories("/proc").Any(process => HasCommandLine(process, commandLine));
+    }
+
     /// <summary>Runs the program in the C locale and returns its exit code and standard output.</summary>
     /// <exception cref="OperationCanceledException">The operation timed out or was canceled. The process is killed.</exception>
     public async Task<(int ExitCode, string Output)> RunAsync(
@@ -56,6 +63,21 @@ internal sealed record SystemTool(string Path)
         finally
         {
             KillIfRunning(process);
+        }
+    }
+
+    private bool HasCommandLine(string processDirectory, string commandLine)
+    {
+        try
+        {
+            // The name is compared first, because reading the command line of an unrelated process can block.
+            return char.IsAsciiDigit(processDirectory[^1])
+                && File.ReadAllText($"{processDirectory}/comm").TrimEnd() == System.IO.Path.GetFileName(Path)
+                && File.ReadAllText($"{processDirectory}/cmdline").EndsWith(commandLine, StringComparison.Ordinal);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false; // The process has exited or is hidden.
         }
     }
 

@@ -14,8 +14,9 @@ internal sealed class NodeDetailMetrics
         ("system.filesystem.denied", "no access"),
     ];
 
-    // A file system can run out of these before it runs out of space.
-    private static readonly string[] FilesystemResources = ["inodes", "metadata"];
+    // A file system can run out of these before it runs out of space. The metadata usage of btrfs includes a reserve, so it is higher
+    // than the space usage of any new file system.
+    private static readonly (string Name, double MinUtilization)[] FilesystemResources = [("inodes", 0), ("metadata", 0.5)];
 
     private readonly List<(MetricDescriptorProto Metric, double Value)> _values = [];
 
@@ -209,10 +210,10 @@ internal sealed class NodeDetailMetrics
         {
             Fault = GetFilesystemFault(mount),
         };
-        foreach (var resource in FilesystemResources)
+        foreach (var (resource, minUtilization) in FilesystemResources)
         {
             var utilization = Find($"system.filesystem.{resource}.utilization", ("mountpoint", mount));
-            if (Math.Round(utilization, 2) > Math.Round(usage.Utilization, 2))
+            if (Math.Round(utilization, 2) > Math.Max(minUtilization, Math.Round(usage.Utilization, 2)))
             {
                 usage = usage with { Utilization = utilization, LimitedBy = resource };
             }

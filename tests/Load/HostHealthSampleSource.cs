@@ -40,7 +40,11 @@ internal sealed class HostHealthSampleSource(ISampleSource inner) : ISampleSourc
 
         yield return MetricDescriptor.Of("system.filesystem.missing", "1", MetricKind.Gauge, 0, ("mountpoint", "/var"));
         yield return MetricDescriptor.Of("system.linux.edac.errors", "{error}", MetricKind.Counter, 0, ("type", "correctable"));
-        string[] limits = ["file handles", "tracked connections", "process IDs", "threads", "TCP memory", "orphaned sockets", "semaphores"];
+        string[] limits =
+        [
+            "file handles", "tracked connections", "process IDs", "threads", "TCP memory", "orphaned sockets", "semaphores",
+            "semaphore sets",
+        ];
         foreach (var resource in limits)
         {
             yield return MetricDescriptor.Of("system.linux.limit.utilization", "1", MetricKind.Gauge, -4, ("resource", resource));

@@ -168,17 +168,18 @@ internal sealed class FilesystemCollector(string root) : ICollector
         return true;
     }
 
-    /// <summary>Reuses the existing detector, because a new one would request another commit.</summary>
+    /// <summary>Reuses the existing detector, because it remembers a shutdown after a read-only remount.</summary>
     private BtrfsShutdownDetector? GetShutdownDetector(Mount mount)
     {
-        // Skip read-only file systems, because the detector's commit request can also trigger the cleanup of deleted files.
-        if (!_canBtrfsShutDown || mount.Type != "btrfs" || !mount.SuperblockOptions.StartsWith("rw", StringComparison.Ordinal))
+        if (!_canBtrfsShutDown || mount.Type != "btrfs")
         {
             return null;
         }
 
-        return _shutdownDetectors.Find(d => d?.Mount.Mountpoint == mount.Mountpoint && d.Mount.DeviceNumber == mount.DeviceNumber)
+        var detector = _shutdownDetectors.Find(d => d?.Mount.Mountpoint == mount.Mountpoint && d.Mount.DeviceNumber == mount.DeviceNumber)
             ?? new BtrfsShutdownDetector(mount);
+        detector.Mount = mount;
+        return detector;
     }
 
     private static IEnumerable<MetricDescriptor> CreateDescriptors(Mount mount)

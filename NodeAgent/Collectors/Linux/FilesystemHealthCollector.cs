@@ -8,12 +8,15 @@ internal sealed class FilesystemHealthCollector(string root, FilesystemCollector
     : LowFrequencyCollector("filesystem-health", 30)
 {
     private const string DeniedType = "inaccessible";
+    private const string UnreadableBtrfsType = "btrfs";
 
     private readonly BtrfsMetadataReader _btrfsMetadata = new(root);
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         inventory.RemoveAllExcept(DeniedType, filesystems.Mounts.Select(mount => mount.Mountpoint));
+        inventory.RemoveAllExcept(UnreadableBtrfsType, filesystems.Mounts.Select(mount => mount.Mountpoint));
+        string? error = null;
         var deniedBefore = inventory.GetIds(DeniedType);
         foreach (var (index, mount) in filesystems.Mounts.Index())
         {
@@ -34,9 +37,18 @@ internal sealed class FilesystemHealthCollector(string root, FilesystemCollector
 
             if (mount is { Type: "btrfs", CanBlockIndefinitely: false })
             {
-                readings.AddGauge("system.filesystem.metadata.utilization", "1", -4, _btrfsMetadata.ReadUtilization(mount), attributes);
+                var utilization = _btrfsMetadata.ReadUtilization(mount);
+                readings.AddGauge("system.filesystem.metadata.utilization", "1", -4, utilization, attributes);
+                var isUnreadable = utilization == MetricValue.Missing && !mount.IsTransient && !isDenied && _btrfsMetadata.IsDenied(mount);
+                if (inventory.ShouldReport(UnreadableBtrfsType, mount.Mountpoint, isUnreadable))
+                {
+                    error = $"btrfs metadata (cannot read {mount.Mountpoint}; make it readable, or run "
+                        + $"`clustermonitor agent hardware forget '{mount.Mountpoint}'`)";
+                }
             }
         }
+
+        SetError(error);
     }
 
     /// <summary>The count remains in the superblock until e2fsck has repaired the file system.</summary>

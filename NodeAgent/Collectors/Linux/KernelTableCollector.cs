@@ -44,7 +44,7 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
         AddSemaphores(readings);
     }
 
-    /// <summary>Reports the utilization of System V semaphores or semaphore sets, whichever is higher. See proc_sys_kernel(5).</summary>
+    /// <summary>Reports the utilization of System V semaphores and semaphore sets. See proc_sys_kernel(5).</summary>
     private void AddSemaphores(ReadingsBuilder readings)
     {
         var lines = new KernelTextReader(Read("sysvipc/sem"));
@@ -63,11 +63,8 @@ internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollec
             sets++;
         }
 
-        var maxSemaphores = ReadNumber("sys/kernel/sem", skipTokens: 1);
-        var maxSets = ReadNumber("sys/kernel/sem", skipTokens: 3);
-        var areSetsFuller = PermyriadMath.FromRatio(sets, maxSets) > PermyriadMath.FromRatio(semaphores, maxSemaphores);
-        var (usage, limit) = areSetsFuller ? (sets, maxSets) : (semaphores, maxSemaphores);
-        AddUtilization(readings, "semaphores", "kernel.sem", usage, limit);
+        AddUtilization(readings, "semaphores", "kernel.sem", semaphores, ReadNumber("sys/kernel/sem", skipTokens: 1));
+        AddUtilization(readings, "semaphore sets", "kernel.sem", sets, ReadNumber("sys/kernel/sem", skipTokens: 3));
     }
 
     private static void AddUtilization(ReadingsBuilder readings, string resource, string sysctl, long usage, long limit)

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
 /// Collects ZFS pool states from /proc/spl/kstat/zfs/POOL/state, and btrfs missing devices and errors from /sys/fs/btrfs/ID/devinfo. ZFS
-/// error counts and usage are only available from zpool(8), which the helper runs.
+/// error counts and usage are only available from zpool(8) and zfs(8), which the helper runs.
 /// </summary>
 internal sealed class StoragePoolCollector(string procPath, string sysPath, HelperClient helper, HardwareInventory inventory)
     : LowFrequencyCollector("pool", 30)
@@ -66,7 +66,7 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
     private void AddZfsPools(ReadingsBuilder readings, long tick)
     {
         var pools = Sysfs.GetDirectories($"{procPath}/spl/kstat/zfs", "*")
-            .Where(p => File.Exists($"{p}/state"))
+            .Where(p => File.Exists($"{p}/state") && !ZfsPoolStatus.IsTemporary(Path.GetFileName(p)))
             .Select(p => (Name: NameSanitizer.Sanitize(Path.GetFileName(p)), State: ParseZfsState(KernelFile.ReadTextOrNull($"{p}/state"))))
             .ToList();
         var response = pools.Count > 0 ? _poolQuery.GetLatest(tick) : (null, null);
@@ -85,7 +85,7 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
 
             if (status is { SizeBytes: 0 } && state is HardwareState.Good or HardwareState.Degraded)
             {
-                error = $"pools (zpool list reported no usage for {name})";
+                error = $"pools (zfs list reported no usage for {name})";
             }
 
             // The series has no value while the helper is starting or failing, so that an open alert does not resolve.

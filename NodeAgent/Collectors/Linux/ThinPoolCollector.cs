@@ -6,26 +6,52 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// Collects the usage of LVM thin pools through the helper. When a pool is full, writes to its volumes fail although their file systems
 /// report free space.
 /// </summary>
-internal sealed class ThinPoolCollector(string sysPath, HelperClient helper) : LowFrequencyCollector("thin-pool", 30)
+internal sealed class ThinPoolCollector(string sysPath, HelperClient helper, HardwareInventory inventory)
+    : LowFrequencyCollector("thin-pool", 30)
 {
-    // One tick is one second.
+    private const string PartType = "thin-pool";
+
+    // LVM checks the metadata before it activates a pool, which can take minutes. One tick is one second.
+    private const int ActivationGracePeriodTicks = 600;
     private const int HelperPollIntervalTicks = 60;
 
     private readonly CachedHelperQuery<ThinPoolStatus> _query =
         new(helper, ReadThinPoolsTask.Name, ThinPoolStatus.Parse, HelperPollIntervalTicks);
 
-    private IReadOnlyList<ThinPoolStatus> _pools = [];
+    private List<string> _healthyPools = [];
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         var canHavePools = Directory.Exists($"{sysPath}/module/dm_thin_pool") && Sysfs.GetDirectories($"{sysPath}/block", "dm-*").Any();
-        var response = canHavePools ? _query.GetLatest(tick) : (null, null);
+        var response = canHavePools ? _query.GetLatest(tick) : ([], null);
         IsResponsePending = response is null;
         SetError(response?.Error);
+        if (response?.Items is { } pools)
+        {
+            AddPools(readings, pools, tick);
+        }
+        else if (response is not (null, null))
+        {
+            // While the helper is starting or failing, the series have no value, so that an open alert does not resolve.
+            foreach (var pool in inventory.GetExpectedParts(PartType))
+            {
+                new ThinPoolStatus(pool.Name, State: null).AddTo(readings);
+            }
+        }
+    }
 
-        // While the helper is failing, the series have no value, so that an open alert does not resolve.
-        _pools = response?.Error is null ? response?.Items ?? [] : [.. _pools.Select(pool => new ThinPoolStatus(pool.Name, State: null))];
-        foreach (var pool in _pools)
+    private void AddPools(ReadingsBuilder readings, IReadOnlyList<ThinPoolStatus> pools, long tick)
+    {
+        // A healthy pool that disappears while the agent is running was deactivated on purpose. LVM refuses to activate a damaged one.
+        foreach (var name in _healthyPools.Except(pools.Select(pool => pool.Name)))
+        {
+            inventory.Remove(PartType, name);
+        }
+
+        _healthyPools = [.. pools.Where(pool => pool.State == HardwareState.Good).Select(pool => pool.Name)];
+        var present = pools.Select(pool => new ExpectedHardwarePart(pool.Name, pool.Name)).ToList();
+        var missing = inventory.Track(PartType, present, tick, ActivationGracePeriodTicks);
+        foreach (var pool in pools.Concat(missing.Select(pool => new ThinPoolStatus(pool.Part.Name, pool.State))))
         {
             pool.AddTo(readings);
         }

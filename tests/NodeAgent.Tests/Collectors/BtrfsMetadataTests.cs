@@ -9,6 +9,7 @@ public sealed class BtrfsMetadataTests
     [InlineData("single", new long[] { 10, 20 }, 30)]
     [InlineData("dup", new long[] { 10 }, 5)]
     [InlineData("raid1", new long[] { 0, 100 }, 0)]
+    [InlineData("raid1", new long[] { 100 }, 100)]
     [InlineData("raid1", new long[] { 10, 100, 20 }, 30)]
     [InlineData("raid1", new long[] { 20, 20, 20 }, 30)]
     [InlineData("raid1c3", new long[] { 100, 100, 0 }, 0)]

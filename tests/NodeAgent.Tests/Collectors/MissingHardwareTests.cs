@@ -90,12 +90,12 @@ public sealed class MissingHardwareTests : IDisposable
     public void Online_ZFS_pool_reports_errors_and_usage_and_is_degraded_by_data_errors()
     {
         _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n").WithFile("proc/spl/kstat/zfs/fast/state", "ONLINE\n")
-            .WithFile("proc/spl/kstat/zfs/hung/state", "SUSPENDED\n");
+            .WithFile("proc/spl/kstat/zfs/hung/state", "SUSPENDED\n").WithFile("proc/spl/kstat/zfs/$import-1f-old/state", "UNAVAIL\n");
+        FakeTool.Install(_tree, "usr/sbin/zfs", """
+            [ "$*" = "list -H -p -o name,used,available fast tank" ] && printf 'tank\t10445360463872\t549755813888\n'
+            exit 1
+            """);
         FakeTool.Install(_tree, "usr/sbin/zpool", """
-            if [ "$*" = "list -H -p -o name,size,allocated fast tank" ]; then
-                printf 'fast\t-\t-\ntank\t10995116277760\t10445360463872\n'
-                exit
-            fi
             [ "$*" = "status -p fast tank" ] || exit 2
             cat <<END
               pool: fast
@@ -132,7 +132,7 @@ public sealed class MissingHardwareTests : IDisposable
         Assert.Equal(9_500, values["hw.pool.utilization{device=tank,type=pool}"]);
         Assert.Equal(MetricValue.Missing, values["hw.pool.utilization{device=fast,type=pool}"]);
         Assert.Equal(["hung"], GetFailedDevices(values));
-        Assert.Equal(["pools (zpool list reported no usage for fast)"], pools.Faults);
+        Assert.Equal(["pools (zfs list reported no usage for fast)"], pools.Faults);
     }
 
     [Fact]

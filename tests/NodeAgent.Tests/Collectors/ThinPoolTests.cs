@@ -1,11 +1,23 @@
+using System.Diagnostics;
 using ClusterMonitor.NodeAgent.Helper;
 using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-public sealed class ThinPoolTests
+public sealed class ThinPoolTests : IDisposable
 {
     private const string DataSeries = "hw.thin_pool.utilization{device=pve-data,resource=data,type=thin pool}";
+    private const string FailedSeries = "hw.status{device=pve-data,state=failed,type=thin pool}";
+    private const string Healthy = "pve-data-tpool: 0 8 thin-pool 1 10/100 49/50 - rw discard_passdown queue_if_no_space - 25";
+
+    private readonly KernelTree _tree = new KernelTree().WithFile("sys/module/dm_thin_pool/refcnt", "1").WithFile("sys/block/dm-0/ro", "0");
+    private readonly HardwareInventory _inventory = new();
+
+    public ThinPoolTests() => FakeTool.Install(_tree, "sbin/dmsetup", $"""
+        [ "$*" = "status --target thin-pool --noflush" ] && cat {_tree.Root}/status 2>/dev/null
+        """);
+
+    public void Dispose() => _tree.Dispose();
 
     [Theory]
     [InlineData("pve-data-tpool: 0 8 thin-pool 1 10/100 25/50 - rw discard_passdown queue_if_no_space - 25 ", "pve-data Good 5000 1000")]
@@ -27,18 +39,50 @@ public sealed class ThinPoolTests
     [Fact]
     public void Keeps_the_series_of_a_pool_while_dmsetup_fails()
     {
-        using var tree = new KernelTree().WithFile("sys/module/dm_thin_pool/refcnt", "1").WithFile("sys/block/dm-0/ro", "0")
-            .WithFile("status", "pve-data-tpool: 0 8 thin-pool 1 10/100 49/50 - rw discard_passdown queue_if_no_space - 25\n");
-        FakeTool.Install(tree, "sbin/dmsetup", $"""
-            [ "$*" = "status --target thin-pool --noflush" ] && cat {tree.Root}/status 2>/dev/null
-            """);
-        using var helper = new FakeHelperHost(tree.Root, "thin-pools");
-        using var driver = new CollectorDriver(new ThinPoolCollector(tree.Sys, new HelperClient(tree.Root, TimeProvider.System)));
+        using var helper = new FakeHelperHost(_tree.WithFile("status", Healthy).Root, "thin-pools");
+        using var driver = CreateDriver();
         Assert.Equal(9_800, driver.AdvanceUntil(values => values.ContainsKey(DataSeries))[DataSeries]);
 
-        File.Delete($"{tree.Root}/status");
+        File.Delete($"{_tree.Root}/status");
 
         Assert.Equal(MetricValue.Missing, driver.AdvanceUntil(_ => driver.Faults.Count > 0)[DataSeries]);
         Assert.Contains("dmsetup status exited with code 1", Assert.Single(driver.Faults), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(Healthy, false, null)]
+    [InlineData(Healthy, true, 1L)]
+    [InlineData("pve-data-tpool: 0 8 thin-pool Fail", false, 1L)]
+    public void A_missing_pool_has_failed_unless_it_was_deactivated_while_healthy(string status, bool reboots, long? expected)
+    {
+        using var helper = new FakeHelperHost(_tree.WithFile("status", status).Root, "thin-pools");
+        using var before = CreateDriver();
+        using var afterReboot = CreateDriver();
+        before.AdvanceUntil(values => values.ContainsKey(FailedSeries));
+
+        Directory.Delete($"{_tree.Sys}/block/dm-0", recursive: true);
+        var driver = reboots ? afterReboot : before;
+        driver.Advance(30);
+
+        Assert.Equal(expected, driver.Advance(600).TryGetValue(FailedSeries, out var value) ? value : null);
+    }
+
+    [Fact]
+    public async Task Detects_that_an_earlier_command_is_still_running()
+    {
+        FakeTool.Install(_tree, "sbin/blocked", "echo started; read line");
+        var tool = SystemTool.Find(_tree.Root, "blocked")!;
+        var startInfo = new ProcessStartInfo(tool.Path, ["status"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        using var process = Process.Start(startInfo)!;
+        await process.StandardOutput.ReadLineAsync();
+        Assert.Equal((true, false), (tool.IsRunning(["status"]), tool.IsRunning(["wait"])));
+
+        process.StandardInput.Close();
+        await process.WaitForExitAsync();
+
+        Assert.False(tool.IsRunning(["status"]));
+    }
+
+    private CollectorDriver CreateDriver() =>
+        new(new ThinPoolCollector(_tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), _inventory));
 }

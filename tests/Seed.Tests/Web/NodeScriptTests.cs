@@ -51,12 +51,13 @@ public sealed class NodeScriptTests
 
     [Fact]
     public void Lists_faulty_file_systems_first_and_shows_the_fullest_resource() => Assert.Equal(
-        "/data null  Not mounted,/srv 0.99 inodes ,/pool 0.95 metadata ,/ 0.5  ",
+        "/data null  Not mounted,/srv 0.99 inodes ,/pool 0.95 metadata ,/ 0.5  ,/new 0  ",
         Evaluate("""
             getFilesystems(indexMetrics([
               ['utilization', '/', 0.5], ['inodes.utilization', '/', 0.1], ['utilization', '/srv', 0.01],
               ['inodes.utilization', '/srv', 0.99], ['missing', '/srv', 0], ['missing', '/data', 1],
               ['utilization', '/pool', 0.6], ['metadata.utilization', '/pool', 0.95],
+              ['utilization', '/new', 0], ['metadata.utilization', '/new', 0.2],
             ].map(([name, mountpoint, value]) => metric(`system.filesystem.${name}`, '1', value, { mountpoint }))))
               .map(f => `${f.attributes.mountpoint} ${f.used} ${f.limitedBy} ${f.fault}`)
             """));

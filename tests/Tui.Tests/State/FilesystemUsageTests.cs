@@ -11,6 +11,7 @@ public sealed class FilesystemUsageTests
             ("utilization", "/", 0.5), ("inodes.utilization", "/", 0.1), ("utilization", "/srv", 0.01),
             ("inodes.utilization", "/srv", 0.99), ("missing", "/srv", 0), ("missing", "/data", 1),
             ("utilization", "/pool", 0.6), ("metadata.utilization", "/pool", 0.95),
+            ("utilization", "/new", 0), ("metadata.utilization", "/new", 0.2),
         ];
         foreach (var (name, mountpoint, value) in series)
         {
@@ -20,7 +21,10 @@ public sealed class FilesystemUsageTests
         }
 
         Assert.Equal(
-            [("/data", double.NaN, "", "unmounted"), ("/srv", 0.99, "inodes", ""), ("/pool", 0.95, "metadata", ""), ("/", 0.5, "", "")],
+            [
+                ("/data", double.NaN, "", "unmounted"), ("/srv", 0.99, "inodes", ""), ("/pool", 0.95, "metadata", ""), ("/", 0.5, "", ""),
+                ("/new", 0, "", ""),
+            ],
             new NodeDetailMetrics(detail).Filesystems.Select(f => (f.Mount, f.Utilization, f.LimitedBy, f.Fault)));
     }
 

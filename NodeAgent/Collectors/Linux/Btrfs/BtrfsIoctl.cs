@@ -20,9 +20,12 @@ internal static class BtrfsIoctl
     private const int GenerationField = 7;
     private const int FileSystemInfoLength = 128;
 
-    // BTRFS_FS_INFO_FLAG_GENERATION and EROFS.
+    // BTRFS_FS_INFO_FLAG_GENERATION, EACCES and EROFS.
     private const int GenerationFlag = 2;
+    private const int AccessDenied = 13;
     private const int ReadOnlyFileSystem = 30;
+
+    public static bool IsDenied(Mount mount) => Send(mount, FileSystemInfoRequest, stackalloc long[FileSystemInfoLength]) == AccessDenied;
 
     /// <summary>Returns the number of bytes on a device that are not allocated to a chunk, or null if the request fails.</summary>
     public static long? GetUnallocatedBytes(Mount mount, long deviceId)

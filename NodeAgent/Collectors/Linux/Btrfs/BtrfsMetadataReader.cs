@@ -16,15 +16,16 @@ internal sealed class BtrfsMetadataReader(string root)
     /// <summary>Returns the size of the chunks that fit into the unallocated space. See "Profiles" in mkfs.btrfs(8).</summary>
     public static long GetAllocatableBytes(string profile, IEnumerable<long> unallocatedBytes)
     {
+        // A degraded file system with too few devices for its profile allocates unmirrored chunks.
         long[] devices = [.. unallocatedBytes.OrderDescending()];
-        return profile switch
+        return (profile, devices.Length) switch
         {
-            "dup" => devices.Sum() / 2,
-            "raid1" or "raid10" => GetMirroredBytes(devices, copies: 2),
-            "raid1c3" => GetMirroredBytes(devices, copies: 3),
-            "raid1c4" => GetMirroredBytes(devices, copies: 4),
-            "raid5" => devices.Skip(1).Sum(),
-            "raid6" => devices.Skip(2).Sum(),
+            ("dup", _) => devices.Sum() / 2,
+            ("raid1" or "raid10", >= 2) => GetMirroredBytes(devices, copies: 2),
+            ("raid1c3", >= 3) => GetMirroredBytes(devices, copies: 3),
+            ("raid1c4", >= 4) => GetMirroredBytes(devices, copies: 4),
+            ("raid5", >= 2) => devices.Skip(1).Sum(),
+            ("raid6", >= 3) => devices.Skip(2).Sum(),
             _ => devices.Sum(),
         };
     }
@@ -54,6 +55,10 @@ internal sealed class BtrfsMetadataReader(string root)
         return PermyriadMath.FromRatio(Math.Min(used + reserve + MarginBytes, capacity), capacity);
     }
 
+    /// <summary>Returns whether a measurement requires read access to the mount point, and the agent lacks it.</summary>
+    public bool IsDenied(Mount mount) =>
+        FindDirectory(mount) is { } directory && HasSeveralDevices(directory) && BtrfsIoctl.IsDenied(mount);
+
     /// <summary>Each copy must be on a different device, so some space on the largest devices can be unusable.</summary>
     private static long GetMirroredBytes(long[] largestFirst, int copies) =>
         Enumerable.Range(0, copies).Min(skipped => largestFirst.Skip(skipped).Sum() / (copies - skipped));
@@ -61,17 +66,21 @@ internal sealed class BtrfsMetadataReader(string root)
     /// <summary>Returns the unallocated bytes of each device, or null if they cannot be determined.</summary>
     private static List<long>? ReadUnallocatedBytes(Mount mount, string directory)
     {
-        if (Sysfs.GetDirectories($"{directory}/devices", "*").Count() == 1)
+        if (!HasSeveralDevices(directory))
         {
             return ReadSingleDevice(mount, directory) is { } bytes ? [bytes] : null;
         }
 
-        // devinfo requires Linux 5.6 or later.
         var devices = Sysfs.GetDirectories($"{directory}/devinfo", "*")
+            .Where(device => Sysfs.ReadNumber($"{device}/missing") != 1)
             .Select(device => BtrfsIoctl.GetUnallocatedBytes(mount, Sysfs.ParseIndex(device)))
             .ToList();
         return devices.Count == 0 || devices.Contains(null) ? null : [.. devices.OfType<long>()];
     }
+
+    /// <summary>Only devinfo includes missing devices, but it requires Linux 5.6 or later.</summary>
+    private static bool HasSeveralDevices(string directory) =>
+        Sysfs.GetDirectories($"{directory}/devices", "*").Count() > 1 || Sysfs.GetDirectories($"{directory}/devinfo", "*").Count() > 1;
 
     /// <summary>Unlike the ioctl, this works even if the agent cannot read the mount point, such as Docker's data directory.</summary>
     private static long? ReadSingleDevice(Mount mount, string directory)
@@ -85,11 +94,9 @@ internal sealed class BtrfsMetadataReader(string root)
         }
 
         // The device can be larger than the file system, so the size comes from statvfs, which halves it if data is stored twice.
-        var copies = Sysfs.GetDirectories($"{directory}/allocation/data", "*").Any(IsStoredTwice) ? 2 : 1;
+        var copies = Directory.Exists($"{directory}/allocation/data/dup") ? 2 : 1;
         return (size.Blocks * size.BlockBytes * copies) - data - metadata - system;
     }
-
-    private static bool IsStoredTwice(string profileDirectory) => Path.GetFileName(profileDirectory) is "dup" or "raid1" or "raid10";
 
     /// <summary>Returns the directory of a file system in /sys/fs/btrfs.</summary>
     private string? FindDirectory(Mount mount) =>

@@ -15,6 +15,7 @@ internal sealed class BtrfsShutdownDetector
 
     private readonly BackgroundReader<bool> _reader;
     private long? _generation;
+    private bool _isShutDown;
 
     // The first check always runs the test, so that an open alert does not resolve when the agent restarts.
     private int _idleChecks = IdleChecksBeforeTest;
@@ -25,19 +26,22 @@ internal sealed class BtrfsShutdownDetector
         _reader = new BackgroundReader<bool>("btrfs", Check, IntervalTicks, maxAgeTicks: int.MaxValue);
     }
 
-    public Mount Mount { get; }
+    public Mount Mount { get; set; }
 
     public bool IsShutDown(long tick) => _reader.GetLatest(tick);
 
     private bool Check()
     {
-        if (BtrfsIoctl.GetGeneration(Mount) is not { } generation)
+        // Skip a healthy read-only file system, because a commit request can also trigger the cleanup of deleted files.
+        var isWritable = Mount.SuperblockOptions.StartsWith("rw", StringComparison.Ordinal);
+        if (!(isWritable || _isShutDown) || BtrfsIoctl.GetGeneration(Mount) is not { } generation)
         {
             return false;
         }
 
         _idleChecks = _generation is null || generation == _generation ? _idleChecks + 1 : 0;
         _generation = generation;
-        return _idleChecks >= IdleChecksBeforeTest && BtrfsIoctl.IsCommitRefused(Mount);
+        _isShutDown = _idleChecks >= IdleChecksBeforeTest && BtrfsIoctl.IsCommitRefused(Mount);
+        return _isShutDown;
     }
 }

@@ -86,8 +86,8 @@ public sealed class HostFaultTests : IDisposable
         ["no TCP memory"] = new("kernel-limit-reached", "TCP memory", h => h.SetTcpPages(990), h => h.SetTcpPages(1)),
         ["too many orphaned sockets"] = new(
             "kernel-limit-reached", "orphaned sockets", h => h.SetTcpPages(1, orphans: 990), h => h.SetTcpPages(1)),
-        ["no semaphore sets"] = new("kernel-limit-reached", "raise kernel.sem", h => h.SetSemaphores(128, 1), h => h.SetSemaphores(0, 1)),
-        ["no semaphores"] = new("kernel-limit-reached", "at 100%", h => h.SetSemaphores(8, 4_000), h => h.SetSemaphores(8, 250)),
+        ["no semaphore sets"] = new("kernel-limit-reached", "semaphore sets", h => h.SetSemaphores(128, 1), h => h.SetSemaphores(0, 1)),
+        ["no semaphores"] = new("kernel-limit-reached", "semaphores;", h => h.SetSemaphores(8, 4_000), h => h.SetSemaphores(8, 250)),
         ["interface errors"] = Fault.InRate("interface-errors", "eth1 has receive errors", "eth1 errors", 10),
         ["dead link"] = Fault.InFile("link-down", "eth1 has lost its link", Carrier, "0", "1"),
         ["dead link, accepted"] = new("link-down", "eth1 has lost its link", h => h.Write(Carrier, "0"), h => h.Forget("eth1")),

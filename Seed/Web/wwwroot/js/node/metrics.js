@@ -166,6 +166,9 @@ const FILESYSTEM_FAULTS = [
   ['system.filesystem.denied', 'No access'],
 ];
 
+/** The metadata usage of btrfs includes a reserve, so it is higher than the space usage of any new file system. */
+const FILESYSTEM_RESOURCES = [{ name: 'inodes', minPercent: 0 }, { name: 'metadata', minPercent: 50 }];
+
 /**
  * Returns the filesystems, faulty and fullest first. `used` is the utilization of the `limitedBy` resource, or else of the disk space.
  * @param {MetricIndex} index
@@ -176,12 +179,13 @@ export function getFilesystems(index) {
     new Map(findSeries(index, name, attributes).map(metric => [metric.attributes.mountpoint, metric.value]));
   const free = getValues('system.filesystem.usage', { state: 'free' });
   const limits = getValues('system.filesystem.limit');
-  const resources = ['inodes', 'metadata'].map(name => ({ name, values: getValues(`system.filesystem.${name}.utilization`) }));
+  const resources = FILESYSTEM_RESOURCES.map(resource =>
+    ({ ...resource, values: getValues(`system.filesystem.${resource.name}.utilization`) }));
   const faults = FILESYSTEM_FAULTS.map(([name, label]) => ({ label, values: getValues(name) }));
   const missing = findSeries(index, 'system.filesystem.missing').filter(metric => metric.value).map(metric => ({ ...metric, value: null }));
   return [...findSeries(index, 'system.filesystem.utilization'), ...missing].map(({ attributes, value: space }) => {
-    const fuller = resources.map(({ name, values }) => ({ name, share: values.get(attributes.mountpoint) ?? 0 }))
-      .find(({ share }) => space !== null && Math.round(share * 100) > Math.round(space * 100));
+    const fuller = resources.map(resource => ({ ...resource, share: resource.values.get(attributes.mountpoint) ?? 0 }))
+      .find(({ share, minPercent }) => space !== null && Math.round(share * 100) > Math.max(minPercent, Math.round(space * 100)));
     return {
       attributes,
       used: fuller?.share ?? space,
