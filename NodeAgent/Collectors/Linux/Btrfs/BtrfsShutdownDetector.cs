@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
 
 /// <summary>
-/// Detects that btrfs has shut down, which Linux 6.19 and later do on request or when too many disks are lost. The file system then fails
-/// all reads and writes, but sysfs, statvfs(3) and the mount options do not change.
+/// Detects a btrfs shutdown. On Linux 6.19 and later, a file system shuts down on request or when it loses too many disks. All reads and
+/// writes then fail, but sysfs, statvfs(3) and the mount options do not change.
 /// </summary>
 internal sealed class BtrfsShutdownDetector
 {
