@@ -1,5 +1,5 @@
 // Alert table cells shared by the alerts, node and check pages.
-import { findAll, h, setText } from '../lib/dom.js';
+import { findAll, h, renderMessage, setText } from '../lib/dom.js';
 import { liveEvents } from '../lib/live.js';
 import { showErrorToast } from '../lib/notices.js';
 import { SEVERITIES } from '../lib/states.js';
@@ -92,12 +92,12 @@ export function renderSummary(alert) {
     ...alert.actions.map(action => action.text),
   ];
   return [
-    getSummary({ ...alert, text: problemText || alert.text }),
+    ...renderMessage(getSummary({ ...alert, text: problemText || alert.text })),
     ...badges.filter(Boolean).flatMap(text => [' ', h('span', { class: 'badge' }, text)]),
     ...renderChangesButton(alert),
     ' ',
     isKubernetesAlert(alert) ? '' : renderLogsLink(alert),
-    ...notes.filter(Boolean).map(note => h('span', { class: 'sub' }, note)),
+    ...notes.filter(Boolean).map(note => h('span', { class: 'sub' }, renderMessage(String(note)))),
   ];
 }
 

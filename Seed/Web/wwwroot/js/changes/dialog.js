@@ -1,5 +1,5 @@
 import { getErrorMessage } from '../lib/api.js';
-import { h, svg } from '../lib/dom.js';
+import { h, renderMessage, svg } from '../lib/dom.js';
 import { openDialog } from '../lib/form.js';
 import { SECOND, formatDateTime, formatDuration, formatTime } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
@@ -90,14 +90,14 @@ function renderEvents(events) {
   return events.filter(event => collapsed.indexOf(event) <= 0).map(event => renderEvent(event.time, event === collapsed[0]
     ? h('details', {}, h('summary', {}, `${collapsed.length} package changes`),
       h('ul', { class: 'stack tight' }, collapsed.map(({ time, text }) => renderEvent(time, text))))
-    : event.text));
+    : h('span', {}, renderMessage(event.text))));
 }
 
 /** @param {Changes} changes */
 function renderChanges(changes) {
   return h('div', { class: 'stack' },
     h('p', { class: 'quiet' }, `${changes.node}, ${formatDateTime(changes.from, true)} – ${formatTime(changes.to)}`),
-    h('ul', { class: 'stack tight summary' }, changes.summary.map(line => h('li', {}, line))),
+    h('ul', { class: 'stack tight summary' }, changes.summary.map(line => h('li', {}, renderMessage(line)))),
     changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, note))),
     renderSection('Top consumers', changes.consumers.filter(line => !changes.summary.includes(line)).map(line => h('li', {}, line))),
     renderSection('Events', renderEvents(changes.events)),

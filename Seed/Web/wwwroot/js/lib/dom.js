@@ -70,6 +70,16 @@ export function svg(tag, attributes = {}, ...children) {
   return populate(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
 }
 
+/**
+ * Renders a message from the seed, in which backticks delimit commands. Backticks inside a word, as in `db`.`table`, remain text.
+ * @param {string} text
+ * @returns {(string | HTMLElement)[]}
+ */
+export function renderMessage(text) {
+  const parts = text.split(/(?<=^|[\s(])`([^`\n]+)`(?=[.,;:)]*(?:\s|$))/);
+  return parts.map((part, index) => index % 2 === 0 ? part : h('code', {}, part));
+}
+
 /** @param {string} name A symbol in layout.html, without the `i-` prefix. */
 export function icon(name) {
   return svg('svg', { class: 'icon', 'aria-hidden': 'true' }, svg('use', { href: `#i-${name}` }));

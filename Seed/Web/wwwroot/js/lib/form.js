@@ -1,7 +1,7 @@
 import { ApiError, getErrorMessage } from './api.js';
-import { find, findAll, h } from './dom.js';
+import { find, findAll, h, renderMessage } from './dom.js';
 import { FieldError } from './fields.js';
-import { renderSessionExpired } from './notices.js';
+import { renderNoticeContent, renderSessionExpired } from './notices.js';
 
 /** @typedef {import('./dom.js').Child} Child */
 
@@ -40,7 +40,7 @@ export function clearFormErrors(form) {
  */
 export function showFormNotice(form, tone, ...content) {
   form.querySelector('.form-notice')?.remove();
-  const notice = h('div', { class: `form-notice notice ${tone}`, role: 'alert' }, content);
+  const notice = h('div', { class: `form-notice notice ${tone}`, role: 'alert' }, content.map(renderNoticeContent));
   (findAll('.body', form).at(-1) ?? form).append(notice);
   notice.scrollIntoView({ block: 'nearest' });
 }
@@ -81,7 +81,7 @@ export function showFormError(form, error, { focus = true } = {}) {
     .replace(/cannot be <secret> (because .*); send the actual value$/, 'must be entered again $1')
     .split(' ');
   const isPath = subject.replaceAll('"', '') === control.name || subject.replace(/\[(\d+)]/g, '.$1').endsWith(`.${control.name}`);
-  message.textContent = [isPath ? control.labels?.[0]?.textContent ?? subject : subject, ...rest].join(' ');
+  message.replaceChildren(...renderMessage([isPath ? control.labels?.[0]?.textContent ?? subject : subject, ...rest].join(' ')));
   message.hidden = false;
   control.setAttribute('aria-invalid', 'true');
   control.closest('details')?.setAttribute('open', '');
@@ -149,7 +149,7 @@ export function bindForm(form, submit, onSaved) {
 export function openDialog({ title, content, submit, submitLabel = 'Save', actions, wide = false }) {
   const titleId = `dialog-title-${nextDialogId++}`;
   const form = h('form', { method: 'dialog' },
-    h('header', {}, h('h2', { id: titleId }, title)),
+    h('header', {}, h('h2', { id: titleId }, renderMessage(title))),
     h('div', { class: 'body stack' }, content));
   const dialog = h('dialog', { class: wide && 'wide', 'aria-labelledby': titleId }, form);
   form.append(h('footer', {},

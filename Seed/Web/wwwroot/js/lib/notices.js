@@ -1,5 +1,5 @@
 import { getErrorMessage } from './api.js';
-import { find, h } from './dom.js';
+import { find, h, renderMessage } from './dom.js';
 
 const TOAST_DURATION_MS = 8000;
 
@@ -27,7 +27,7 @@ export function showToast(text, options = {}) {
 function createToast(text, { tone = 'ok', undo }) {
   const dismiss = () => toast.remove();
   const toast = h('div', { class: `notice ${tone}` },
-    h('span', { class: 'grow' }, text),
+    h('span', { class: 'grow' }, renderMessage(text)),
     undo && h('button', { class: 'btn sm', onclick: () => undo().then(dismiss, showErrorToast) }, 'Undo'),
     h('button', { class: 'btn sm ghost', onclick: dismiss }, 'Dismiss'));
   find('#toasts').append(toast);
@@ -60,7 +60,7 @@ export function showErrorToast(error) {
  */
 export function showPageNotice(key, content, tone = 'crit') {
   const previous = pageNotices.get(key);
-  const notice = content === null ? null : h('div', { class: `notice ${tone}`, role: 'alert' }, content);
+  const notice = content === null ? null : h('div', { class: `notice ${tone}`, role: 'alert' }, renderNoticeContent(content));
   if (notice && previous?.isEqualNode(notice)) {
     return;
   }
@@ -70,6 +70,14 @@ export function showPageNotice(key, content, tone = 'crit') {
     pageNotices.set(key, notice);
     find('main').prepend(notice);
   }
+}
+
+/**
+ * Wraps text in one element, because a notice is a flex container.
+ * @param {import('./dom.js').Child} content
+ */
+export function renderNoticeContent(content) {
+  return typeof content === 'string' ? h('span', {}, renderMessage(content)) : content;
 }
 
 /** The sign-in link opens in a new tab to preserve unsaved changes on this page. */

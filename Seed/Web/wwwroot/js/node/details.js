@@ -1,6 +1,6 @@
 // The header and the tables of the node page.
 import { withQuery } from '../lib/api.js';
-import { find, findAll, h, setText } from '../lib/dom.js';
+import { find, findAll, h, renderMessage, setText } from '../lib/dom.js';
 import { formatPercent, formatSize, getFormatter, pluralize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
 import { STATES, formatCurrentReason, isReporting, renderStatus } from '../lib/states.js';
@@ -68,8 +68,8 @@ export function renderHeader(node) {
   setText(notice, `${label} since ${formatDateTime(node.since)}: ${formatCurrentReason(node.reason)}`);
 
   const messages = [
-    ...node.collector_errors.map(text => h('div', {}, h('b', {}, 'Collector error: '), text)),
-    ...node.collector_warnings.map(text => h('div', {}, h('b', {}, 'Warning: '), text)),
+    ...node.collector_errors.map(text => h('div', {}, h('b', {}, 'Collector error: '), renderMessage(text))),
+    ...node.collector_warnings.map(text => h('div', {}, h('b', {}, 'Warning: '), renderMessage(text))),
   ];
   find('#collector-messages').hidden = messages.length === 0;
   updateChildren(find('#collector-messages > div'), messages);

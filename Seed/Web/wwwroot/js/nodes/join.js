@@ -2,7 +2,7 @@
 import { post } from '../lib/api.js';
 import { deleteEntry, isEnabled, listEntries, putEntry } from '../lib/config.js';
 import { renderCopyable } from '../lib/copy.js';
-import { h, setText } from '../lib/dom.js';
+import { h, renderMessage, setText } from '../lib/dom.js';
 import { readFields, renderField } from '../lib/fields.js';
 import { openDialog, runFormAction } from '../lib/form.js';
 import { getPageUrl } from '../lib/url.js';
@@ -87,7 +87,7 @@ export function createJoinPanel(fleet) {
     renderCommand();
     output.replaceChildren(
       commandBox,
-      ...notices.map(notice => h('p', { class: 'notice warn' }, notice[0].toUpperCase() + notice.slice(1))),
+      ...notices.map(notice => h('p', { class: 'notice warn' }, h('span', {}, renderMessage(notice[0].toUpperCase() + notice.slice(1))))),
       h('div', { class: 'row' }, status,
         h('span', { class: 'hint end' }, `Single use, expires in ${LIFETIMES[lifetime.selectedIndex][1]}`)));
     output.hidden = false;

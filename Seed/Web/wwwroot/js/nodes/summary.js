@@ -1,5 +1,5 @@
 // The heading, the problems and the statistics above the node list.
-import { find, h, setText } from '../lib/dom.js';
+import { find, h, renderMessage, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatSize, pluralize } from '../lib/format.js';
 import { SEVERITIES, STATES, isReporting } from '../lib/states.js';
 import { formatDateTime } from '../lib/time.js';
@@ -28,7 +28,7 @@ function renderProblem({ kind, severity, cause, names, count, since, text, ackno
   return h('li', {},
     h('span', { class: `status ${note ? 'off' : SEVERITIES[severity].tone}` }, cause),
     h('a', { href }, names.join(', '), count > names.length ? ` and ${count - names.length} more` : ''),
-    h('span', { class: 'grow' }, text),
+    h('span', { class: 'grow' }, renderMessage(text)),
     h('span', { class: 'quiet p2' }, note || `since ${formatDateTime(since)}`));
 }
 

@@ -1,6 +1,6 @@
 import { STATUSES } from '../checks/model.js';
 import { EventLog, summarizeOutages } from '../events/log.js';
-import { find, h, setText } from '../lib/dom.js';
+import { find, h, renderMessage, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createList, createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
@@ -45,9 +45,9 @@ function renderEvent(event) {
   return h('tr', {},
     h('td', { class: 'fit quiet' }, h('time', { datetime: time }, formatDateTime(time, true))),
     h('td', { class: 'wrap' }, to && !isFleet ? h('a', { class: 'name', href }, node) : node,
-      h('span', { class: 'sub only-narrow' }, reason)),
+      h('span', { class: 'sub only-narrow' }, renderMessage(reason))),
     h('td', { class: 'fit' }, to ? renderStatus(getStatus(event)) : h('span', { class: 'badge' }, 'Operator')),
-    h('td', { class: 'wrap p2' }, reason));
+    h('td', { class: 'wrap p2' }, renderMessage(reason)));
 }
 
 function render() {

@@ -1,4 +1,4 @@
-import { h } from '../lib/dom.js';
+import { h, renderMessage } from '../lib/dom.js';
 import { liveEvents } from '../lib/live.js';
 import { showErrorToast, showPageNotice } from '../lib/notices.js';
 
@@ -26,7 +26,7 @@ function renderRemedy(kind) {
 function renderNotice(warnings) {
   const content = new DocumentFragment();
   content.append(
-    h('div', { class: 'grow' }, ...warnings.map(({ text }) => h('div', {}, `${text[0].toUpperCase()}${text.slice(1)}.`))),
+    h('div', { class: 'grow' }, ...warnings.map(({ text }) => h('div', {}, renderMessage(`${text[0].toUpperCase()}${text.slice(1)}.`)))),
     renderRemedy(warnings[0].kind));
   return content;
 }
