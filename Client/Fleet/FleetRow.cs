@@ -7,9 +7,6 @@ internal sealed class FleetRow(string id)
 {
     public const string RetiringState = "retiring";
 
-    /// <summary>Follows a percentage of inodes in columns that are too narrow for the word.</summary>
-    public const char InodeSuffix = 'i';
-
     private static readonly NodeIdentity EmptyIdentity = new();
     private static readonly NodeStanding EmptyStatus = new();
 
@@ -69,16 +66,18 @@ internal sealed class FleetRow(string id)
     /// <summary>Gets whether the agent runs with <c>host-metrics = off</c>, as the Kubernetes reader does.</summary>
     public bool AreHostMetricsDisabled => Identity is { Cores: 0, IsDevice: false };
 
-    /// <summary>Returns the value that lists show for a column. The disk column shows inodes if they are the fuller measure.</summary>
+    /// <summary>Returns the value that lists show for a column. The disk column shows the fullest resource.</summary>
     public static double GetValue(SummaryColumn column, NodeVitals vitals) =>
-        ReferenceEquals(column, SummaryColumn.Disk) && vitals.Inodes > vitals.Disk ? vitals.Inodes : column.Get(vitals);
+        ReferenceEquals(column, SummaryColumn.Disk) && DiskResource.FindFullest(vitals) is { } resource
+            ? resource.GetUtilization(vitals)
+            : column.Get(vitals);
 
     /// <summary>Returns the value that lists show for a summary column, or NaN if the value is unknown.</summary>
     public double GetValue(SummaryColumn column) => HasCurrentMetrics ? GetValue(column, Metrics) : double.NaN;
 
-    /// <summary>Returns whether a column shows the share of inodes, and that of space would be a different whole percentage.</summary>
-    public bool ShowsInodes(SummaryColumn column) => ReferenceEquals(column, SummaryColumn.Disk) && HasCurrentMetrics
-        && Math.Round(Metrics.Inodes * 100.0) > Math.Round(Metrics.Disk * 100.0);
+    /// <summary>Returns the resource that a column shows instead of disk space, or null if there is none.</summary>
+    public DiskResource? GetDiskResource(SummaryColumn column) =>
+        ReferenceEquals(column, SummaryColumn.Disk) && HasCurrentMetrics ? DiskResource.FindFullest(Metrics) : null;
 
     /// <summary>Returns the value of the column's own metric, or NaN if the value is unknown.</summary>
     public double GetMetricValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Metrics) : double.NaN;
@@ -123,6 +122,7 @@ internal sealed class FleetRow(string id)
         Metrics.Swap = vitals.Swap;
         Metrics.Disk = vitals.Disk;
         Metrics.Inodes = vitals.Inodes;
+        Metrics.DiskMetadata = vitals.DiskMetadata;
         Metrics.RxBytesPerS = vitals.RxBytesPerS;
         Metrics.TxBytesPerS = vitals.TxBytesPerS;
         Metrics.ReadBytesPerS = vitals.ReadBytesPerS;

@@ -39,9 +39,12 @@ internal static class ReportTableWriter
         }
 
         Write(context, headers, rows, firstNumericColumn: 3, lastNumericColumn: 3 + columns.Count);
-        if (fleet.Rows.Any(row => row.ShowsInodes(SummaryColumn.Disk) && filter?.Matches(row) != false))
+        foreach (var resource in DiskResource.All)
         {
-            context.Out.WriteLine($"{FleetRow.InodeSuffix}: DISK shows inode usage, which is higher than space usage");
+            if (fleet.Rows.Any(row => row.GetDiskResource(SummaryColumn.Disk) == resource && filter?.Matches(row) != false))
+            {
+                context.Out.WriteLine($"{resource.Suffix}: DISK shows {resource.Description}, which is higher than space usage");
+            }
         }
 
         WriteAvailabilityFootnote(context, fleet.Rows.Where((filter ?? NodeFilter.None).Matches).Select(row => row.Status));
@@ -158,7 +161,7 @@ internal static class ReportTableWriter
     private static string FormatValue(FleetRow row, SummaryColumn column, char[] buffer)
     {
         var text = Quantity.Summary(row.GetValue(column), column.Unit, buffer).ToString();
-        return row.ShowsInodes(column) ? text + FleetRow.InodeSuffix : text;
+        return text + row.GetDiskResource(column)?.Suffix;
     }
 
     /// <summary>Formats the status and roles of an Akka cluster member, for example <c>up agent</c>.</summary>

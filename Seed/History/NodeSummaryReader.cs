@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.History.Archive;
 
 namespace ClusterMonitor.Seed.History;
@@ -15,6 +16,7 @@ internal sealed class NodeSummaryReader
     private readonly int[][] _sourceColumns;
     private readonly int[] _cpuColumns;
     private readonly int[] _inodeColumns;
+    private readonly int[] _metadataColumns;
     private readonly int[] _allColumns;
     private readonly int[] _containerColumns;
     private readonly int _applicationCount;
@@ -24,12 +26,12 @@ internal sealed class NodeSummaryReader
         _schema = schema;
         _sourceColumns = [.. SummaryColumn.All.Select(c => c.ColumnsOf(schema))];
         _cpuColumns = SummaryColumn.Cpu.ColumnsOf(schema);
-        var inodes = SummaryColumn.Disk with { Metric = "system.filesystem.inodes.utilization" };
-        _inodeColumns = inodes.ColumnsOf(schema);
+        _inodeColumns = (SummaryColumn.Disk with { Metric = DiskResource.Inodes.Metric }).ColumnsOf(schema);
+        _metadataColumns = (SummaryColumn.Disk with { Metric = DiskResource.Metadata.Metric }).ColumnsOf(schema);
         _containerColumns = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
         _applicationCount = schema.Descriptors.Count(d => d.Name == "application.up");
         _allColumns = [.. _sourceColumns.SelectMany(c => c).SelectMany(c => new[] { c, schema.Rates.Of(c) }).Where(c => c >= 0)
-            .Concat(_inodeColumns).Distinct().Order()];
+            .Concat(_inodeColumns).Concat(_metadataColumns).Distinct().Order()];
     }
 
     public static NodeSummaryReader ForSchema(MetricSchema schema) => ReadersBySchema.GetValue(schema, s => new NodeSummaryReader(s));
@@ -44,6 +46,7 @@ internal sealed class NodeSummaryReader
             Containers = _containerColumns.Count(column => sample.Values[column] != MetricValue.Missing),
             Applications = _applicationCount,
             Inodes = Max(_inodeColumns, sample.Values) is > 0 and var inodes ? (float)inodes : 0,
+            DiskMetadata = Max(_metadataColumns, sample.Values) is > 0 and var metadata ? (float)metadata : 0,
         };
         for (var i = 0; i < _sourceColumns.Length; i++)
         {

@@ -168,10 +168,11 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
                 var isKnown = !freshness.IsStale && !double.IsNaN(value);
                 cell.DrawNumber(Quantity.Percent(value, cell.Buffer), isKnown ? cell.DefaultStyle : cell.MutedStyle);
             }
-            else if (row.ShowsInodes(column))
+            else if (row.GetDiskResource(column) is { } resource)
             {
                 var percent = Quantity.Percent(value, cell.Buffer);
-                var text = cell.Position.Width >= "inodes 100%".Length ? $"inodes {percent}" : $"{percent}{FleetRow.InodeSuffix}";
+                var isWide = cell.Position.Width >= resource.ShortName.Length + " 100%".Length;
+                var text = isWide ? $"{resource.ShortName} {percent}" : $"{percent}{resource.Suffix}";
                 cell.DrawNumber(text, cell.GetStyle(freshness.GetColor(cell.Theme.GetLevelColor(value), cell.Theme)));
             }
             else if (Unit == "1")

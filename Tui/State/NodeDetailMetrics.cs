@@ -14,10 +14,6 @@ internal sealed class NodeDetailMetrics
         ("system.filesystem.denied", "no access"),
     ];
 
-    // A file system can run out of these before it runs out of space. The metadata usage of btrfs includes a reserve, so it is higher
-    // than the space usage of any new file system.
-    private static readonly (string Name, double MinUtilization)[] FilesystemResources = [("inodes", 0), ("metadata", 0.5)];
-
     private readonly List<(MetricDescriptorProto Metric, double Value)> _values = [];
 
     public NodeDetailMetrics(NodeDetail detail)
@@ -210,12 +206,12 @@ internal sealed class NodeDetailMetrics
         {
             Fault = GetFilesystemFault(mount),
         };
-        foreach (var (resource, minUtilization) in FilesystemResources)
+        foreach (var resource in DiskResource.All)
         {
-            var utilization = Find($"system.filesystem.{resource}.utilization", ("mountpoint", mount));
-            if (Math.Round(utilization, 2) > Math.Max(minUtilization, Math.Round(usage.Utilization, 2)))
+            var utilization = Find(resource.Metric, ("mountpoint", mount));
+            if (resource.IsFuller(utilization, usage.Utilization))
             {
-                usage = usage with { Utilization = utilization, LimitedBy = resource };
+                usage = usage with { Utilization = utilization, LimitedBy = resource.Name };
             }
         }
 

@@ -183,7 +183,7 @@ internal sealed class ColumnarFleetSerializer
         new Column<double>("memory_bytes", r => r.Identity.MemoryBytes, WriteNumber),
         new Column<double>("maintenance_until", r => r.Status.MaintenanceUntilMs, WriteNumber),
         new Column<double>("booted", r => r.Identity.BootedMs, WriteNumber),
-        new Column<double>("disk_shows_inodes", r => r.ShowsInodes(SummaryColumn.Disk) ? 1 : 0, WriteNumber),
+        .. DiskResource.All.Select(CreateDiskResourceColumn),
         .. SummaryColumn.All.Where(IsInTable).Select(CreateNumericColumn),
     ];
 
@@ -192,6 +192,9 @@ internal sealed class ColumnarFleetSerializer
 
     private static IColumn CreateTextColumn(string key, Func<FleetRow, string> getValue) =>
         new Column<string>(key, getValue, (writer, text) => writer.WriteStringValue(text));
+
+    private static IColumn CreateDiskResourceColumn(DiskResource resource) =>
+        new Column<double>($"disk_shows_{resource.Name}", r => r.GetDiskResource(SummaryColumn.Disk) == resource ? 1 : 0, WriteNumber);
 
     private static IColumn CreateNumericColumn(SummaryColumn column) =>
         new Column<double>(column.JsonName, r => RoundForDisplay(r.GetValue(column), column.Unit), WriteNumber);

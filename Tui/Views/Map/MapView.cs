@@ -271,7 +271,7 @@ internal sealed class MapView : IView, IMetricView
         foreach (var metric in SummaryColumn.All)
         {
             var text = metric.Unit == "1" ? Quantity.Percent(row.GetValue(metric), buffer) : Quantity.Short(row.GetValue(metric), buffer);
-            var title = row.ShowsInodes(metric) ? "inodes used" : metric.Title;
+            var title = row.GetDiskResource(metric) is { } resource ? $"{resource.Name} used" : metric.Title;
             if (x + 3 + title.Length + text.Length > end)
             {
                 return;

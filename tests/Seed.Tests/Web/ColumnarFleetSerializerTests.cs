@@ -49,13 +49,16 @@ public sealed class ColumnarFleetSerializerTests
         Assert.Equal([-1, -1, -1, 17, -1], frame.GetProperty("load1").EnumerateArray().Take(5).Select(v => v.GetDouble()));
     }
 
-    [Fact]
-    public void Marks_a_disk_value_that_is_the_share_of_inodes()
+    [Theory]
+    [InlineData(0.99f, 0.6f, "disk_shows_inodes")]
+    [InlineData(0.6f, 0.99f, "disk_shows_metadata")]
+    public void Marks_a_disk_value_that_is_not_disk_space(float inodes, float metadata, string column)
     {
-        ApplyFrame([new FleetNode { NodeId = "n-1", Vitals = new NodeVitals(CreateVitals()) { Disk = 0.1f, Inodes = 0.99f } }]);
+        var vitals = new NodeVitals(CreateVitals()) { Disk = 0.1f, Inodes = inodes, DiskMetadata = metadata };
+        ApplyFrame([new FleetNode { NodeId = "n-1", Vitals = vitals }]);
 
         Assert.Equal("99", GetColumnValues(WriteFrame(0).Json, "disk")[1]);
-        Assert.Equal(["0", "1", "0"], GetColumnValues(WriteFrame(0).Json, "disk_shows_inodes").Take(3));
+        Assert.Equal(["0", "1", "0"], GetColumnValues(WriteFrame(0).Json, column).Take(3));
     }
 
     [Fact]

@@ -48,8 +48,14 @@ public sealed class FilesystemUsageTests
     }
 
     [Theory]
-    [InlineData(0.25f, 0.5)]
-    [InlineData(0.75f, 0.75)]
-    public void The_disk_column_shows_the_fuller_of_space_and_inodes(float inodes, double expected) =>
-        Assert.Equal(expected, FleetRow.GetValue(SummaryColumn.Disk, new NodeVitals { Disk = 0.5f, Inodes = inodes }));
+    [InlineData(0.125f, 0, 0.25)]
+    [InlineData(0.75f, 0.625f, 0.75)]
+    [InlineData(0.625f, 0.75f, 0.75)]
+    [InlineData(0, 0.375f, 0.25)]
+    public void The_disk_column_shows_the_fullest_resource(float inodes, float metadata, double expected)
+    {
+        var vitals = new NodeVitals { Disk = 0.25f, Inodes = inodes, DiskMetadata = metadata };
+
+        Assert.Equal(expected, FleetRow.GetValue(SummaryColumn.Disk, vitals));
+    }
 }

@@ -34,7 +34,8 @@ import { isReporting } from '../lib/states.js';
  * @property {number[]} maintenance_until
  * @property {number[]} cores
  * @property {number[]} memory_bytes
- * @property {number[]} disk_shows_inodes 1 if `disk` is the share of inodes in use, and 0 if it is that of space.
+ * @property {number[]} disk_shows_inodes 1 if `disk` is the share of inodes in use, and 0 otherwise.
+ * @property {number[]} disk_shows_metadata 1 if `disk` is the btrfs metadata usage, and 0 otherwise.
  * @property {(number | null)[]} day The availability in the last 24 hours, from 0 to 1.
  * @property {number[]} day_unobserved The share of the last 24 hours that was not observed.
  * @property {Record<string, string>[]} label_map
@@ -144,4 +145,16 @@ export function countStates(fleet) {
     counts[state] = (counts[state] ?? 0) + 1;
   }
   return counts;
+}
+
+/**
+ * Returns the resource that `disk` measures for a node, or null if it measures disk space.
+ * @param {Fleet} fleet
+ * @param {number} index
+ */
+export function getDiskResource(fleet, index) {
+  if (fleet.disk_shows_inodes[index]) {
+    return { name: 'inodes', description: 'inode usage' };
+  }
+  return fleet.disk_shows_metadata[index] ? { name: 'metadata', description: 'btrfs metadata usage' } : null;
 }

@@ -3,6 +3,7 @@ import { h, setText } from '../lib/dom.js';
 import { formatPercent } from '../lib/format.js';
 import { SEVERITIES, STATES, getUsageTone, isReporting } from '../lib/states.js';
 import { getPageUrl, getPinnedTime } from '../lib/url.js';
+import { getDiskResource } from './fleet.js';
 
 const MAX_NAMED_TILES = 300;
 
@@ -51,14 +52,14 @@ export function createNodeMap(container, fleet) {
     const percent = isReporting(state) ? fleet[metric][index] : null;
     const alert = fleet.alert[index]?.status === 'firing' ? fleet.alert[index] : null;
     const isInMaintenance = state === 'up' && fleet.maintenance_until[index] > fleet.time;
-    const showsInodes = metric === 'disk' && fleet.disk_shows_inodes[index];
-    const unit = showsInodes ? '% inodes' : '%';
+    const resource = metric === 'disk' ? getDiskResource(fleet, index) : null;
+    const unit = resource ? `% ${resource.name}` : '%';
     setText(value, isReporting(state) ? formatPercent(percent).replace('%', isDense ? '' : unit) : label);
     const markerTone = state !== 'up' ? tone : alert ? SEVERITIES[alert.severity].tone : isInMaintenance ? 'maint' : '';
     value.className = markerTone && `status ${markerTone}`;
     link.title = alert ? `${name}: ${alert.rule}` : isInMaintenance ? `${name}: in maintenance` : name;
-    if (showsInodes) {
-      link.title += ' (inode usage)';
+    if (resource) {
+      link.title += ` (${resource.description})`;
     }
     link.className = `tile ${percent === null ? tone : `heat-${getHeatLevel(percent)}`}`;
   }

@@ -5,7 +5,7 @@ import { SEVERITIES, STATES, formatCurrentReason, getUsageTone, isReporting, ren
 import { formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { getLabelTerm } from './filter.js';
-import { getCpuHistory } from './fleet.js';
+import { getCpuHistory, getDiskResource } from './fleet.js';
 import { createSparkline } from './sparkline.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -72,8 +72,8 @@ export function createNodeRow(name, marked) {
   const sparkline = createSparkline();
   const createMeter = () => h('meter', { max: 100, 'aria-hidden': 'true' });
   const [cpu, memory, disk] = [sparkline.element, createMeter(), createMeter()].map(createGauge);
-  const inodes = h('small', { class: 'inodes quiet', title: 'Inode usage is higher than space usage' }, 'inodes');
-  disk.element.append(inodes);
+  const diskLabel = h('small', { class: 'disk-resource quiet', title: 'Shown because it is higher than disk space usage' });
+  disk.element.append(diskLabel);
   const numbers = Array.from({ length: 4 }, () => h('td', { class: 'num p3' }));
   const labels = h('td', { class: 'labels p2' });
   const element = h('tr', {},
@@ -130,7 +130,9 @@ export function createNodeRow(name, marked) {
     cpu.update(fleet.cpu[index]);
     memory.update(fleet.mem[index]);
     disk.update(fleet.disk[index]);
-    inodes.hidden = !fleet.disk_shows_inodes[index];
+    const diskResource = getDiskResource(fleet, index);
+    diskLabel.hidden = !diskResource;
+    setText(diskLabel, diskResource?.name ?? '');
     sparkline.update(getCpuHistory(fleet, [index]));
     const booted = fleet.booted[index];
     [
