@@ -3,7 +3,8 @@
 
 usage: sudo unshare --mount tests/btrfs.py AGENT
 
-Requires btrfs-progs, loop devices and a kernel with btrfs. The shutdown test requires a kernel that supports the shutdown ioctl.
+Requires btrfs-progs, systemd-socket-activate, loop devices and a kernel with btrfs. The hang test requires Linux 6.17, and the shutdown
+test requires a kernel that supports the shutdown ioctl.
 """
 
 import contextlib
@@ -35,16 +36,27 @@ def run(*command: str | Path) -> str:
 
 
 def sample() -> subprocess.CompletedProcess[str]:
-    command = ["setpriv", "--bounding-set=-all", "--inh-caps=-all", sys.argv[1], "sample", "--json"]
+    # Results from the helper arrive after the first sample.
+    command = ["setpriv", "--bounding-set=-all", "--inh-caps=-all", sys.argv[1], "sample", "--json", "--count", "4"]
     return subprocess.run(command, check=True, text=True, capture_output=True)
+
+
+def start_helper(cleanup: contextlib.ExitStack) -> None:
+    """Serves the helper socket in a private /run."""
+    run("mount", "-t", "tmpfs", "tmpfs", "/run")
+    cleanup.callback(run, "umount", "--lazy", "/run")
+    options = ["--listen", "/run/clustermonitor-helper", "--accept", "--inetd", "--setenv", "DOTNET_ROOT"]
+    process = subprocess.Popen(["systemd-socket-activate", *options, sys.argv[1], "helper"], stderr=subprocess.DEVNULL)
+    cleanup.enter_context(process)
+    cleanup.callback(process.terminate)
 
 
 class FileSystem:
     """A btrfs file system on loop devices of 300 MiB."""
 
-    def __init__(self, cleanup: contextlib.ExitStack, device_count: int, options: list[str]) -> None:
+    def __init__(self, cleanup: contextlib.ExitStack, device_count: int, options: list[str], parent: Path | None = None) -> None:
         self.cleanup = cleanup
-        self.folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
+        self.folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory(dir=parent)))
         self.path = self.folder / "mount"
         self.images: dict[str, Path] = {}
         devices = [self.attach_device() for _ in range(device_count)]
@@ -60,6 +72,10 @@ class FileSystem:
         self.cleanup.callback(run, "losetup", "--detach", device)
         self.images[device] = image
         return device
+
+    def deny_access(self) -> None:
+        os.chown(self.path, NOBODY, NOBODY)
+        self.path.chmod(0o700)
 
     def fill_metadata(self) -> None:
         """Allocates all space to data chunks, frees most of it inside them, and then creates files that are stored as metadata."""
@@ -77,14 +93,14 @@ class FileSystem:
         run("sync", "--file-system", self.path)
 
     def read(self, name: str) -> float | None:
-        metrics = json.loads(sample().stdout.splitlines()[0])["metrics"]
+        metrics = json.loads(sample().stdout.splitlines()[-1])["metrics"]
         (metric,) = [m for m in metrics if m["name"] == name and m["attributes"]["mountpoint"] == str(self.path)]
         value: float | None = metric.get("value")
         return value
 
-    def expect(self, description: str, name: str, condition: Callable[[float | None], bool]) -> None:
+    def expect(self, description: str, name: str, condition: Callable[[float | None], bool], timeout: int = 30) -> None:
         # The agent tests for a shutdown in the background, so a sample can be taken before the result is available.
-        deadline = time.monotonic() + 30
+        deadline = time.monotonic() + timeout
         while not condition(value := self.read(name)):
             if time.monotonic() > deadline:
                 sys.exit(f"FAIL  {description}: {name} is {value}")
@@ -112,8 +128,7 @@ def test_single_device(cleanup: contextlib.ExitStack) -> None:
     system = FileSystem(cleanup, 1, [])
     system.fill_metadata()
     system.expect("df reports free space", "system.filesystem.utilization", has_space)
-    os.chown(system.path, NOBODY, NOBODY)
-    system.path.chmod(0o700)
+    system.deny_access()
     system.expect("full metadata behind an unreadable mount point", METADATA, is_full)
 
     ((device, image),) = system.images.items()
@@ -133,11 +148,12 @@ def test_mirrored_metadata(cleanup: contextlib.ExitStack) -> None:
     run("btrfs", "device", "add", system.attach_device(), system.path)
     system.expect("two more devices help", METADATA, has_space)
     run("btrfs", "balance", "start", "-dusage=50", system.path)
-    os.chown(system.path, NOBODY, NOBODY)
-    system.path.chmod(0o700)
+    system.deny_access()
     system.expect("several devices behind an unreadable mount point are not measured", METADATA, lambda value: value is None)
-    if f"cannot read {system.path}" not in sample().stderr:
+    if f"btrfs on {system.path} (cannot measure" not in sample().stderr:
         sys.exit("FAIL  the agent does not report the unreadable mount point")
+    start_helper(cleanup)
+    system.expect("the helper measures them", METADATA, has_space)
 
 
 def test_degraded_mirror(cleanup: contextlib.ExitStack) -> None:
@@ -150,8 +166,24 @@ def test_degraded_mirror(cleanup: contextlib.ExitStack) -> None:
     system.expect("a degraded mirror can use the remaining device", METADATA, lambda value: value is not None and value < 0.1)
 
 
-def test_shutdown(cleanup: contextlib.ExitStack) -> None:
+def test_hung_disk(cleanup: contextlib.ExitStack) -> None:
+    backing = FileSystem(cleanup, 1, [])
+    system = FileSystem(cleanup, 2, [], backing.path)
+    with contextlib.ExitStack() as frozen:
+        run("fsfreeze", "--freeze", backing.path)
+        frozen.callback(run, "fsfreeze", "--unfreeze", backing.path)
+        (system.path / "file").touch()
+        system.expect("a hung commit is an error", ERROR, lambda value: value == 1, timeout=300)
+        system.expect("a hung disk does not block other measurements", METADATA, has_space)
+        backing.expect("a frozen file system is healthy", ERROR, lambda value: value == 0)
+    system.expect("the error ends with the commit", ERROR, lambda value: value == 0)
+
+
+def test_shutdown(cleanup: contextlib.ExitStack, is_denied: bool = False) -> None:
     system = FileSystem(cleanup, 1, [])
+    if is_denied:
+        system.deny_access()
+        start_helper(cleanup)
     system.expect("a new file system is healthy", ERROR, lambda value: value == 0)
     directory = os.open(system.path, os.O_RDONLY)
     cleanup.callback(os.close, directory)
@@ -165,7 +197,11 @@ def test_shutdown(cleanup: contextlib.ExitStack) -> None:
     system.expect("a shutdown is an error", ERROR, lambda value: value == 1)
 
 
+def test_unreadable_shutdown(cleanup: contextlib.ExitStack) -> None:
+    test_shutdown(cleanup, is_denied=True)
+
+
 if __name__ == "__main__":
-    for test in (test_single_device, test_mirrored_metadata, test_degraded_mirror, test_shutdown):
+    for test in (test_single_device, test_mirrored_metadata, test_degraded_mirror, test_hung_disk, test_shutdown, test_unreadable_shutdown):
         with contextlib.ExitStack() as stack:
             test(stack)

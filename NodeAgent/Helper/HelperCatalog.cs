@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Helper.Actions;
+using ClusterMonitor.NodeAgent.Helper.Btrfs;
 using ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 namespace ClusterMonitor.NodeAgent.Helper;
@@ -16,6 +17,7 @@ internal static class HelperCatalog
 
     public static ImmutableArray<HelperTask> CollectorTasks { get; } =
     [
+        new(ProbeBtrfsTask.Name, ProbeBtrfsTask.RunAsync) { Timeout = MaxActionDuration },
         new("containers", ListContainersTask.RunAsync),
         new("disks", ReadDiskHealthTask.RunAsync),
         new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),

@@ -15,24 +15,16 @@ internal sealed class HelperClient(string root, TimeProvider time)
 
     /// <summary>Runs a task and returns all response lines.</summary>
     /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
-    public async Task<IReadOnlyList<string>> RequestAsync(string task, params IEnumerable<string> arguments)
-    {
-        using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
-        var lines = new List<string>();
-        try
-        {
-            await foreach (var responseLine in StreamAsync(task, arguments, timeoutCts.Token).ConfigureAwait(false))
-            {
-                lines.Add(responseLine);
-            }
-        }
-        catch (OperationCanceledException e)
-        {
-            throw new IOException($"helper request timed out after {RequestTimeout.TotalSeconds}s", e);
-        }
+    public Task<IReadOnlyList<string>> RequestAsync(string task, params IEnumerable<string> arguments) =>
+        ReadResponseAsync(task, arguments, isInterruptible: true);
 
-        return lines;
-    }
+    /// <summary>
+    /// Runs a task that can block in the kernel after its first response line. The timeout applies only to that line, because a blocked
+    /// helper cannot be killed, and each retry would start another one.
+    /// </summary>
+    /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
+    public Task<IReadOnlyList<string>> RequestUninterruptibleAsync(string task, IEnumerable<string> arguments) =>
+        ReadResponseAsync(task, arguments, isInterruptible: false);
 
     /// <summary>Runs a task and returns the response lines as they arrive.</summary>
     /// <param name="cancellationToken">Closes the connection, which cancels the task and its child processes.</param>
@@ -66,6 +58,29 @@ internal sealed class HelperClient(string root, TimeProvider time)
         }
 
         throw new IOException("the helper response was truncated; run `journalctl -u 'clustermonitor-helper@*'` on the node for details");
+    }
+
+    private async Task<IReadOnlyList<string>> ReadResponseAsync(string task, IEnumerable<string> arguments, bool isInterruptible)
+    {
+        using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
+        var lines = new List<string>();
+        try
+        {
+            await foreach (var responseLine in StreamAsync(task, arguments, timeoutCts.Token).ConfigureAwait(false))
+            {
+                lines.Add(responseLine);
+                if (!isInterruptible)
+                {
+                    timeoutCts.CancelAfter(Timeout.InfiniteTimeSpan);
+                }
+            }
+        }
+        catch (OperationCanceledException e)
+        {
+            throw new IOException($"helper request timed out after {RequestTimeout.TotalSeconds}s", e);
+        }
+
+        return lines;
     }
 }
 

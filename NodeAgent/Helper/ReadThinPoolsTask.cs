@@ -1,15 +1,20 @@
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>Writes the status line of each device-mapper thin pool, as printed by dmsetup(8).</summary>
+/// <summary>
+/// Writes a line for each device-mapper thin pool: either "NAME: STATUS", as printed by dmsetup(8), or "NAME: unknown REASON".
+/// </summary>
 internal static class ReadThinPoolsTask
 {
     public const string Name = "thin-pools";
+    public const string UnknownStatus = "unknown";
 
-    // Both attempts must finish within the time limit of the task.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(25);
 
-    // Without --noflush, the kernel commits the metadata of each pool first.
-    private static readonly string[] Arguments = ["status", "--target", "thin-pool", "--noflush"];
+    // Unlike the status, the table is available while the metadata device of a pool hangs.
+    private static readonly string[] ListArguments = ["table", "--target", "thin-pool"];
+
+    // Without --noflush, the kernel commits the metadata of the pool first.
+    private static readonly string[] StatusArguments = ["status", "--noflush", "--"];
 
     public static async Task RunAsync(HelperRequest request)
     {
@@ -18,27 +23,36 @@ internal static class ReadThinPoolsTask
             return;
         }
 
-        // While the metadata device of a pool hangs, dmsetup cannot be killed, so each request would leave another process behind.
-        if (dmsetup.IsRunning(Arguments))
+        var pools = await ListPoolsAsync(dmsetup, request.CancellationToken).ConfigureAwait(false);
+        var results = await PoolCommandRunner.RunAsync(dmsetup, StatusArguments, pools, request).ConfigureAwait(false);
+        if (results.Values.Any(result => result.Error is not null))
         {
-            throw new IOException("dmsetup status is blocked; check the disks of the thin pools");
+            // A pool may have been deactivated since it was listed.
+            pools = [.. pools.Intersect(await ListPoolsAsync(dmsetup, request.CancellationToken).ConfigureAwait(false))];
         }
 
+        foreach (var pool in pools)
+        {
+            var status = results[pool].Error is { } error ? $"{UnknownStatus} {error}" : results[pool].Output.Trim();
+            await request.WriteLineAsync($"{pool}: {status}").ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<List<string>> ListPoolsAsync(SystemTool dmsetup, CancellationToken cancellationToken)
+    {
         // dmsetup fails if any device is removed while it runs.
-        var (exitCode, output) = await dmsetup.RunAsync(Arguments, Timeout, request.CancellationToken).ConfigureAwait(false);
+        var (exitCode, output) = await dmsetup.RunAsync(ListArguments, ListTimeout, cancellationToken).ConfigureAwait(false);
         if (exitCode != 0)
         {
-            (exitCode, output) = await dmsetup.RunAsync(Arguments, Timeout, request.CancellationToken).ConfigureAwait(false);
+            (exitCode, output) = await dmsetup.RunAsync(ListArguments, ListTimeout, cancellationToken).ConfigureAwait(false);
         }
 
         if (exitCode != 0)
         {
-            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"dmsetup status exited with code {exitCode}"));
+            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"dmsetup table exited with code {exitCode}"));
         }
 
-        foreach (var line in output.Split('\n').Where(line => line.Contains(" thin-pool ", StringComparison.Ordinal)))
-        {
-            await request.WriteLineAsync(line).ConfigureAwait(false);
-        }
+        var lines = output.Split('\n').Where(line => line.Contains(" thin-pool ", StringComparison.Ordinal));
+        return [.. lines.Select(line => line.Split(": ")[0])];
     }
 }

@@ -5,8 +5,12 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// <summary>Writes the error counts and the usage of each ZFS pool as JSON lines (see <see cref="ZfsPoolStatus"/>).</summary>
 internal static class ReadZfsPoolsTask
 {
-    // Both commands must finish within the time limit of the task.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
+    // -p prints exact counts. JSON output is not used because it requires OpenZFS 2.3.
+    private static readonly string[] StatusArguments = ["status", "-p"];
+
+    // The usage of the root dataset includes snapshots, volumes and reservations. The size in zpool list also counts parity, special
+    // vdevs and reserved space, so writes can fail long before it is used up.
+    private static readonly string[] UsageArguments = ["list", "-H", "-p", "-o", "used,available"];
 
     public static async Task RunAsync(HelperRequest request)
     {
@@ -16,20 +20,18 @@ internal static class ReadZfsPoolsTask
             return;
         }
 
-        // -p prints exact counts. JSON output is not used because it requires OpenZFS 2.3.
-        var (exitCode, output) = await zpool.RunAsync(["status", "-p", .. names], Timeout, request.CancellationToken).ConfigureAwait(false);
-        var pools = Parse(output);
-        if (exitCode != 0 && pools.Count == 0)
+        var zfs = SystemTool.Find(request.Root, "zfs") ?? throw new IOException("the zfs command is not installed");
+        var statuses = await PoolCommandRunner.RunAsync(zpool, StatusArguments, names, request).ConfigureAwait(false);
+        var usages = await PoolCommandRunner.RunAsync(zfs, UsageArguments, names, request).ConfigureAwait(false);
+        foreach (var name in names)
         {
-            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool status -p exited with code {exitCode}"));
-        }
+            var pool = ParseStatus(name, statuses[name].Output) with { Error = statuses[name].Error ?? usages[name].Error };
+            if (usages[name].Output.Trim().Split('\t') is [var used, var available])
+            {
+                pool = pool with { SizeBytes = ParseCount(used) + ParseCount(available), AllocatedBytes = ParseCount(used) };
+            }
 
-        var usageByPool = await ReadUsageAsync(request, names).ConfigureAwait(false);
-        foreach (var pool in pools)
-        {
-            var (size, allocated) = usageByPool.GetValueOrDefault(pool.Pool);
-            var status = pool with { SizeBytes = size, AllocatedBytes = allocated };
-            await request.WriteLineAsync(status.ToJson()).ConfigureAwait(false);
+            await request.WriteLineAsync(pool.ToJson()).ConfigureAwait(false);
         }
     }
 
@@ -52,66 +54,25 @@ internal static class ReadZfsPoolsTask
         return names;
     }
 
-    /// <summary>
-    /// Reads the usage of each root dataset, which includes snapshots, volumes and reservations. The size in zpool list also counts
-    /// parity, special vdevs and reserved space, so writes can fail long before it is used up.
-    /// </summary>
-    /// <remarks>A failure must not discard the error counts. The collector reports an error if an available pool has no size.</remarks>
-    private static async Task<Dictionary<string, (long Size, long Allocated)>> ReadUsageAsync(HelperRequest request, List<string> names)
+    /// <summary>Parses the "NAME STATE READ WRITE CKSUM" line of each vdev, and the "errors: N data errors" line.</summary>
+    private static ZfsPoolStatus ParseStatus(string name, string output)
     {
-        if (SystemTool.Find(request.Root, "zfs") is not { } zfs)
-        {
-            return [];
-        }
-
-        string[] arguments = ["list", "-H", "-p", "-o", "name,used,available", .. names];
-        string output;
-        try
-        {
-            (_, output) = await zfs.RunAsync(arguments, Timeout, request.CancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!request.CancellationToken.IsCancellationRequested)
-        {
-            return [];
-        }
-
-        var usageByPool = new Dictionary<string, (long Size, long Allocated)>(StringComparer.Ordinal);
-        foreach (var line in output.Split('\n'))
-        {
-            if (line.Split('\t') is [var name, var used, var available])
-            {
-                usageByPool[name] = (ParseCount(used) + ParseCount(available), ParseCount(used));
-            }
-        }
-
-        return usageByPool;
-    }
-
-    /// <summary>
-    /// Parses the "pool: NAME" lines, the "NAME STATE READ WRITE CKSUM" line of each vdev, and the "errors: N data errors" lines.
-    /// </summary>
-    private static List<ZfsPoolStatus> Parse(string output)
-    {
-        var pools = new List<ZfsPoolStatus>();
+        long? deviceErrors = null;
+        var dataErrors = 0L;
         foreach (var line in output.Split('\n'))
         {
             switch (line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
             {
-                case ["pool:", _, ..]:
-                    pools.Add(new ZfsPoolStatus(line.Split(':', 2)[1].Trim(), 0, 0));
+                case ["errors:", var count, "data", ..]:
+                    dataErrors = ParseCount(count);
                     break;
-                case ["errors:", var count, "data", ..] when pools.Count > 0:
-                    pools[^1] = pools[^1] with { DataErrors = ParseCount(count) };
-                    break;
-                case [_, "ONLINE" or "DEGRADED" or "FAULTED" or "OFFLINE" or "UNAVAIL" or "REMOVED", var read, var write, var checksum, ..]
-                    when pools.Count > 0:
-                    var errors = ParseCount(read) + ParseCount(write) + ParseCount(checksum);
-                    pools[^1] = pools[^1] with { DeviceErrors = pools[^1].DeviceErrors + errors };
+                case [_, "ONLINE" or "DEGRADED" or "FAULTED" or "OFFLINE" or "UNAVAIL" or "REMOVED", var read, var write, var checksum, ..]:
+                    deviceErrors = (deviceErrors ?? 0) + ParseCount(read) + ParseCount(write) + ParseCount(checksum);
                     break;
             }
         }
 
-        return pools;
+        return new ZfsPoolStatus(name, deviceErrors, dataErrors);
     }
 
     private static long ParseCount(string text) =>
@@ -119,15 +80,19 @@ internal static class ReadZfsPoolsTask
 }
 
 /// <param name="DeviceErrors">
-/// The total read, write and checksum errors of all vdevs since the pool was imported or cleared with <c>zpool clear</c>.
+/// The total read, write and checksum errors of all vdevs since the pool was imported or cleared with <c>zpool clear</c>, or null if
+/// they are unknown.
 /// </param>
 /// <param name="DataErrors">The number of blocks that could not be repaired.</param>
-internal sealed record ZfsPoolStatus(string Pool, long DeviceErrors, long DataErrors)
+internal sealed record ZfsPoolStatus(string Pool, long? DeviceErrors, long DataErrors)
 {
     /// <summary>Gets the usable size of the pool, or 0 if it is unknown.</summary>
     public long SizeBytes { get; init; }
 
     public long AllocatedBytes { get; init; }
+
+    /// <summary>Gets the reason why the error counts or the usage are unknown.</summary>
+    public string? Error { get; init; }
 
     /// <summary>While <c>zpool import</c> scans a pool, the kernel lists it under a name that starts with "$import".</summary>
     public static bool IsTemporary(string pool) => pool.StartsWith('$');
@@ -139,16 +104,18 @@ internal sealed record ZfsPoolStatus(string Pool, long DeviceErrors, long DataEr
         ["data"] = DataErrors,
         ["size"] = SizeBytes,
         ["allocated"] = AllocatedBytes,
+        ["error"] = Error,
     }.ToJsonString();
 
     /// <exception cref="System.Text.Json.JsonException">The JSON is malformed.</exception>
     public static ZfsPoolStatus Parse(string json)
     {
         var fields = JsonNode.Parse(json);
-        return new ZfsPoolStatus((string?)fields?["pool"] ?? "", (long?)fields?["device"] ?? 0, (long?)fields?["data"] ?? 0)
+        return new ZfsPoolStatus((string?)fields?["pool"] ?? "", (long?)fields?["device"], (long?)fields?["data"] ?? 0)
         {
             SizeBytes = (long?)fields?["size"] ?? 0,
             AllocatedBytes = (long?)fields?["allocated"] ?? 0,
+            Error = (string?)fields?["error"],
         };
     }
 }

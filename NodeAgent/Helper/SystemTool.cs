@@ -15,12 +15,9 @@ internal sealed record SystemTool(string Path)
             ? new SystemTool(path)
             : null;
 
-    /// <summary>Returns whether a process is running the program with the specified arguments.</summary>
-    public bool IsRunning(IEnumerable<string> arguments)
-    {
-        var commandLine = $"{string.Join('\0', [Path, .. arguments])}\0";
-        return Directory.EnumerateDirectories("/proc").Any(process => HasCommandLine(process, commandLine));
-    }
+    /// <summary>Returns the command lines of the processes that have the name of the program.</summary>
+    public List<string[]> GetRunningCommandLines() =>
+        [.. Directory.EnumerateDirectories("/proc").Select(ReadCommandLine).OfType<string[]>()];
 
     /// <summary>Runs the program in the C locale and returns its exit code and standard output.</summary>
     /// <exception cref="OperationCanceledException">The operation timed out or was canceled. The process is killed.</exception>
@@ -66,18 +63,18 @@ internal sealed record SystemTool(string Path)
         }
     }
 
-    private bool HasCommandLine(string processDirectory, string commandLine)
+    private string[]? ReadCommandLine(string processDirectory)
     {
         try
         {
             // The name is compared first, because reading the command line of an unrelated process can block.
-            return char.IsAsciiDigit(processDirectory[^1])
-                && File.ReadAllText($"{processDirectory}/comm").TrimEnd() == System.IO.Path.GetFileName(Path)
-                && File.ReadAllText($"{processDirectory}/cmdline").EndsWith(commandLine, StringComparison.Ordinal);
+            var isMatch = char.IsAsciiDigit(processDirectory[^1])
+                && File.ReadAllText($"{processDirectory}/comm").TrimEnd() == System.IO.Path.GetFileName(Path);
+            return isMatch ? File.ReadAllText($"{processDirectory}/cmdline").TrimEnd('\0').Split('\0') : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return false; // The process has exited or is hidden.
+            return null; // The process has exited or is hidden.
         }
     }
 

@@ -10,10 +10,11 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
     // The hw.status states that are displayed, in descending order of severity.
     private static readonly (string State, string Label, int Severity)[] ReportedStates =
     [
-        ("failed", "failed", 3), ("degraded", "degraded", 2), ("low", "low battery", 2), ("discharging", "on battery", 1),
+        ("failed", "failed", 3), ("filesystem_error", "file system error", 3), ("full", "full", 3),
+        ("degraded", "degraded", 2), ("low", "low battery", 2), ("discharging", "on battery", 1),
         ("uncorrectable", "uncorrectable errors", 3), ("overheated", "overheated", 3), ("corrupted", "corrupted", 2),
         ("errors", "errors", 2), ("down", "down", 2), ("no_lacp_partner", "no LACP partner", 2), ("slow", "slow", 2),
-        ("rebuilding", "rebuilding", 2),
+        ("rebuilding", "rebuilding", 2), ("unknown", "unknown", 1),
         ("no_toner", "no toner", 2), ("jammed", "paper jam", 2), ("service_requested", "needs service", 2), ("no_paper", "no paper", 1),
         ("door_open", "door open", 1), ("low_toner", "low toner", 1), ("disconnected", "unplugged", 0),
     ];

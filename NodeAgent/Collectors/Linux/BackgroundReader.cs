@@ -40,6 +40,9 @@ internal sealed class BackgroundReader<T>(string threadName, Func<T?> read, int 
         return result is not null && tick - result.Tick < maxAgeTicks ? result.Value : default;
     }
 
+    /// <summary>Returns the number of ticks for which the current read has been running, or 0 if there is none.</summary>
+    public long GetRunningTicks(long tick) => Volatile.Read(ref _isReading) ? tick - _lastReadTick : 0;
+
     // Exceptions are captured and rethrown to the collector, because an unhandled exception on this thread would terminate the agent.
     private void Read(long tick)
     {

@@ -1,10 +1,11 @@
 using System.Runtime.InteropServices;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Collects the usage and state of the file systems selected by <see cref="MountTable"/>. See statvfs(3).</summary>
-internal sealed class FilesystemCollector(string root) : ICollector
+internal sealed class FilesystemCollector(string root, HelperClient helper) : ICollector
 {
     private const int UsageSeriesCount = 8;
     private const int ErrorColumn = UsageSeriesCount;
@@ -29,11 +30,11 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     private readonly KernelFile _file = new($"{root}/proc/self/mountinfo");
     private readonly ReadOnlyDetector _readOnlyDetector = new(root);
-    private readonly bool _canBtrfsShutDown = KernelRelease.ReadRunning(root)?.IsAtLeast(6, 19) ?? false;
+    private readonly BtrfsProbe _btrfsProbe = new(root, helper);
     private byte[] _mountInfo = [];
     private List<Mount> _mounts = [];
     private List<BackgroundQuery?> _backgroundQueries = [];
-    private List<BtrfsShutdownDetector?> _shutdownDetectors = [];
+    private List<BtrfsMonitor?> _btrfsMonitors = [];
     private Dictionary<string, bool>? _allMountpoints;
     private bool[] _isDenied = [];
     private ulong?[] _ids = [];
@@ -53,6 +54,22 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     /// <summary>Returns whether the agent cannot enter a parent directory of the mount with the specified index.</summary>
     public bool IsDenied(int index) => _isDenied[index];
+
+    /// <summary>Returns the monitor of the mount with the specified index, or null if it is not an accessible btrfs mount.</summary>
+    public BtrfsMonitor? GetBtrfsMonitor(int index) => _isDenied[index] ? null : _btrfsMonitors[index];
+
+    /// <summary>Returns the health of a btrfs file system, or null if it is not monitored. An aborted transaction is a failure.</summary>
+    /// <param name="directory">The directory of the file system in /sys/fs/btrfs.</param>
+    public BtrfsHealth? GetBtrfsHealth(string directory)
+    {
+        var index = _btrfsMonitors.FindIndex(monitor => monitor?.SysfsDirectory == directory);
+        if (index < 0)
+        {
+            return null;
+        }
+
+        return _values[(index * SeriesPerMount) + ForcedReadOnlyColumn] == 1 ? BtrfsHealth.Failed : GetBtrfsMonitor(index)?.Health;
+    }
 
     /// <summary>
     /// Writes the used, available, reserved and total bytes, the utilization as computed by df(1), the used and free inodes, and the share
@@ -96,7 +113,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
             // After an unmount, the path belongs to the parent file system until the mount table is read again.
             _ids[m] ??= result.Size.Blocks > 0 ? result.Size.Id : null;
             WriteUsage((_ids[m] ?? result.Size.Id) == result.Size.Id ? result.Size : default, destination[..UsageSeriesCount]);
-            destination[ErrorColumn] = _shutdownDetectors[m]?.IsShutDown(tick.Number) == true ? 1 : result.Error;
+            destination[ErrorColumn] = result.Error == 0 && _btrfsMonitors[m] is { } btrfs ? ReadError(btrfs, tick.Number) : result.Error;
             _isDenied[m] = result.IsDenied;
             if (hasChanged || tick.Number % StateRefreshIntervalTicks == 0)
             {
@@ -110,6 +127,17 @@ internal sealed class FilesystemCollector(string root) : ICollector
     public void Write(Span<long> values) => _values.CopyTo(values);
 
     public void Dispose() => _file.Dispose();
+
+    private static long ReadError(BtrfsMonitor btrfs, long tick)
+    {
+        btrfs.Update(tick);
+        return btrfs.Health switch
+        {
+            BtrfsHealth.Healthy => 0,
+            BtrfsHealth.Failed => 1,
+            _ => MetricValue.Missing,
+        };
+    }
 
     private static QueryResult QuerySize(Mount mount)
     {
@@ -150,7 +178,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
             .Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely))
             .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely)));
         _mounts = mounts;
-        _shutdownDetectors = mounts.ConvertAll(GetShutdownDetector);
+        _btrfsMonitors = mounts.ConvertAll(GetOrCreateBtrfsMonitor);
         if (hasSameSeries)
         {
             return true;
@@ -168,18 +196,18 @@ internal sealed class FilesystemCollector(string root) : ICollector
         return true;
     }
 
-    /// <summary>Reuses the existing detector, because it remembers a shutdown after a read-only remount.</summary>
-    private BtrfsShutdownDetector? GetShutdownDetector(Mount mount)
+    /// <summary>Reuses the existing monitor, because it remembers a shutdown after a read-only remount.</summary>
+    private BtrfsMonitor? GetOrCreateBtrfsMonitor(Mount mount)
     {
-        if (!_canBtrfsShutDown || mount.Type != "btrfs")
+        if (mount.Type != "btrfs")
         {
             return null;
         }
 
-        var detector = _shutdownDetectors.Find(d => d?.Mount.Mountpoint == mount.Mountpoint && d.Mount.DeviceNumber == mount.DeviceNumber)
-            ?? new BtrfsShutdownDetector(mount);
-        detector.Mount = mount;
-        return detector;
+        var monitor = _btrfsMonitors.Find(m => m?.Mount.Mountpoint == mount.Mountpoint && m.Mount.DeviceNumber == mount.DeviceNumber)
+            ?? new BtrfsMonitor(root, mount, _btrfsProbe.Run);
+        monitor.Mount = mount;
+        return monitor;
     }
 
     private static IEnumerable<MetricDescriptor> CreateDescriptors(Mount mount)

@@ -10,13 +10,11 @@ internal sealed class FilesystemHealthCollector(string root, FilesystemCollector
     private const string DeniedType = "inaccessible";
     private const string UnreadableBtrfsType = "btrfs";
 
-    private readonly BtrfsMetadataReader _btrfsMetadata = new(root);
-
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         inventory.RemoveAllExcept(DeniedType, filesystems.Mounts.Select(mount => mount.Mountpoint));
         inventory.RemoveAllExcept(UnreadableBtrfsType, filesystems.Mounts.Select(mount => mount.Mountpoint));
-        string? error = null;
+        var errors = new List<string>();
         var deniedBefore = inventory.GetIds(DeniedType);
         foreach (var (index, mount) in filesystems.Mounts.Index())
         {
@@ -30,25 +28,48 @@ internal sealed class FilesystemHealthCollector(string root, FilesystemCollector
                 readings.AddGauge("system.filesystem.denied", "1", 0, value, attributes);
             }
 
-            if (ReadExt4ErrorCount(mount) is >= 0 and var errors)
+            if (ReadExt4ErrorCount(mount) is >= 0 and var errorCount)
             {
-                readings.AddGauge("system.filesystem.recorded_errors", "{error}", 0, errors, attributes);
+                readings.AddGauge("system.filesystem.recorded_errors", "{error}", 0, errorCount, attributes);
             }
 
-            if (mount is { Type: "btrfs", CanBlockIndefinitely: false })
+            if (mount.Type == "btrfs")
             {
-                var utilization = _btrfsMetadata.ReadUtilization(mount);
+                var btrfs = filesystems.GetBtrfsMonitor(index);
+                var utilization = btrfs?.MetadataUtilization ?? MetricValue.Missing;
                 readings.AddGauge("system.filesystem.metadata.utilization", "1", -4, utilization, attributes);
-                var isUnreadable = utilization == MetricValue.Missing && !mount.IsTransient && !isDenied && _btrfsMetadata.IsDenied(mount);
-                if (inventory.ShouldReport(UnreadableBtrfsType, mount.Mountpoint, isUnreadable))
+                if (btrfs is not null && GetBtrfsError(btrfs) is { } error)
                 {
-                    error = $"btrfs metadata (cannot read {mount.Mountpoint}; make it readable, or run "
-                        + $"`clustermonitor agent hardware forget '{mount.Mountpoint}'`)";
+                    errors.Add($"btrfs on {mount.Mountpoint} ({error})");
                 }
             }
         }
 
-        SetError(error);
+        SetErrors(errors);
+    }
+
+    private string? GetBtrfsError(BtrfsMonitor btrfs)
+    {
+        if (btrfs.HelperError is { } error)
+        {
+            return error;
+        }
+
+        // Treating a pending probe as healthy would discard the acceptance of the fault.
+        if (btrfs is { IsMetadataDenied: true, MetadataUtilization: null })
+        {
+            IsResponsePending = true;
+            return null;
+        }
+
+        var isUnreadable = btrfs is { IsMetadataDenied: true, MetadataUtilization: MetricValue.Missing, Mount.IsTransient: false };
+        if (!inventory.ShouldReport(UnreadableBtrfsType, btrfs.Mount.Mountpoint, isUnreadable))
+        {
+            return null;
+        }
+
+        return "cannot measure metadata usage; make the mount point readable, enable the btrfs helper task, or run "
+            + $"`sudo clustermonitor agent hardware forget '{btrfs.Mount.Mountpoint}'`";
     }
 
     /// <summary>The count remains in the superblock until e2fsck has repaired the file system.</summary>

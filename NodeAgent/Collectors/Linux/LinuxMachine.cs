@@ -44,10 +44,10 @@ internal sealed class LinuxMachine(
         var hardware = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
         var network = new NetDevCollector(_procPath, _sysPath);
-        var filesystems = new FilesystemCollector(root);
+        var filesystems = new FilesystemCollector(root, helper);
         return
         [
-            .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware),
+            .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware, filesystems),
             filesystems,
             new FilesystemHealthCollector(root, filesystems, hardware),
             new ExpectedMountCollector(root, filesystems, hardware),
@@ -86,7 +86,7 @@ internal sealed class LinuxMachine(
     public ILiveTable CreateUnitTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: true);
 
     /// <summary>Creates the collectors whose sources describe the whole host, even when they are read in an LXC guest.</summary>
-    private List<ICollector> CreateHostCollectors(HelperClient helper, HardwareInventory hardware) =>
+    private List<ICollector> CreateHostCollectors(HelperClient helper, HardwareInventory hardware, FilesystemCollector filesystems) =>
     [
         new StatCollector(_procPath),
         new LoadavgCollector(_procPath),
@@ -104,7 +104,7 @@ internal sealed class LinuxMachine(
         new GpuCollector(_sysPath, hardware),
         new NvidiaCollector(_procPath, _sysPath, hardware),
         new RaidCollector(_sysPath, hardware),
-        new StoragePoolCollector(_procPath, _sysPath, helper, hardware),
+        new StoragePoolCollector(_procPath, _sysPath, helper, hardware, filesystems.GetBtrfsHealth),
         new ThinPoolCollector(_sysPath, helper, hardware),
         new DiskHealthCollector(root, helper, hardware),
     ];

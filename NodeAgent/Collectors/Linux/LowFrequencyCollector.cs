@@ -9,6 +9,9 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
 {
     private const int PendingPollIntervalTicks = 3;
 
+    // Errors are sent with every sample, and the seed rejects a handshake that has more than 256.
+    private const int MaxErrors = 20;
+
     private long _nextPollTick;
     private long[] _values = [];
     private long[] _measuredAtTicks = [];
@@ -57,11 +60,19 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
     /// <summary>
     /// Replaces <see cref="Errors"/> with one message in the format "source (reason)", or clears the list if the message is null.
     /// </summary>
-    protected void SetError(string? error)
+    protected void SetError(string? error) => SetErrors(error is null ? [] : [error]);
+
+    /// <summary>Replaces <see cref="Errors"/> with messages in the format "source (reason)".</summary>
+    protected void SetErrors(IReadOnlyList<string> errors)
     {
-        if (Errors.FirstOrDefault() != error)
+        if (errors.Count > MaxErrors)
         {
-            Errors = error is null ? [] : [error];
+            errors = [.. errors.Take(MaxErrors - 1), $"{name} ({errors.Count - MaxErrors + 1} more errors)"];
+        }
+
+        if (!Errors.SequenceEqual(errors))
+        {
+            Errors = errors;
         }
     }
 

@@ -98,15 +98,6 @@ internal static unsafe partial class NativeMethods
 
     public static void Close(int fd) => _ = close(fd);
 
-    /// <summary>Sends a request with ioctl(2). Returns false and sets errno if it fails.</summary>
-    public static bool TryControl(int fd, uint request, Span<long> argument)
-    {
-        fixed (long* p = argument)
-        {
-            return ioctl(fd, request, p) >= 0;
-        }
-    }
-
     /// <summary>Reads directory entries as <c>linux_dirent64</c> records. Returns 0 at the end of the directory.</summary>
     public static int ReadDirectory(int directoryFd, Span<byte> buffer)
     {
@@ -175,9 +166,6 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial nint pread(int fd, byte* buffer, nint count, nint offset);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int ioctl(int fd, nuint request, long* argument);
 
     [LibraryImport("libc")]
     private static partial int close(int fd);

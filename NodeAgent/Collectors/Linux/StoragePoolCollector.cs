@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
 using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
@@ -6,7 +7,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// Collects ZFS pool states from /proc/spl/kstat/zfs/POOL/state, and btrfs missing devices and errors from /sys/fs/btrfs/ID/devinfo. ZFS
 /// error counts and usage are only available from zpool(8) and zfs(8), which the helper runs.
 /// </summary>
-internal sealed class StoragePoolCollector(string procPath, string sysPath, HelperClient helper, HardwareInventory inventory)
+/// <param name="getBtrfsHealth">See <see cref="FilesystemCollector.GetBtrfsHealth"/>.</param>
+internal sealed class StoragePoolCollector(
+    string procPath, string sysPath, HelperClient helper, HardwareInventory inventory, Func<string, BtrfsHealth?> getBtrfsHealth)
     : LowFrequencyCollector("pool", 30)
 {
     // Pools can be imported after the agent starts. One tick is one second.
@@ -60,6 +63,15 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
             var errorCount = ReadErrorCount(disks);
             readings.AddCounter("hw.errors", "{error}", 0, errorCount, ("type", "pool"), ("device", name));
             readings.AddStatus("pool", name, "errors", errorCount == MetricValue.Missing ? null : errorCount > 0);
+
+            // No default rule matches these states, because the file system rules already alert and name the mount point.
+            if (getBtrfsHealth(fileSystem) is { } health)
+            {
+                var isPending = health == BtrfsHealth.Pending;
+                IsResponsePending |= isPending;
+                readings.AddStatus("pool", name, "filesystem_error", isPending ? null : health == BtrfsHealth.Failed);
+                readings.AddStatus("pool", name, "unknown", isPending ? null : health == BtrfsHealth.Unknown);
+            }
         }
     }
 
@@ -71,21 +83,24 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
             .ToList();
         var response = pools.Count > 0 ? _poolQuery.GetLatest(tick) : (null, null);
         IsResponsePending = response is null;
-        var error = response?.Error;
+        List<string> errors = response?.Error is { } helperError ? [helperError] : [];
+        var hasHelperFailed = errors.Count > 0;
         readings.MeasuredAtTick = _poolQuery.MeasuredAtTick;
         foreach (var (name, state) in pools)
         {
             var status = response?.Items?.FirstOrDefault(e => e.Pool == name);
-            readings.AddHealth("pool", name, state == HardwareState.Good && status is { DataErrors: > 0 } ? HardwareState.Degraded : state);
+            readings.AddHealth("pool", name, state == HardwareState.Good ? GetOnlinePoolState(status, hasHelperFailed) : state);
             (string, string)[] attributes = [("type", "pool"), ("device", name)];
             if (status is not null)
             {
-                readings.AddCounter("hw.errors", "{error}", 0, status.DeviceErrors + status.DataErrors, attributes);
+                var errorCount = status.DeviceErrors + status.DataErrors;
+                readings.AddCounter("hw.errors", "{error}", 0, errorCount ?? MetricValue.Missing, attributes);
+                readings.AddStatus("pool", name, "unknown", status.Error is not null);
             }
 
-            if (status is { SizeBytes: 0 } && state is HardwareState.Good or HardwareState.Degraded)
+            if (status is { Error: not null } or { SizeBytes: 0 } && state is HardwareState.Good or HardwareState.Degraded)
             {
-                error = $"pools (zfs list reported no usage for {name})";
+                errors.Add($"ZFS pool {name} ({status.Error ?? "zfs list reported no usage"})");
             }
 
             // The series has no value while the helper is starting or failing, so that an open alert does not resolve.
@@ -98,7 +113,7 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
             }
         }
 
-        SetError(error);
+        SetErrors(errors);
 
         // A pool that disappears while the agent is running must have been exported. A pool that loses its disks remains listed as
         // SUSPENDED.
@@ -114,6 +129,17 @@ internal sealed class StoragePoolCollector(string procPath, string sysPath, Help
         {
             readings.AddHealth("pool", pool.Name, state);
         }
+    }
+
+    /// <summary>Returns null while the data errors cannot be read, so that an open alert does not resolve.</summary>
+    private static HardwareState? GetOnlinePoolState(ZfsPoolStatus? status, bool hasHelperFailed)
+    {
+        if (hasHelperFailed || status is { DeviceErrors: null })
+        {
+            return null;
+        }
+
+        return status is { DataErrors: > 0 } ? HardwareState.Degraded : HardwareState.Good;
     }
 
     private static HardwareState ReadBtrfsState(List<string> disks)

@@ -25,12 +25,15 @@ internal sealed class ThinPoolCollector(string sysPath, HelperClient helper, Har
         var canHavePools = Directory.Exists($"{sysPath}/module/dm_thin_pool") && Sysfs.GetDirectories($"{sysPath}/block", "dm-*").Any();
         var response = canHavePools ? _query.GetLatest(tick) : ([], null);
         IsResponsePending = response is null;
-        SetError(response?.Error);
         if (response?.Items is { } pools)
         {
             AddPools(readings, pools, tick);
+            SetErrors([.. pools.Where(pool => pool.Error is not null).Select(pool => $"thin pool {pool.Name} ({pool.Error})")]);
+            return;
         }
-        else if (response is not (null, null))
+
+        SetError(response?.Error);
+        if (response is not (null, null))
         {
             // While the helper is starting or failing, the series have no value, so that an open alert does not resolve.
             foreach (var pool in inventory.GetExpectedParts(PartType))

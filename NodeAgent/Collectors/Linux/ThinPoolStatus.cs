@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Helper;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>The state of a thin pool. See admin-guide/device-mapper/thin-provisioning in the kernel documentation.</summary>
@@ -7,16 +9,24 @@ internal sealed record ThinPoolStatus(string Name, HardwareState? State)
     // LVM adds this suffix to the name of the pool while it has thin volumes.
     private const string LayerSuffix = "-tpool";
 
+    // 100% in permyriad.
+    private const long FullUtilization = 10_000;
+
     /// <summary>Gets the share of the data blocks in use, in permyriad.</summary>
     public long DataUtilization { get; init; } = MetricValue.Missing;
 
     /// <summary>Gets the share of the metadata blocks in use, in permyriad.</summary>
     public long MetadataUtilization { get; init; } = MetricValue.Missing;
 
+    /// <summary>Gets the reason why the state is unknown.</summary>
+    public string? Error { get; init; }
+
     /// <summary>Parses "NAME: START LENGTH thin-pool TRANSACTION USED/TOTAL USED/TOTAL FLAGS", where metadata precedes data.</summary>
     /// <exception cref="FormatException">The line has a different format.</exception>
     public static ThinPoolStatus Parse(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
     {
+        [var name, ReadThinPoolsTask.UnknownStatus, .. var reason] =>
+            new ThinPoolStatus(ParseName(name), State: null) { Error = string.Join(' ', reason) },
         [var name, _, _, "thin-pool", "Fail" or "Error"] => new ThinPoolStatus(ParseName(name), HardwareState.Failed),
         [var name, _, _, "thin-pool", _, var metadata, var data, .. var flags] =>
             new ThinPoolStatus(ParseName(name), flags.Contains("needs_check") ? HardwareState.Failed : HardwareState.Good)
@@ -31,6 +41,8 @@ internal sealed record ThinPoolStatus(string Name, HardwareState? State)
     {
         const string Type = "thin pool";
         readings.AddStatus(Type, Name, "failed", State is { } state ? state == HardwareState.Failed : null);
+        readings.AddStatus(Type, Name, "full", State is null ? null : Math.Max(DataUtilization, MetadataUtilization) >= FullUtilization);
+        readings.AddStatus(Type, Name, "unknown", State is null && Error is null ? null : Error is not null);
         foreach (var (resource, value) in new[] { ("data", DataUtilization), ("metadata", MetadataUtilization) })
         {
             readings.AddGauge("hw.thin_pool.utilization", "1", -4, value, ("type", Type), ("device", Name), ("resource", resource));

@@ -288,7 +288,7 @@ public sealed class HardwareTests
     }
 
     private static StoragePoolCollector CreatePoolCollector(KernelTree tree) =>
-        new(tree.Proc, tree.Sys, new HelperClient(tree.Root, TimeProvider.System), new HardwareInventory());
+        new(tree.Proc, tree.Sys, new HelperClient(tree.Root, TimeProvider.System), new HardwareInventory(), _ => null);
 
     /// <summary>A fake Network UPS Tools (NUT) server.</summary>
     private sealed class FakeUpsServer : IDisposable

@@ -91,13 +91,12 @@ public sealed class MissingHardwareTests : IDisposable
     {
         _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n").WithFile("proc/spl/kstat/zfs/fast/state", "ONLINE\n")
             .WithFile("proc/spl/kstat/zfs/hung/state", "SUSPENDED\n").WithFile("proc/spl/kstat/zfs/$import-1f-old/state", "UNAVAIL\n");
+        _tree.WithFile("proc/spl/kstat/zfs/odd/state", "ONLINE\n");
         FakeTool.Install(_tree, "usr/sbin/zfs", """
-            [ "$*" = "list -H -p -o name,used,available fast tank" ] && printf 'tank\t10445360463872\t549755813888\n'
-            exit 1
+            [ "$*" = "list -H -p -o used,available tank" ] && printf '10445360463872\t549755813888\n'
             """);
         FakeTool.Install(_tree, "usr/sbin/zpool", """
-            [ "$*" = "status -p fast tank" ] || exit 2
-            cat <<END
+            [ "$*" = "status -p fast" ] && exec cat <<END
               pool: fast
              state: ONLINE
             config:
@@ -107,7 +106,9 @@ public sealed class MissingHardwareTests : IDisposable
                   nvme0n1   ONLINE       0     0     0
 
             errors: No known data errors
-
+            END
+            [ "$*" = "status -p tank" ] || exit 2
+            cat <<END
               pool: tank
              state: ONLINE
               scan: scrub repaired 0B in 01:02:03 with 2 errors on Sun Dec 13 01:26:04 2026
@@ -132,7 +133,9 @@ public sealed class MissingHardwareTests : IDisposable
         Assert.Equal(9_500, values["hw.pool.utilization{device=tank,type=pool}"]);
         Assert.Equal(MetricValue.Missing, values["hw.pool.utilization{device=fast,type=pool}"]);
         Assert.Equal(["hung"], GetFailedDevices(values));
-        Assert.Equal(["pools (zfs list reported no usage for fast)"], pools.Faults);
+        Assert.Equal(["ZFS pool fast (zfs list exited with code 1)", "ZFS pool odd (zpool status exited with code 2)"], pools.Faults);
+        Assert.Equal(MetricValue.Missing, values["hw.errors{device=odd,type=pool}"]);
+        Assert.Equal(MetricValue.Missing, values["hw.status{device=odd,state=degraded,type=pool}"]);
     }
 
     [Fact]
@@ -174,7 +177,7 @@ public sealed class MissingHardwareTests : IDisposable
     private HardwareInventory LoadInventory() => new($"{_tree.Root}/agents/web/hardware");
 
     private CollectorDriver CreatePoolDriver() =>
-        new(new StoragePoolCollector(_tree.Proc, _tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), LoadInventory()));
+        new(new StoragePoolCollector(_tree.Proc, _tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), LoadInventory(), _ => null));
 
     private string[] GetFailedArrays() => GetFailedDevices(ProcFixture.Collect(new RaidCollector(_tree.Sys, LoadInventory())));
 

@@ -14,7 +14,13 @@ public sealed class ThinPoolTests : IDisposable
     private readonly HardwareInventory _inventory = new();
 
     public ThinPoolTests() => FakeTool.Install(_tree, "sbin/dmsetup", $"""
-        [ "$*" = "status --target thin-pool --noflush" ] && cat {_tree.Root}/status 2>/dev/null
+        case "$*" in
+          "table --target thin-pool") cat {_tree.Root}/status 2>/dev/null ;;
+          "status --noflush -- vg-hung") echo started; read line ;;
+          "status --noflush -- vg-removed") sed -i /vg-removed/d {_tree.Root}/status; exit 1 ;;
+          "status --noflush -- vg-broken"*) exit 1 ;;
+          "status --noflush -- "*) sed -n "s/^$4: //p" {_tree.Root}/status ;;
+        esac
         """);
 
     public void Dispose() => _tree.Dispose();
@@ -46,7 +52,7 @@ public sealed class ThinPoolTests : IDisposable
         File.Delete($"{_tree.Root}/status");
 
         Assert.Equal(MetricValue.Missing, driver.AdvanceUntil(_ => driver.Faults.Count > 0)[DataSeries]);
-        Assert.Contains("dmsetup status exited with code 1", Assert.Single(driver.Faults), StringComparison.Ordinal);
+        Assert.Contains("dmsetup table exited with code 1", Assert.Single(driver.Faults), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -68,19 +74,59 @@ public sealed class ThinPoolTests : IDisposable
     }
 
     [Fact]
-    public async Task Detects_that_an_earlier_command_is_still_running()
+    public async Task A_pool_that_hangs_is_named_and_does_not_hide_the_others()
     {
-        FakeTool.Install(_tree, "sbin/blocked", "echo started; read line");
-        var tool = SystemTool.Find(_tree.Root, "blocked")!;
-        var startInfo = new ProcessStartInfo(tool.Path, ["status"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        using var process = Process.Start(startInfo)!;
-        await process.StandardOutput.ReadLineAsync();
-        Assert.Equal((true, false), (tool.IsRunning(["status"]), tool.IsRunning(["wait"])));
+        using var helper = new FakeHelperHost(_tree.WithFile("status", $"vg-hung: 0 8 thin-pool 253:1\n{Healthy}").Root, "thin-pools");
+        using var driver = CreateDriver();
+        using var blocked = Process.Start(new ProcessStartInfo($"{_tree.Root}/sbin/dmsetup", "status --noflush -- vg-hung")
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+        await using var input = blocked.StandardInput;
+        await blocked.StandardOutput.ReadLineAsync();
 
-        process.StandardInput.Close();
-        await process.WaitForExitAsync();
+        var values = driver.AdvanceUntil(values => values.ContainsKey(DataSeries));
 
-        Assert.False(tool.IsRunning(["status"]));
+        Assert.Equal((9_800, 1), (values[DataSeries], values["hw.status{device=vg-hung,state=unknown,type=thin pool}"]));
+        Assert.Equal(["thin pool vg-hung (dmsetup status does not respond; check the disks of the pool)"], driver.Faults);
+    }
+
+    [Fact]
+    public void Limits_the_number_of_errors()
+    {
+        var table = string.Join('\n', Enumerable.Range(0, 25).Select(number => $"vg-broken{number}: 0 8 thin-pool 253:1"));
+        using var helper = new FakeHelperHost(_tree.WithFile("status", table).Root, "thin-pools");
+        using var driver = CreateDriver();
+
+        driver.AdvanceUntil(_ => driver.Faults.Count > 0);
+
+        Assert.Equal((20, "thin-pool (6 more errors)"), (driver.Faults.Count, driver.Faults[^1]));
+    }
+
+    [Fact]
+    public void A_pool_that_is_deactivated_during_the_query_is_not_an_error()
+    {
+        using var helper = new FakeHelperHost(_tree.WithFile("status", $"vg-removed: 0 8 thin-pool 253:1\n{Healthy}").Root, "thin-pools");
+        using var driver = CreateDriver();
+
+        driver.AdvanceUntil(values => values.ContainsKey(DataSeries));
+
+        Assert.Empty(driver.Faults);
+    }
+
+    [Theory]
+    [InlineData("10/100 49/50 - rw", 0)]
+    [InlineData("10/100 50/50 - out_of_data_space", 1)]
+    [InlineData("100/100 5/50 - ro", 1)]
+    public void Reports_whether_a_pool_is_full(string status, long expected)
+    {
+        using var helper = new FakeHelperHost(_tree.WithFile("status", $"pve-data: 0 8 thin-pool 1 {status}").Root, "thin-pools");
+        using var driver = CreateDriver();
+
+        var values = driver.AdvanceUntil(values => values.ContainsKey(DataSeries));
+
+        Assert.Equal(expected, values["hw.status{device=pve-data,state=full,type=thin pool}"]);
     }
 
     private CollectorDriver CreateDriver() =>

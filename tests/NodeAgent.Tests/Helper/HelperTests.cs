@@ -130,7 +130,7 @@ public sealed class HelperTests : IDisposable
     public void Throws_for_an_unknown_task_name_in_the_config()
     {
         var error = Assert.Throws<UserError>(() => HelperCatalog.GetAllowedTasks(LoadSettings("container")));
-        Assert.Contains("on, off, or a list of task names (containers", error.Message);
+        Assert.Contains("on, off, or a list of task names (btrfs, containers", error.Message);
     }
 
     private static MonitorSettings LoadSettings(string value) =>

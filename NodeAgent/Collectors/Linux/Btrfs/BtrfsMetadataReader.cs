@@ -1,11 +1,12 @@
+using ClusterMonitor.NodeAgent.Helper.Btrfs;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
 
 /// <summary>
 /// Measures how much of the space that btrfs can use for metadata is in use. Data and metadata have separate chunks, so writes can fail
 /// while statvfs(3) reports the free space in the data chunks. See "Storage model" in btrfs(5).
 /// </summary>
-/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
-internal sealed class BtrfsMetadataReader(string root)
+internal static class BtrfsMetadataReader
 {
     // Writes fail a few MiB before the metadata chunks are full. btrfs_statfs in the kernel uses the same margin.
     private const long MarginBytes = 4 << 20;
@@ -31,20 +32,18 @@ internal sealed class BtrfsMetadataReader(string root)
     }
 
     /// <summary>Returns the utilization in permyriad, or <see cref="MetricValue.Missing"/> if it cannot be determined.</summary>
-    public long ReadUtilization(Mount mount)
+    /// <param name="directory">The directory of the file system in /sys/fs/btrfs.</param>
+    /// <param name="info">The result of a probe, or null to query the file system if necessary.</param>
+    public static long ReadUtilization(Mount mount, string directory, BtrfsInfo? info)
     {
-        if (FindDirectory(mount) is not { } directory)
-        {
-            return MetricValue.Missing;
-        }
-
         // A file system with mixed block groups has no such directory. Its metadata counts as used space.
         var metadata = $"{directory}/allocation/metadata";
         var profiles = Sysfs.GetDirectories(metadata, "*").Select(profile => Path.GetFileName(profile)).ToList();
         var total = Sysfs.ReadNumber($"{metadata}/total_bytes");
         var used = Sysfs.ReadNumber($"{metadata}/bytes_used");
         var reserve = Sysfs.ReadNumber($"{directory}/allocation/global_rsv_size");
-        if (profiles.Count == 0 || total <= 0 || used < 0 || reserve < 0 || ReadUnallocatedBytes(mount, directory) is not { } devices)
+        var devices = ReadUnallocatedBytes(mount, directory, info);
+        if (profiles.Count == 0 || total <= 0 || used < 0 || reserve < 0 || devices is null or [])
         {
             return MetricValue.Missing;
         }
@@ -56,26 +55,26 @@ internal sealed class BtrfsMetadataReader(string root)
     }
 
     /// <summary>Returns whether a measurement requires read access to the mount point, and the agent lacks it.</summary>
-    public bool IsDenied(Mount mount) =>
-        FindDirectory(mount) is { } directory && HasSeveralDevices(directory) && BtrfsIoctl.IsDenied(mount);
+    public static bool IsDenied(Mount mount, string directory) =>
+        Directory.Exists($"{directory}/allocation/metadata") && HasSeveralDevices(directory) && BtrfsIoctl.IsDenied(mount.Path);
 
     /// <summary>Each copy must be on a different device, so some space on the largest devices can be unusable.</summary>
     private static long GetMirroredBytes(long[] largestFirst, int copies) =>
         Enumerable.Range(0, copies).Min(skipped => largestFirst.Skip(skipped).Sum() / (copies - skipped));
 
     /// <summary>Returns the unallocated bytes of each device, or null if they cannot be determined.</summary>
-    private static List<long>? ReadUnallocatedBytes(Mount mount, string directory)
+    private static List<long>? ReadUnallocatedBytes(Mount mount, string directory, BtrfsInfo? info)
     {
         if (!HasSeveralDevices(directory))
         {
             return ReadSingleDevice(mount, directory) is { } bytes ? [bytes] : null;
         }
 
-        var devices = Sysfs.GetDirectories($"{directory}/devinfo", "*")
-            .Where(device => Sysfs.ReadNumber($"{device}/missing") != 1)
-            .Select(device => BtrfsIoctl.GetUnallocatedBytes(mount, Sysfs.ParseIndex(device)))
+        info ??= BtrfsIoctl.GetInfo(mount.Path);
+        return info?.UnallocatedBytes
+            .Where(device => Sysfs.ReadNumber($"{directory}/devinfo/{device.Key}/missing") != 1)
+            .Select(device => device.Value)
             .ToList();
-        return devices.Count == 0 || devices.Contains(null) ? null : [.. devices.OfType<long>()];
     }
 
     /// <summary>Only devinfo includes missing devices, but it requires Linux 5.6 or later.</summary>
@@ -97,11 +96,4 @@ internal sealed class BtrfsMetadataReader(string root)
         var copies = Directory.Exists($"{directory}/allocation/data/dup") ? 2 : 1;
         return (size.Blocks * size.BlockBytes * copies) - data - metadata - system;
     }
-
-    /// <summary>Returns the directory of a file system in /sys/fs/btrfs.</summary>
-    private string? FindDirectory(Mount mount) =>
-        BlockDevices.Find(root, mount) is { } device
-            ? Sysfs.GetDirectories($"{root}/sys/fs/btrfs", "*-*")
-                .FirstOrDefault(directory => Directory.Exists($"{directory}/devices/{Path.GetFileName(device)}"))
-            : null;
 }

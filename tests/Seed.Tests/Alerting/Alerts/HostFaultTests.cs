@@ -13,6 +13,7 @@ public sealed class HostFaultTests : IDisposable
     private const string WriteError = "in_sync,write_error,want_replacement";
     private const string ZfsState = "proc/spl/kstat/zfs/tank/state";
     private const string BtrfsDisks = "sys/fs/btrfs/0abb23a9-579b/devinfo";
+    private const string BtrfsCommits = "sys/fs/btrfs/5d1c7e40-22f1/commit_stats";
     private const string Ups = "sys/class/power_supply/ups";
 
     private static readonly Dictionary<string, Fault> Faults = new()
@@ -179,6 +180,11 @@ public sealed class HostFaultTests : IDisposable
             "metadata on /pool is 92% full",
             h => h.SetBtrfsMetadata(usedMebibytes: 900, unallocatedMebibytes: 1),
             h => h.SetBtrfsMetadata(usedMebibytes: 500, unallocatedMebibytes: 1)),
+        ["hung btrfs commit"] = new(
+            "filesystem-error",
+            "/pool (/dev/sdc) returns errors or does not respond",
+            h => h.SetBtrfsMetadata(usedMebibytes: 1, unallocatedMebibytes: 1).Write(BtrfsCommits, "cur_commit_ms 200000"),
+            h => h.Write(BtrfsCommits, "cur_commit_ms 0")),
         ["nearly full ZFS pool"] = new(
             "zfs-pool-nearly-full", "ZFS pool tank is 95% full", h => h.ZfsPoolPercent = 95, h => h.ZfsPoolPercent = 50),
         ["full thin pool"] = Fault.InThinPool("thin-pool-full", "100% of its data space", "1 1/100 50/50 - out_of_data_space"),
@@ -247,6 +253,8 @@ public sealed class HostFaultTests : IDisposable
         ["new mirror"] = h => h.SetRaidArray("raid1", 2, 0, "resync", "in_sync", "in_sync", "spare"),
         ["growing RAID 5 array"] = h => h.SetRaidArray("raid5", 3, 0, "idle").Run(1).SetRaidArray("raid5", 4, 0, "reshape"),
         ["btrfs with full metadata chunks and unallocated space"] = h => h.SetBtrfsMetadata(usedMebibytes: 990, unallocatedMebibytes: 2000),
+        ["slow btrfs commits"] = h => h.SetBtrfsMetadata(usedMebibytes: 1, unallocatedMebibytes: 1)
+            .Write(BtrfsCommits, "cur_commit_ms 90000"),
         ["fully allocated btrfs"] = h => h.SetBtrfsMetadata(usedMebibytes: 700, unallocatedMebibytes: 1),
         ["read-only remount of XFS with a bind mount"] = h => h.Mount("/srv", "8:17", "xfs", "/dev/sdb1", "ro", "ro")
             .Write("proc/1/mountinfo", "20 1 8:17 / /srv ro - xfs /dev/sdb1 ro\n21 1 8:17 /a /mnt/a rw - xfs /dev/sdb1 ro"),

@@ -6,6 +6,8 @@ import { compareNames, getValue, groupBy, indexMetrics } from './metrics.js';
 /** Worst first. */
 const FAULTS = [
   { state: 'failed', label: 'Failed', tone: 'crit' },
+  { state: 'filesystem_error', label: 'File system error', tone: 'crit' },
+  { state: 'full', label: 'Full', tone: 'crit' },
   { state: 'uncorrectable', label: 'Uncorrectable errors', tone: 'crit' },
   { state: 'overheated', label: 'Overheated', tone: 'crit' },
   { state: 'corrupted', label: 'Corrupted', tone: 'warn' },
@@ -15,6 +17,7 @@ const FAULTS = [
   { state: 'degraded', label: 'Degraded', tone: 'warn' },
   { state: 'rebuilding', label: 'Rebuilding', tone: 'warn' },
   { state: 'errors', label: 'Errors', tone: 'warn' },
+  { state: 'unknown', label: 'Unknown', tone: 'warn' },
   { state: 'low', label: 'Low battery', tone: 'warn' },
   { state: 'discharging', label: 'On battery', tone: 'warn' },
   { state: 'no_toner', label: 'No toner', tone: 'warn' },
