@@ -20,8 +20,8 @@ public sealed class SummaryColumnTests
     [Fact]
     public void Every_NodeVitals_metric_field_has_a_column()
     {
-        // The disk column also shows the inodes.
-        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers", "applications", "inodes"];
+        // The disk column also shows inode and btrfs metadata usage.
+        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers", "applications", "inodes", "disk_metadata"];
         Assert.Equal(NodeVitals.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
     }
 
