@@ -59,9 +59,12 @@ internal static class ReadZfsPoolsTask
     {
         long? deviceErrors = null;
         var dataErrors = 0L;
+        var hasFaultedDevice = false;
         foreach (var line in output.Split('\n'))
         {
-            switch (line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            var fields = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
+            hasFaultedDevice |= fields is [_, "FAULTED" or "UNAVAIL" or "REMOVED", ..];
+            switch (fields)
             {
                 case ["errors:", var count, "data", ..]:
                     dataErrors = ParseCount(count);
@@ -72,7 +75,7 @@ internal static class ReadZfsPoolsTask
             }
         }
 
-        return new ZfsPoolStatus(name, deviceErrors, dataErrors);
+        return new ZfsPoolStatus(name, deviceErrors, dataErrors) { HasFaultedDevice = hasFaultedDevice };
     }
 
     private static long ParseCount(string text) =>
@@ -91,6 +94,9 @@ internal sealed record ZfsPoolStatus(string Pool, long? DeviceErrors, long DataE
 
     public long AllocatedBytes { get; init; }
 
+    /// <summary>Gets whether any device has failed. A failed cache device or spare leaves the pool ONLINE.</summary>
+    public bool HasFaultedDevice { get; init; }
+
     /// <summary>Gets the reason why the error counts or the usage are unknown.</summary>
     public string? Error { get; init; }
 
@@ -104,6 +110,7 @@ internal sealed record ZfsPoolStatus(string Pool, long? DeviceErrors, long DataE
         ["data"] = DataErrors,
         ["size"] = SizeBytes,
         ["allocated"] = AllocatedBytes,
+        ["faulted"] = HasFaultedDevice,
         ["error"] = Error,
     }.ToJsonString();
 
@@ -115,6 +122,7 @@ internal sealed record ZfsPoolStatus(string Pool, long? DeviceErrors, long DataE
         {
             SizeBytes = (long?)fields?["size"] ?? 0,
             AllocatedBytes = (long?)fields?["allocated"] ?? 0,
+            HasFaultedDevice = (bool?)fields?["faulted"] ?? false,
             Error = (string?)fields?["error"],
         };
     }

@@ -10,7 +10,7 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
     // The hw.status states that are displayed, in descending order of severity.
     private static readonly (string State, string Label, int Severity)[] ReportedStates =
     [
-        ("failed", "failed", 3), ("filesystem_error", "file system error", 3), ("full", "full", 3),
+        ("failed", "failed", 3), ("filesystem_error", "failing", 3), ("full", "full", 3),
         ("degraded", "degraded", 2), ("low", "low battery", 2), ("discharging", "on battery", 1),
         ("uncorrectable", "uncorrectable errors", 3), ("overheated", "overheated", 3), ("corrupted", "corrupted", 2),
         ("errors", "errors", 2), ("down", "down", 2), ("no_lacp_partner", "no LACP partner", 2), ("slow", "slow", 2),

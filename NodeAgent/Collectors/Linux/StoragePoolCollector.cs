@@ -17,6 +17,7 @@ internal sealed class StoragePoolCollector(
     private const int HelperPollIntervalTicks = 300;
 
     private readonly CachedHelperQuery<ZfsPoolStatus> _poolQuery = new(helper, "pools", ZfsPoolStatus.Parse, HelperPollIntervalTicks);
+    private readonly ZfsHangDetector _hangDetector = new();
     private readonly HashSet<string> _importedPools = new(StringComparer.Ordinal);
 
     /// <summary>Maps a ZFS pool state to a hardware state, or returns null if the state is not recognized. See zpoolconcepts(7).</summary>
@@ -77,10 +78,11 @@ internal sealed class StoragePoolCollector(
 
     private void AddZfsPools(ReadingsBuilder readings, long tick)
     {
-        var pools = Sysfs.GetDirectories($"{procPath}/spl/kstat/zfs", "*")
+        var directories = Sysfs.GetDirectories($"{procPath}/spl/kstat/zfs", "*")
             .Where(p => File.Exists($"{p}/state") && !ZfsPoolStatus.IsTemporary(Path.GetFileName(p)))
-            .Select(p => (Name: NameSanitizer.Sanitize(Path.GetFileName(p)), State: ParseZfsState(KernelFile.ReadTextOrNull($"{p}/state"))))
             .ToList();
+        _hangDetector.RemoveAllExcept(directories);
+        var pools = directories.ConvertAll(p => (Name: NameSanitizer.Sanitize(Path.GetFileName(p)), State: ReadZfsState(p, tick)));
         var response = pools.Count > 0 ? _poolQuery.GetLatest(tick) : (null, null);
         IsResponsePending = response is null;
         List<string> errors = response?.Error is { } helperError ? [helperError] : [];
@@ -93,8 +95,7 @@ internal sealed class StoragePoolCollector(
             (string, string)[] attributes = [("type", "pool"), ("device", name)];
             if (status is not null)
             {
-                var errorCount = status.DeviceErrors + status.DataErrors;
-                readings.AddCounter("hw.errors", "{error}", 0, errorCount ?? MetricValue.Missing, attributes);
+                readings.AddStatus("pool", name, "full", status.SizeBytes > 0 ? status.AllocatedBytes >= status.SizeBytes : null);
                 readings.AddStatus("pool", name, "unknown", status.Error is not null);
             }
 
@@ -103,9 +104,11 @@ internal sealed class StoragePoolCollector(
                 errors.Add($"ZFS pool {name} ({status.Error ?? "zfs list reported no usage"})");
             }
 
-            // The series has no value while the helper is starting or failing, so that an open alert does not resolve.
+            // The series have no value while the helper is starting or failing. This preserves open alerts and the last error count.
             if (response is not (null, null))
             {
+                var errorCount = status?.DeviceErrors + status?.DataErrors;
+                readings.AddCounter("hw.errors", "{error}", 0, errorCount ?? MetricValue.Missing, attributes);
                 var utilization = status is { SizeBytes: > 0 }
                     ? PermyriadMath.FromRatio(status.AllocatedBytes, status.SizeBytes)
                     : MetricValue.Missing;
@@ -123,12 +126,24 @@ internal sealed class StoragePoolCollector(
             inventory.Remove("pool", exported);
         }
 
-        _importedPools.UnionWith(pools.Where(p => p.State is HardwareState.Good or HardwareState.Degraded).Select(p => p.Name));
+        _importedPools.UnionWith(pools.Where(p => p.State != HardwareState.Failed).Select(p => p.Name));
         foreach (var (pool, state) in inventory.Track(
             "pool", [.. _importedPools.Select(name => new ExpectedHardwarePart(name, name))], tick, ImportGracePeriodTicks))
         {
             readings.AddHealth("pool", pool.Name, state);
         }
+    }
+
+    private HardwareState? ReadZfsState(string directory, long tick)
+    {
+        var state = ParseZfsState(KernelFile.ReadTextOrNull($"{directory}/state"));
+        var isHung = _hangDetector.IsHung(directory, tick);
+        if (state == HardwareState.Failed || isHung == true)
+        {
+            return HardwareState.Failed;
+        }
+
+        return isHung is null ? null : state;
     }
 
     /// <summary>Returns null while the data errors cannot be read, so that an open alert does not resolve.</summary>
@@ -139,7 +154,7 @@ internal sealed class StoragePoolCollector(
             return null;
         }
 
-        return status is { DataErrors: > 0 } ? HardwareState.Degraded : HardwareState.Good;
+        return status is { DataErrors: > 0 } or { HasFaultedDevice: true } ? HardwareState.Degraded : HardwareState.Good;
     }
 
     private static HardwareState ReadBtrfsState(List<string> disks)

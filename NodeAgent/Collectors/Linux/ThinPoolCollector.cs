@@ -14,11 +14,13 @@ internal sealed class ThinPoolCollector(string sysPath, HelperClient helper, Har
     // LVM checks the metadata before it activates a pool, which can take minutes. One tick is one second.
     private const int ActivationGracePeriodTicks = 600;
     private const int HelperPollIntervalTicks = 60;
+    private const int UnreadableThresholdTicks = 180;
 
     private readonly CachedHelperQuery<ThinPoolStatus> _query =
         new(helper, ReadThinPoolsTask.Name, ThinPoolStatus.Parse, HelperPollIntervalTicks);
 
     private List<string> _healthyPools = [];
+    private Dictionary<string, long> _unreadableSinceTicks = [];
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
@@ -52,11 +54,16 @@ internal sealed class ThinPoolCollector(string sysPath, HelperClient helper, Har
         }
 
         _healthyPools = [.. pools.Where(pool => pool.State == HardwareState.Good).Select(pool => pool.Name)];
+        _unreadableSinceTicks = pools.Where(pool => pool.Error is not null).Select(pool => pool.Name).Distinct()
+            .ToDictionary(name => name, name => _unreadableSinceTicks.GetValueOrDefault(name, tick));
         var present = pools.Select(pool => new ExpectedHardwarePart(pool.Name, pool.Name)).ToList();
         var missing = inventory.Track(PartType, present, tick, ActivationGracePeriodTicks);
         foreach (var pool in pools.Concat(missing.Select(pool => new ThinPoolStatus(pool.Part.Name, pool.State))))
         {
-            pool.AddTo(readings);
+            // While the metadata of a pool hangs, writes to its volumes block.
+            var isHung = tick - _unreadableSinceTicks.GetValueOrDefault(pool.Name, tick) >= UnreadableThresholdTicks;
+            var status = isHung ? pool with { State = HardwareState.Failed } : pool;
+            status.AddTo(readings);
         }
     }
 }

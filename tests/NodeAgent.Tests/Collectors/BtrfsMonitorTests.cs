@@ -135,6 +135,12 @@ public sealed class BtrfsMonitorTests : IDisposable
         Assert.Equal(expected, ProbeBtrfsTask.IsBtrfsMountpoint(mountInfo, Encoding.UTF8.GetBytes(path)));
     }
 
+    [Theory]
+    [InlineData("de8f889b-798f-40f1-a2ee-4ed91e03b9fb", true)]
+    [InlineData("5d1c7e40-22f1-4c0a-9b1e-0abb23a9579b", false)]
+    public void Identifies_a_file_system_by_the_ID_that_statvfs_reports(string uuid, bool expected) =>
+        Assert.Equal(expected, BtrfsSysfs.MatchesId(uuid, 0x678cf90f7c61c642));
+
     [Fact]
     public void The_helper_response_round_trips() => Assert.Equivalent(Info, BtrfsInfo.Parse(Info.Format()), strict: true);
 

@@ -127,7 +127,7 @@ public sealed class MissingHardwareTests : IDisposable
             """);
         using var helper = new FakeHelperHost(_tree.Root, "pools");
         using var pools = CreatePoolDriver();
-        var values = pools.AdvanceUntil(v => v.ContainsKey("hw.errors{device=tank,type=pool}"));
+        var values = pools.AdvanceUntil(v => v["hw.errors{device=tank,type=pool}"] != MetricValue.Missing);
         Assert.Equal((1040, 1), (values["hw.errors{device=tank,type=pool}"], values["hw.status{device=tank,state=degraded,type=pool}"]));
         Assert.Equal((0, 0), (values["hw.errors{device=fast,type=pool}"], values["hw.status{device=fast,state=degraded,type=pool}"]));
         Assert.Equal(9_500, values["hw.pool.utilization{device=tank,type=pool}"]);
@@ -136,6 +136,21 @@ public sealed class MissingHardwareTests : IDisposable
         Assert.Equal(["ZFS pool fast (zfs list exited with code 1)", "ZFS pool odd (zpool status exited with code 2)"], pools.Faults);
         Assert.Equal(MetricValue.Missing, values["hw.errors{device=odd,type=pool}"]);
         Assert.Equal(MetricValue.Missing, values["hw.status{device=odd,state=degraded,type=pool}"]);
+    }
+
+    [Fact]
+    public void ZFS_pool_reports_a_faulted_cache_device_and_a_lack_of_space()
+    {
+        _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n");
+        FakeTool.Install(_tree, "usr/sbin/zfs", @"printf '4096\t0\n'");
+        FakeTool.Install(_tree, "usr/sbin/zpool", @"printf 'tank ONLINE 0 0 0\ncache\n  vdr FAULTED 0 0 0 external device fault\n'");
+        using var helper = new FakeHelperHost(_tree.Root, "pools");
+        using var pools = CreatePoolDriver();
+
+        var values = pools.AdvanceUntil(v => v["hw.errors{device=tank,type=pool}"] == 0);
+
+        Assert.Equal(1, values["hw.status{device=tank,state=degraded,type=pool}"]);
+        Assert.Equal(1, values["hw.status{device=tank,state=full,type=pool}"]);
     }
 
     [Fact]

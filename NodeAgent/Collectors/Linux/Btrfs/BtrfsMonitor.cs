@@ -106,7 +106,6 @@ internal sealed class BtrfsMonitor
 
     private void ReadSysfs()
     {
-        // The lookup fails once the device that the mount table names is lost.
         SysfsDirectory = BtrfsSysfs.FindDirectory(_root, Mount) ?? SysfsDirectory;
 
         // An aborted commit makes the file system read-only, and its timer keeps running.

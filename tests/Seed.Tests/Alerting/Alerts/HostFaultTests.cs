@@ -12,6 +12,7 @@ public sealed class HostFaultTests : IDisposable
     private const string LacpState = "sys/class/net/eth1/bonding_slave/ad_actor_oper_port_state";
     private const string WriteError = "in_sync,write_error,want_replacement";
     private const string ZfsState = "proc/spl/kstat/zfs/tank/state";
+    private const string ZfsTransactions = "proc/spl/kstat/zfs/tank/txgs";
     private const string BtrfsDisks = "sys/fs/btrfs/0abb23a9-579b/devinfo";
     private const string BtrfsCommits = "sys/fs/btrfs/5d1c7e40-22f1/commit_stats";
     private const string Ups = "sys/class/power_supply/ups";
@@ -192,6 +193,11 @@ public sealed class HostFaultTests : IDisposable
         ["failed thin pool"] = Fault.InThinPool("hardware-failed", "thin pool pve-data failed", "Fail"),
         ["btrfs errors"] = Fault.InFile("btrfs-errors", "btrfs scrub", $"{BtrfsDisks}/1/error_stats", "write_errs 7", "write_errs 0"),
         ["failed ZFS pool"] = Fault.InFile("hardware-failed", "pool tank failed", ZfsState, "SUSPENDED", "ONLINE"),
+        ["hung ZFS pool across an agent restart"] = new(
+            "hardware-failed",
+            "pool tank failed",
+            h => h.Write(ZfsState, "ONLINE").Write(ZfsTransactions, "txg birth state ndirty\n138  12003  S  0").Run(12).RestartAgent(),
+            h => h.Write(ZfsTransactions, "138  12003  C  0\n139  12008  S  0")),
         ["missing btrfs disk"] = new(
             "hardware-degraded",
             "is degraded",

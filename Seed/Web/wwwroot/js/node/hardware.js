@@ -6,7 +6,7 @@ import { compareNames, getValue, groupBy, indexMetrics } from './metrics.js';
 /** Worst first. */
 const FAULTS = [
   { state: 'failed', label: 'Failed', tone: 'crit' },
-  { state: 'filesystem_error', label: 'File system error', tone: 'crit' },
+  { state: 'filesystem_error', label: 'Failing', tone: 'crit' },
   { state: 'full', label: 'Full', tone: 'crit' },
   { state: 'uncorrectable', label: 'Uncorrectable errors', tone: 'crit' },
   { state: 'overheated', label: 'Overheated', tone: 'crit' },
