@@ -3,7 +3,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <summary>Represents a mounted file system. The path holds the raw kernel bytes and is null-terminated for use in system calls.</summary>
 internal sealed record Mount(byte[] Path, string Mountpoint, string Device, string Type)
 {
-    /// <summary>Gets whether access can block indefinitely, as with FUSE, the network, or ZFS during a rollback or receive.</summary>
+    /// <summary>Gets whether access goes through FUSE or the network and can therefore block indefinitely.</summary>
     public bool CanBlockIndefinitely { get; init; }
 
     /// <summary>Gets whether the file system is a network share.</summary>
@@ -125,7 +125,7 @@ internal static class MountTable
 
             var mount = new Mount(path, NameSanitizer.Sanitize(hostPath[..^1]), NameSanitizer.Sanitize(Unescape(source).AsSpan(..^1)), type)
             {
-                CanBlockIndefinitely = isShare || type is "fuseblk" or "zfs" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
+                CanBlockIndefinitely = isShare || type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
                 IsShare = isShare,
                 IsTransient = IsTransient(hostPath),
                 DeviceNumber = deviceNumber,

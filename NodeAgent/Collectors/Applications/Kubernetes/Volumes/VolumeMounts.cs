@@ -19,8 +19,7 @@ internal static class VolumeMounts
     /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
     public static ILookup<string, VolumeMount> Parse(ReadOnlySpan<byte> mountInfo, string root)
     {
-        var hostMounts = MountTable.Parse(mountInfo, root)
-            .FindAll(mount => !mount.IsTransient && (mount.Type == "zfs" || !mount.CanBlockIndefinitely));
+        var hostMounts = MountTable.Parse(mountInfo, root).FindAll(mount => mount is { IsTransient: false, CanBlockIndefinitely: false });
         var volumes = new Dictionary<(string PodUid, string Name), VolumeMount>();
         foreach (var line in Encoding.UTF8.GetString(mountInfo).Split('\n'))
         {
