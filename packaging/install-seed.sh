@@ -22,6 +22,18 @@ as_root() {
     if ((EUID == 0)); then "$@"; else sudo "$@"; fi
 }
 
+# as_owner DIRECTORY COMMAND…: a service account could redirect root with a symbolic link in its directory.
+# The ranges are those of system accounts, dynamic users and nobody.
+as_owner() {
+    local ids
+    ids=$(stat --dereference --format %u:%g "$1")
+    if ((${ids%:*} < 1000 || (${ids%:*} >= 61184 && ${ids%:*} <= 65534))) || [[ $1 == "$state" ]]; then
+        as_root chroot --userspec="$ids" / "${@:2}"
+    else
+        as_root "${@:2}"
+    fi
+}
+
 roll_back() {
     set +e
     as_root journalctl --unit $unit --lines 10 --no-pager --output cat >&2
@@ -54,8 +66,7 @@ trap roll_back EXIT
 as_root bash "$here/packaging/install.sh" --only seed --programs "$programs" >/dev/null
 as_root tee $config <<<"$settings" >/dev/null
 "$programs/Seed/Seed" --unified-cli seed stop --data "$data"
-as_root cp --recursive --dereference --preserve=mode,timestamps "$data/." $state
-as_root chown -R clustermonitor:clustermonitor $state
+as_owner "$data" tar --create --dereference --directory "$data" . | as_owner $state tar --extract --preserve-permissions --directory $state
 as_root chmod 0750 $state
 as_root systemctl --quiet enable --now $unit
 trap - EXIT

@@ -39,6 +39,11 @@ while (($#)); do
     esac
 done
 [[ $prefix == /* ]] || { echo "install.sh: --prefix must be an absolute path, units and commands name it" >&2; exit 2; }
+# The prefix is written into shell scripts and unit files, which have different quoting rules.
+if [[ $prefix == *[[:space:][:cntrl:]\'\"\\\$\`%\&\|\;]* ]]; then
+    echo "install.sh: --prefix must not contain whitespace, quotes or any of \\ \$ \` % & | ;" >&2
+    exit 2
+fi
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 lib=$prefix/lib/clustermonitor bin=$prefix/bin doc=$prefix/share/doc/clustermonitor units=/etc/systemd/system config=/etc/clustermonitor state=/var/lib/clustermonitor
@@ -194,7 +199,8 @@ update_links
 install_docs
 
 if $real; then
-    chown -R clustermonitor:clustermonitor "$state"
+    # Once the service owns the directory, it could add a hard link to a file of root.
+    if [[ $(stat -L -c %U "$state") != clustermonitor ]]; then chown -R clustermonitor:clustermonitor "$state/"; fi
     systemd daemon-reload || true
     # The embedded agent of a running seed needs the helper, even though the agent service is not enabled.
     if [[ " ${commands[*]}" == *' agent:'* ]] && systemd --quiet is-active clustermonitor-seed; then

@@ -122,6 +122,24 @@ upgrades() {
     [[ $(read_identity) == "$identity" ]]
 }
 
+# The agent's account replaces its files with links to files of root, and saves a label that looks like an option.
+ignores_links_of_the_agent() {
+    local directory=$state/agents/web-1 file
+    on host sh -c "printf 'label stolen=yes\n' >/root/secret; cp -a $directory /root/agent"
+    for file in joined node-id; do
+        on host runuser -u clustermonitor -- ln -sf /root/secret "$directory/$file"
+        not on host sh -c "$fleet_line"
+        [[ $(on host cat /root/secret) == 'label stolen=yes' ]]
+        not on host grep -r stolen $state
+        on host cp -a --remove-destination "/root/agent/$file" $directory/
+    done
+    on host runuser -u clustermonitor -- tee -a $directory/joined <<<'label --help'
+    prints 'invalid' not on host sh -c "$fleet_line"
+    on host cp -a /root/agent/joined $directory/
+    on host systemctl restart clustermonitor-agent
+    until_true 60 is_up web-1
+}
+
 rejoins_after_revocation() {
     cli cert revoke web-1
     prints 'failed to join via seed' not on host sh -c "$fleet_line"
@@ -309,6 +327,7 @@ check 'the name of the seed host is refused' is_refused 'in use by the seed host
 if [[ $origin == packages ]]; then check 'a changed download is refused' refuses_changed_download; fi
 check 'the command installs the agent and joins' installs
 check 'an upgrade keeps the identity and config' upgrades
+check 'an upgrade does not follow the links of the agent' ignores_links_of_the_agent
 check 'a fleet command waits for an unreachable seed' waits_for_the_seed
 stop_machine host RTMIN+4
 check 'the node goes offline with its host' until_true 60 not is_up web-1

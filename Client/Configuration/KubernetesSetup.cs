@@ -20,19 +20,13 @@ internal static class KubernetesSetup
     public static string GetNamePattern(string cluster) => $"{cluster}-*";
 
     /// <summary>The commands can be repeated. Unlike client-side apply, they do not copy the token into an annotation.</summary>
-    /// <param name="joinCommand">A command that contains "HOST:PORT --token TOKEN".</param>
-    public static string[] FormatCommands(string cluster, string joinCommand)
-    {
-        var words = joinCommand.Split(' ');
-        var index = Array.IndexOf(words, "--token");
-        return
-        [
-            "kubectl apply -k packaging/kubernetes",
-            $"kubectl -n clustermonitor create secret generic clustermonitor --from-literal=cluster={cluster} "
-                + $"--from-literal=seeds='{words[index - 1]}' --from-literal=token={words[index + 1]} "
-                + "--dry-run=client -o yaml | kubectl apply --server-side -f -",
-        ];
-    }
+    public static string[] FormatCommands(string cluster, JoinCommand join) =>
+    [
+        "kubectl apply -k packaging/kubernetes",
+        $"kubectl -n clustermonitor create secret generic clustermonitor --from-literal=cluster={ShellQuoting.QuoteIfNeeded(cluster)} "
+            + $"--from-literal=seeds={ShellQuoting.Quote(join.Seed.ToString())} --from-literal=token={join.Token} "
+            + "--dry-run=client -o yaml | kubectl apply --server-side -f -",
+    ];
 
     /// <summary>Replaces the first note of a fleet token, which describes machine images.</summary>
     public static string[] ConvertNotes(string[] notes) => [ImageNotice, .. notes.Skip(1)];

@@ -24,6 +24,7 @@ internal static class KumaFileReader
     {
         try
         {
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
             using var file = Open(Directory.Exists(path) ? throw new IOException("it is a directory; select kuma.db in it") : path);
             var start = new byte[SqliteFileReader.Magic.Length];
             var length = file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);

@@ -12,11 +12,13 @@ internal static class CurrentUser
     }
 
     /// <summary>Returns the user name without a host. For a process that runs as root through sudo, this is the invoking user.</summary>
-    public static string GetLoginName(Func<string, string?> environment) => GetLoginName(environment, Environment.IsPrivilegedProcess);
+    public static string GetLoginName(Func<string, string?> environment) =>
+        GetLoginName(environment, Environment.IsPrivilegedProcess || ServiceAccountScope.IsActive);
 
     internal static string GetLoginName(Func<string, string?> environment, bool isRoot) =>
         isRoot && environment("SUDO_USER") is { Length: > 0 } sudoUser ? sudoUser
         : environment("USER") is { Length: > 0 } user ? user
+        : ServiceAccountScope.IsActive ? "root"
         : Environment.UserName;
 
     /// <summary>

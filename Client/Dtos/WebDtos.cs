@@ -92,8 +92,14 @@ internal sealed record JoinTokenRequest(
 /// <param name="Loopback">Set only if the seed listens only on loopback and is therefore unreachable from other hosts.</param>
 /// <param name="Kubernetes">Set only if the request names a Kubernetes cluster.</param>
 /// <param name="InstallCommand">Installs the agent on a Linux host and joins. Null for other roles and for a local-only seed.</param>
+/// <param name="ShellCommand">The <c>clustermonitor</c> form of the join command, quoted for a shell.</param>
 internal sealed record JoinTokenDto(
-    string Command, IEnumerable<string> Warnings, LoopbackJoinDto? Loopback, KubernetesSetupDto? Kubernetes, string? InstallCommand);
+    string Command,
+    IEnumerable<string> Warnings,
+    LoopbackJoinDto? Loopback,
+    KubernetesSetupDto? Kubernetes,
+    string? InstallCommand,
+    string ShellCommand);
 
 /// <param name="Prerequisite">The step to complete before running the commands.</param>
 /// <param name="Commands">The commands that install the agents. They contain the token secret.</param>

@@ -28,7 +28,7 @@ public static class SeedLocator
     /// </summary>
     public const string ServiceConfigVariable = "CLUSTERMONITOR_SERVICE_CONFIG";
 
-    internal static MonitorSettings LoadSettings(ProgramContext context, HoconObject options, SeedLookup lookup)
+    internal static MonitorSettings LoadSettings(ProgramContext context, HoconObject options, SeedLookup lookup, bool keepsRoot)
     {
         var settings = SettingsLoader.Load(context.Environment, options);
         var hasConfig = !settings.IsDefault(SettingsLoader.ConfigKey);
@@ -57,7 +57,13 @@ public static class SeedLocator
         }
 
         // Client commands do not need the seed's config, and must keep working while it is being edited.
-        return hasConfig || lookup == SeedLookup.Client ? settings : LoadRecordedConfig(context, options, settings);
+        if (hasConfig || lookup == SeedLookup.Client)
+        {
+            return settings;
+        }
+
+        using var account = keepsRoot ? null : ServiceAccountScope.Enter(new DataFolder(settings.GetString(DataKey)));
+        return LoadRecordedConfig(context, options, settings);
     }
 
     private static MonitorSettings LoadRecordedConfig(ProgramContext context, HoconObject options, MonitorSettings settings)
@@ -68,6 +74,7 @@ public static class SeedLocator
             return settings;
         }
 
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(config);
         if (!File.Exists(config))
         {
             context.WriteError($"ignoring the config file that the seed last ran with: {config} does not exist");

@@ -1,13 +1,20 @@
+using System.Text.RegularExpressions;
+
 namespace ClusterMonitor.Hosting.CommandLine;
 
-/// <summary>Quotes arguments for shell commands that are suggested to the user.</summary>
-public static class ShellQuoting
+/// <summary>Quotes arguments for shell commands that are suggested to the user. The result is valid in sh, bash, zsh and fish.</summary>
+public static partial class ShellQuoting
 {
     /// <summary>Returns the text as a single shell argument, quoting it only if it contains whitespace or special characters.</summary>
+    /// <remarks>At the start of a word, zsh expands <c>=NAME</c> and fish expands <c>%self</c>.</remarks>
     public static string QuoteIfNeeded(string text) =>
-        text.Length > 0 && text.All(c => char.IsLetterOrDigit(c) || "/._-+:@%,=".Contains(c, StringComparison.Ordinal))
+        text is [not ('=' or '%'), ..] && text.All(c => char.IsLetterOrDigit(c) || "/._-+:@%,=".Contains(c, StringComparison.Ordinal))
             ? text
             : Quote(text);
 
-    public static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    public static string Quote(string text) => $"'{SpecialInQuotesRegex().Replace(text, @"'\$0'")}'";
+
+    // Within single quotes, fish treats a backslash as an escape character if it precedes a quote or another backslash.
+    [GeneratedRegex(@"'|\\(?=['\\]|\z)")]
+    private static partial Regex SpecialInQuotesRegex();
 }

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting.Files;
 
 /// <summary>
-/// Transfers ownership of files created by root to the service user who owns the directory. Otherwise, commands such as <c>sudo Seed token
-/// create</c> would leave files that the running seed cannot read.
+/// Transfers ownership of files created by root to the owner of the directory. Otherwise, a command such as <c>sudo clustermonitor
+/// backup</c> would leave files that the owner cannot read. See also <see cref="ServiceAccountScope"/>.
 /// </summary>
 internal static class FileOwnership
 {
@@ -21,7 +21,7 @@ internal static class FileOwnership
     /// </summary>
     public static void InheritFromFolder(string path)
     {
-        if (!OperatingSystem.IsLinux() || EffectiveUser() != 0)
+        if (!OperatingSystem.IsLinux() || UnixAccounts.GetFileSystemUser() != 0)
         {
             return;
         }

@@ -89,7 +89,7 @@ public readonly partial record struct HostPort(string Host, int Port)
     {
         if (text.Contains(':', StringComparison.Ordinal))
         {
-            return IPAddress.TryParse(text, out var v6) && v6.AddressFamily == AddressFamily.InterNetworkV6;
+            return IPv6Regex().IsMatch(text) && IPAddress.TryParse(text, out var v6) && v6.AddressFamily == AddressFamily.InterNetworkV6;
         }
 
         // Require all four octets, because a shorthand such as 10.0.5 is more likely a typo than 10.0.0.5.
@@ -137,6 +137,10 @@ public readonly partial record struct HostPort(string Host, int Port)
     // The URL is used in shell commands without quoting, so its path is limited to unreserved characters.
     [GeneratedRegex(@"\A(?i:https)://(?<authority>[^/@]+)(?<path>(/[A-Za-z0-9._~-]+)*)/?\z", RegexOptions.CultureInvariant)]
     private static partial Regex TunnelUrlRegex();
+
+    // IPAddress accepts any text as a zone. RFC 6874, section 2, limits it to unreserved characters.
+    [GeneratedRegex(@"\A[0-9A-Fa-f:.]+(%[A-Za-z0-9._-]+)?\z", RegexOptions.CultureInvariant)]
+    private static partial Regex IPv6Regex();
 
     [GeneratedRegex(@"\A[0-9.]+\z", RegexOptions.CultureInvariant)]
     private static partial Regex DigitsAndDotsRegex();

@@ -66,7 +66,7 @@ internal static class AgentCommand
             "Seed to report to [default: the seed used to join]",
             OptionValidators.ValidateSeedAddress);
         AddNodeOptions(command);
-        command.SetHandler(RunAsync);
+        command.SetPrivilegedHandler(RunAsync);
     }
 
     private static void AddCommands(ProgramCommand parent)
@@ -84,7 +84,7 @@ internal static class AgentCommand
             count.Name, text => int.TryParse(text, out var n) && n >= 1 ? null : "must be a positive integer"));
         var json = new Option<bool>("--json") { Description = "Print one JSON object per line" };
         sample.Add(count, json);
-        sample.SetHandler(run => RunSampleAsync(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
+        sample.SetPrivilegedHandler(run => RunSampleAsync(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
         JobCommand.AddTo(parent);
         HardwareCommand.AddTo(parent);
     }

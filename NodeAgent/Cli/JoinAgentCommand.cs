@@ -31,7 +31,7 @@ internal static class JoinAgentCommand
         var wait = new Option<bool>("--wait") { Description = "Retry until the join succeeds" };
         command.Add(seed, token, wait, noRun, allowLogs);
         addNodeOptions(command);
-        command.SetHandler(async run =>
+        command.SetPrivilegedHandler(async run =>
         {
             HostPort.TryParseSeed(run.Arguments.GetValue(seed)!, AgentOptions.DefaultSeedPort, out var seedAddress, out _);
             if (!JoinToken.TryParse(run.Arguments.GetValue(token)!, out var joinToken, out var error))
@@ -40,9 +40,11 @@ internal static class JoinAgentCommand
             }
 
             var logAccess = run.Arguments.GetValue(allowLogs) ? LogAccessGrant.Prepare(run.Settings) : null;
+            using var account = ServiceAccountScope.Enter(new DataFolder(run.Settings.GetString(SeedLocator.DataKey)));
             var agentOptions = AgentOptions.CreateForJoin(run.Settings, Environment.MachineName, seedAddress, joinToken);
             using var identity = AgentIdentity.Open(agentOptions.Data, agentOptions.Name, run.Context.Random);
             await JoinAsync(run.Context, agentOptions, identity, joinToken, run.Arguments.GetValue(wait)).ConfigureAwait(false);
+            account?.Dispose();
             if (logAccess is not null)
             {
                 logAccess.Apply();

@@ -71,6 +71,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     {
         try
         {
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
             var rules = ConfigFileEditor.Append(
                 path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels, config).Read());
             foreach (var (file, secret) in secrets ?? ImmutableDictionary<string, string>.Empty)

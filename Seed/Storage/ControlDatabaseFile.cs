@@ -15,9 +15,6 @@ internal sealed class ControlDatabaseFile(string path)
 
     public string MarkerPath => path + ".marker";
 
-    /// <summary>Gets the path of the rollback journal, which SQLite needs to recover from an interrupted write.</summary>
-    public string JournalPath => path + "-journal";
-
     public string DirectoryPath => Path.GetDirectoryName(Path.GetFullPath(path))!;
 
     /// <summary>Gets a value indicating whether the database once had tables but is now missing or empty.</summary>

@@ -17,6 +17,7 @@ internal static class SqliteFileInitializer
         using var connection = new SqliteConnection(
             new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = 5 }.ToString());
         connection.Open();
+        FileModes.InheritOwner(path);
         var autoVacuumMode = HistoryDatabase.QueryInt64(connection, "PRAGMA auto_vacuum");
         if (HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") == 0)
         {

@@ -12,6 +12,7 @@ internal static class FollowModeRunner
     public static async Task<int> RunAsync(CommandInvocation run, Func<Task> poll)
     {
         using var timer = new PeriodicTimer(PollInterval, run.Context.Time);
+        using var stopRegistration = run.Context.StopToken.Register(timer.Dispose);
         var lastError = "";
         do
         {

@@ -37,7 +37,7 @@ internal static class JoinDashboardCommand
             "NAME",
             "Certificate name shown on the seed [default: USER-HOSTNAME]",
             OptionValidators.ValidateNodeName);
-        command.SetHandler(run =>
+        command.SetPrivilegedHandler(run =>
         {
             HostPort.TryParse(run.Arguments.GetValue(seed)!, SeedAddressResolver.DefaultPort, out var seedAddress, out _);
             return JoinToken.TryParse(run.Arguments.GetValue(token)!, out var joinToken, out var error)
@@ -76,6 +76,7 @@ internal static class JoinDashboardCommand
     private static async Task<int> JoinAsync(CommandInvocation run, HostPort seed, JoinToken token)
     {
         var dataFolder = new DataFolder(run.Settings.GetString("monitor.data"));
+        using var account = ServiceAccountScope.Enter(dataFolder);
         var (name, role) = await EnrollAsync(run, dataFolder, seed, token).ConfigureAwait(false);
         run.Context.WriteError(
             $"joined as {name} ({role}) and saved the key and certificate in {dataFolder.DashboardDirectory}. "

@@ -10,6 +10,7 @@ internal static class ImportFileReader
     /// <summary>Like Gatus, skips links to directories, and names with "..", which Kubernetes uses for copies of a ConfigMap.</summary>
     public static List<string> FindYamlFiles(string path)
     {
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
         if (!Directory.Exists(path))
         {
             return [path];
@@ -42,6 +43,7 @@ internal static class ImportFileReader
         {
             try
             {
+                using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
                 using var reader = new StreamReader(Directory.Exists(path) ? throw new IOException("it is a directory") : path);
                 var text = new string(buffer, 0, reader.ReadBlock(buffer));
                 totalBytes += Encoding.UTF8.GetByteCount(text);

@@ -228,23 +228,28 @@ internal sealed class TokenForm : Form
         var lines = done.Text.Split('\n');
         var isLoopback = done.LoopbackCommand.Length > 0;
         var hasAddress = _address.IsApplicable() && _address.Text.Trim().Length > 0;
-        var command = UnifiedCli.ConvertJoinCommand(isLoopback ? done.LoopbackCommand : lines[0]);
+        if (JoinCommand.TryParse(isLoopback ? done.LoopbackCommand : lines[0]) is not { } join)
+        {
+            Message = new FormMessage(JoinCommand.InvalidMessage, false);
+            return;
+        }
+
         string[] notes = (isLoopback, hasAddress) switch
         {
             (true, true) => [.. lines[1..^1], "The seed failed to listen on all interfaces; see its log."],
             (true, false) => [.. lines[1..^1], FormatLocalOnlyNotice(state)],
-            (false, true) when !command.Contains("https://", StringComparison.Ordinal) =>
+            (false, true) when !join.Seed.IsTunnel =>
                 [.. lines[1..], "The seed now accepts remote connections. Allow its TCP port in the firewall."],
             _ => lines[1..],
         };
         var allowLogs = _allowLogs.IsApplicable() && _allowLogs.IsChecked;
-        _joinCommand = allowLogs ? $"sudo {command} --allow-logs" : command;
+        _joinCommand = allowLogs ? $"sudo {join.FormatForShell()} --allow-logs" : join.FormatForShell();
         if (cluster is not null)
         {
-            _joinCommand = string.Join('\n', KubernetesSetup.FormatCommands(cluster, command));
+            _joinCommand = string.Join('\n', KubernetesSetup.FormatCommands(cluster, join));
             notes = KubernetesSetup.ConvertNotes(notes);
         }
-        else if (InstallCommand.Format(done, command) is { } installCommand)
+        else if (InstallCommand.Format(done, join) is { } installCommand)
         {
             notes = [InstallCommand.Instruction, .. notes, InstallCommand.JoinIntroduction, _joinCommand];
             _joinCommand = allowLogs ? $"{installCommand} -s -- --allow-logs" : installCommand;

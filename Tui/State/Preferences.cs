@@ -79,6 +79,7 @@ internal sealed class PreferencesFile(string path)
         errorMessage = "";
         try
         {
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
             var preferences = File.Exists(path) ? Preferences.Read(HoconFile.Read(path, static _ => null)) : new Preferences();
             _savedText = preferences.ToHocon();
             return preferences;
@@ -107,6 +108,7 @@ internal sealed class PreferencesFile(string path)
             _savedText = text;
             _writeTask = Task.Run(() =>
             {
+                using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
                 FileModes.CreateFolder(Path.GetDirectoryName(path)!, FileModes.OwnerFolder);
                 FileModes.WriteAtomically(
                     path, System.Text.Encoding.UTF8.GetBytes("# Written by the dashboard.\n" + text), FileModes.OwnerFile);

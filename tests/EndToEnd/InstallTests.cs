@@ -26,7 +26,10 @@ public sealed class InstallTests : IDisposable
         printf '#!/bin/sh\ncase "$*" in *is-active*-seed) ;; *is-active*) exit 3 ;; esac\n' >"$1/bin/systemctl"
         chmod +x "$1/bin/systemctl"
         PATH=$1/bin:$PATH
+        touch /var/lib/of-root
+        ln /var/lib/of-root /var/lib/clustermonitor/link
         bash "$2/packaging/install.sh" --prefix /opt/cm --programs "$1/programs" | tail -n 1
+        echo "linked file of $(stat -c %U /var/lib/clustermonitor/link)"
         echo "state of $(stat -c '%U %a' /var/lib/clustermonitor)"
         grep -h ^ExecStart= /etc/systemd/system/clustermonitor-*.service
         ! grep -h @ /etc/systemd/system/clustermonitor-*.service
@@ -169,11 +172,32 @@ public sealed class InstallTests : IDisposable
         Assert.Contains("again: Seed runs, NodeAgent runs, Tui runs", output, StringComparison.Ordinal);
         Assert.Contains("installed; the old version runs until: systemctl restart clustermonitor-seed\n", output, StringComparison.Ordinal);
         Assert.Contains("state of clustermonitor 750", output, StringComparison.Ordinal);
+        Assert.Contains("linked file of root", output, StringComparison.Ordinal);
         const string state = "/var/lib/clustermonitor";
         Assert.Contains(
             $"ExecStart=/opt/cm/lib/clustermonitor/Seed/Seed --headless --data {state} --config /etc/clustermonitor/seed.conf", output);
         Assert.Contains($"removed; configuration stays in /etc/clustermonitor, history and keys in {state}", output);
         Assert.Contains("left: 0 files, 2 own lines, state /var/lib/clustermonitor", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/opt/a b")]
+    [InlineData("/opt/';id;'")]
+    [InlineData("/opt/a|b")]
+    [InlineData("/opt/a&b")]
+    [InlineData("/opt/$HOME")]
+    [InlineData("/opt/%h")]
+    [InlineData("/opt/a\\b")]
+    [InlineData("/opt/a\nUser=root")]
+    public async Task A_prefix_that_is_not_plain_text_in_a_script_or_unit_is_rejected(string prefix)
+    {
+        var script = Path.Combine(RepositoryPaths.Root, "packaging", "install.sh");
+
+        var result = await RunningProgram.RunAsync("bash", _folder, script, "--root", _folder, "--programs", _folder, "--prefix", prefix);
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains("--prefix must not contain", result.Error, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder));
     }
 
     /// <summary>Builds packages from stub executables and the real maintainer scripts.</summary>

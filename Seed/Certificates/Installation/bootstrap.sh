@@ -46,6 +46,13 @@ verify() {
 # Quotes the values of NAME=VALUE lines in a way that both the shell and systemd understand.
 quote_values() { sed 's/["$`\\]/\\&/g; s/=\(.*\)/="\1"/'; }
 
+# quote_values works on single lines.
+check_environment() {
+    for variable in https_proxy HTTPS_PROXY all_proxy ALL_PROXY no_proxy NO_PROXY CURL_CA_BUNDLE SSL_CERT_FILE SSL_CERT_DIR; do
+        [ "$(printenv "$variable" | wc -l)" -le 1 ] || fail "$variable contains a line break; remove it and run this command again"
+    done
+}
+
 print_proxy_settings() {
     proxy=${https_proxy:-${HTTPS_PROXY:-${all_proxy:-${ALL_PROXY-}}}}
     if [ -n "$proxy" ] && [ -z "$pin" ]; then
@@ -120,7 +127,7 @@ check_platform() {
         fail 'the agent requires glibc and does not support musl; run it in a container (see "Containers" in docs/install.md)'
     [ -d /run/systemd/system ] ||
         fail 'systemd is not running; install the agent manually (see "Other Linux distributions" in docs/install.md)'
-    for tool in bash tar gzip sha256sum find flock useradd; do
+    for tool in bash tar gzip sha256sum find flock setsid chroot useradd; do
         command -v "$tool" >/dev/null || fail "$tool is not installed; install it and run this command again"
     done
 }
@@ -134,9 +141,12 @@ run_with_sudo() {
     # sudo clears the environment.
     exports=$({
         print_proxy_settings
-        env | grep -E '^(CURL_CA_BUNDLE|SSL_CERT_FILE|SSL_CERT_DIR)=' | quote_values
+        for variable in CURL_CA_BUNDLE SSL_CERT_FILE SSL_CERT_DIR; do
+            printenv "$variable" | sed "s/^/$variable=/" | quote_values
+        done
     } | sed 's/^/export /')
-    printf '%s\n' "$exports" "u='$seed' t=$token k=$key" "$script" | sudo sh -s -- "$@"
+    credentials=$(printf '%s\n' "u=$seed" "t=$token" "k=$key" | quote_values)
+    printf '%s\n' "$exports" "$credentials" "$script" | sudo sh -s -- "$@"
 }
 
 # require_space DIRECTORY MIB
@@ -147,10 +157,17 @@ require_space() {
     [ "$available" -ge "$2" ] || fail "$directory has $available MiB free, but needs $2 MiB; free up disk space and run this command again"
 }
 
+# as_agent COMMAND…: the agent's account can replace any file in $state with a symbolic link, so root never accesses these files.
+# The command gets neither the terminal nor the lock. Unlike runuser, chroot accepts an ID that has no account.
+as_agent() { setsid chroot --userspec="$(stat --dereference --format %u:%g "$state")" / "$@" 2>/dev/null 9>&-; }
+
+# read_agent_file NODE FILE
+read_agent_file() { as_agent head -c 1M "$state/agents/$1/$2"; }
+
 # A cloned host also has the directory of its original, which is older.
 find_joined_name() {
-    [ -d "$state/agents" ] || return 0
-    find "$state/agents" -mindepth 2 -maxdepth 2 -name joined -printf '%T@ %h\n' | sort -n | sed -n '$s|.*/||p'
+    [ -d "$state" ] || return 0
+    as_agent find "$state/agents" -mindepth 2 -maxdepth 2 -name joined -printf '%T@ %h\n' | sort -n | sed -n '$s|.*/||p'
 }
 
 download_agent() {
@@ -183,12 +200,13 @@ install_agent() {
 # If the host has a valid certificate, the agent keeps it and does not use the token.
 join_cluster() {
     if [ -n "$joined_name" ]; then
-        if [ -z "$name" ]; then set -- --name "$joined_name" "$@"; fi
+        # The equals sign keeps a saved value from being parsed as an option.
+        if [ -z "$name" ]; then set -- --name="$joined_name" "$@"; fi
         # The join command replaces the saved labels.
         while read -r keyword label; do
             case " $*" in *" --label ${label%%=*}="*) continue ;; esac
-            if [ "$keyword" = label ]; then set -- --label "$label" "$@"; fi
-        done <"$state/agents/$joined_name/joined"
+            if [ "$keyword" = label ]; then set -- --label="$label" "$@"; fi
+        done <"$work/previous/joined"
     fi
     echo 'Joining the cluster'
     if ! output=$("$prefix/lib/clustermonitor/NodeAgent/NodeAgent" --unified-cli agent join "$seed" --token "$token" \
@@ -207,15 +225,21 @@ join_cluster() {
 }
 
 # has_changed FILE: compares a file of the joined agent with its backup.
-has_changed() { [ -e "$work/previous/$1" ] && [ "$(sha256sum <"$work/previous/$1")" != "$(sha256sum <"$state/agents/$joined_name/$1")" ]; }
+has_changed() {
+    [ -s "$work/previous/$1" ] && [ "$(sha256sum <"$work/previous/$1")" != "$(read_agent_file "$joined_name" "$1" | sha256sum)" ]
+}
 
 # The join command saves the new address even if it does not work.
 back_up_address() {
     mkdir -m 700 "$work/previous"
-    directory=$state/agents/$joined_name
-    for path in "$directory/joined" "$directory/agent.pfx" "$directory/ca.crt" "$config/agent.env"; do
-        [ ! -e "$path" ] || cp -p "$path" "$work/previous/"
+    touch "$work/previous/joined"
+    for file in joined agent.pfx ca.crt; do
+        if as_agent test -e "$state/agents/$joined_name/$file" >/dev/null; then
+            read_agent_file "$joined_name" "$file" >"$work/previous/$file" ||
+                fail "the owner of $state cannot read agents/$joined_name/$file; correct or delete the file, and run this command again"
+        fi
     done
+    [ ! -e "$config/agent.env" ] || cp -p "$config/agent.env" "$work/previous/"
     should_restore=true
 }
 
@@ -224,14 +248,17 @@ restore_address() {
     # A new certificate may belong to another cluster.
     if has_changed agent.pfx; then return 0; fi
     systemctl stop "$unit"
-    cp -p "$work/previous/joined" "$state/agents/$joined_name/"
+    if ! as_agent dd of="$state/agents/$joined_name/joined" <"$work/previous/joined" >/dev/null; then
+        echo "Cannot restore the previous seed address in $state/agents/$joined_name/joined" >&2
+        return
+    fi
     if [ -e "$work/previous/agent.env" ]; then cp -p "$work/previous/agent.env" "$config/"; else rm -f "$config/agent.env"; fi
     echo 'The node keeps its previous seed address' >&2
 }
 
 wait_until_up() {
     name=$(find_joined_name)
-    if ! download "/nodes/$(cat "$state/agents/$name/node-id")" "$work/state" 60; then
+    if ! download "/nodes/$(read_agent_file "$name" node-id)" "$work/state" 60; then
         journalctl --unit "$unit" --lines 5 --no-pager --output cat >&2
         fail "the agent is installed, but the seed does not report $name as up; see: journalctl -u $unit"
     fi
@@ -255,6 +282,7 @@ clean_up() {
 main() {
     parse_options "$@"
     check_platform
+    check_environment
     if [ "$(id -u)" != 0 ]; then
         run_with_sudo "$@"
         return
@@ -266,7 +294,8 @@ main() {
     if [ -n "$joined_name" ] && [ "${name:-$joined_name}" != "$joined_name" ]; then
         fail "this host has already joined as $joined_name; omit --name, or see \"Rename a node\" in docs/nodes.md"
     fi
-    if [ -z "$name$joined_name" ] && [ -d "$state/agents/$(uname -n)" ] && systemctl --quiet is-active clustermonitor-seed.service; then
+    if [ -z "$name$joined_name" ] && systemctl --quiet is-active clustermonitor-seed.service &&
+        as_agent test -d "$state/agents/$(uname -n)" >/dev/null; then
         fail 'this host runs a seed, which already monitors it'
     fi
     require_space "$config" 1

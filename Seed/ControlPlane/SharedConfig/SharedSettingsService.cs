@@ -117,7 +117,7 @@ internal sealed class SharedSettingsService(
         var revoked = settings.Seeds.Where(s => !s.Values.IsEmpty && seeds.Current.Removed.Any(removed => removed.Name == s.Seed));
         var messages = settings.Warnings.Concat(revoked.Select(s =>
             $"the settings of the revoked seed {s.Seed} still apply; remove them with "
-                + $"`clustermonitor config delete {SharedKinds.SeedSettings} {s.Seed}`"));
+                + $"`clustermonitor config delete {SharedKinds.SeedSettings} {ShellQuoting.QuoteIfNeeded(s.Seed)}`"));
         return settings.IsComplete || time.GetElapsedTime(_startTimestamp) < SyncGracePeriod
             ? messages
             : messages.Append(

@@ -25,7 +25,7 @@ internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject,
             {
                 warnings.Add(
                     $"{block.Origin}: the stored entry {kind}/{name} is ignored because this file defines the same name; "
-                        + $"remove it with `clustermonitor config delete {kind} {name}`");
+                        + $"remove it with `clustermonitor config delete {kind} {ShellQuoting.QuoteIfNeeded(name)}`");
                 continue;
             }
 

@@ -74,7 +74,8 @@ internal static class AdmissionPolicy
                 Text = $"node \"{hello.Name}\" is already connected from {connectedAddress.Host}:{connectedAddress.Port}, "
                     + $"but {requestHost} presented the same identity, "
                     + "so the key may have been copied. "
-                    + $"If the key was stolen, run \"clustermonitor cert revoke {hello.Name}\" and join the node again. "
+                    + $"If the key was stolen, run \"clustermonitor cert revoke {ShellQuoting.QuoteIfNeeded(hello.Name)}\" "
+                    + "and join the node again. "
                     + $"If the node's address changed, the old "
                     + "connection will time out in a few seconds",
             }

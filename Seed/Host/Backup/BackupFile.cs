@@ -32,20 +32,7 @@ internal static class BackupFile
             throw new UserError($"database {database} not found; set --data to the seed's data directory");
         }
 
-        if (Directory.Exists(file))
-        {
-            throw new UserError($"{file} is a directory; specify a file, such as {Path.Combine(file, "seed.backup")}");
-        }
-
-        if (File.Exists(file))
-        {
-            throw new UserError($"{file} already exists; choose a different file name");
-        }
-
-        if (Path.GetDirectoryName(file) is { } parentDirectory && !Directory.Exists(parentDirectory))
-        {
-            throw new UserError($"directory {parentDirectory} not found; create it or choose a different path");
-        }
+        ValidateDestination(file);
 
         // Reading requires SQLite's shared-memory file, which does not exist while the seed is stopped. Release the disk reserve so that
         // the file can be created.
@@ -110,11 +97,6 @@ internal static class BackupFile
         var tempPath = GetTempPath(file);
         try
         {
-            File.Delete(tempPath);
-
-            // The backup contains private keys, so create the file with owner-only permissions before writing to it.
-            FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
-
             // The copy inherits the auto_vacuum mode, so set the mode only if it differs. Setting it writes to the source database, which
             // fails on a full disk.
             if (QueryScalar(connection, "PRAGMA auto_vacuum") != IncrementalAutoVacuumMode)
@@ -122,14 +104,8 @@ internal static class BackupFile
                 HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
             }
 
-            using (var command = connection.CreateCommand())
-            {
-                command.CommandText = "VACUUM INTO @file";
-                command.Parameters.AddWithValue("@file", tempPath);
-                command.CommandTimeout = 0;
-                command.ExecuteNonQuery();
-            }
-
+            CopyInto(connection, tempPath);
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
             AddFiles(files, tempPath);
             using (var stream = new FileStream(tempPath, FileMode.Open, FileAccess.ReadWrite))
             {
@@ -140,8 +116,30 @@ internal static class BackupFile
         }
         finally
         {
-            DeleteIfExists(tempPath); // Delete the temporary file to free space in case the disk is full.
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
+            SqliteFiles.Delete(tempPath); // Delete the temporary file to free space in case the disk is full.
         }
+    }
+
+    /// <summary>Writes a consistent copy of the connection's database to a new file that only its owner can read.</summary>
+    public static void CopyInto(SqliteConnection connection, string file)
+    {
+        // Whenever SQLite locks a database without a write-ahead log, it recovers any journal, which can name other files to delete. Keep
+        // the lock, so that this never happens with root's permissions.
+        if (ServiceAccountScope.IsActive && QueryScalar(connection, "PRAGMA journal_mode") != "wal")
+        {
+            _ = QueryScalar(connection, "PRAGMA main.locking_mode = EXCLUSIVE");
+            _ = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master");
+        }
+
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
+        SqliteFiles.Delete(file);
+        FileModes.WriteAtomically(file, [], FileModes.OwnerFile);
+        using var command = connection.CreateCommand();
+        command.CommandText = "VACUUM INTO @file";
+        command.Parameters.AddWithValue("@file", file);
+        command.CommandTimeout = 0;
+        command.ExecuteNonQuery();
     }
 
     /// <summary>
@@ -188,21 +186,18 @@ internal static class BackupFile
             var settings = new ControlDatabaseBackup(folder);
             var messages = settings.Restore(entries.Find(entry => entry.Path == settings.EntryPath), files, timestamp);
             messages.AddRange(files.Run(target));
-            if ((restoresHistory || files.IsDifferentInstallation) && File.Exists(target))
+            if ((restoresHistory || files.IsDifferentInstallation) && SqliteFiles.AnyExists(target))
             {
-                // The old database may be corrupt, so move it without opening it. The write-ahead log must move with the database.
                 var preservedPath = $"{target}.{BackupFileSet.PreRestorePrefix}{timestamp}";
-                foreach (var suffix in new[] { "-shm", "-wal", "" }.Where(suffix => File.Exists(target + suffix)))
-                {
-                    File.Move(target + suffix, preservedPath + suffix);
-                }
-
-                messages.Add($"Moved the previous database to {preservedPath}");
+                SqliteFiles.Move(target, preservedPath);
+                messages.Add(File.Exists(preservedPath)
+                    ? $"Moved the previous database to {preservedPath}"
+                    : $"Moved the remaining files of the previous database to {preservedPath}-*");
             }
 
             if (restoresHistory)
             {
-                File.Move(tempPath, target);
+                SqliteFiles.Move(tempPath, target);
                 return [.. messages, $"Restored {target}. You can now start the seed"];
             }
 
@@ -229,7 +224,7 @@ internal static class BackupFile
         }
         finally
         {
-            DeleteIfExists(tempPath);
+            SqliteFiles.Delete(tempPath);
         }
     }
 
@@ -249,17 +244,30 @@ internal static class BackupFile
         }
     }
 
-    private static void DeleteIfExists(string path)
+    private static void ValidateDestination(string file)
     {
-        if (File.Exists(path))
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
+        if (Directory.Exists(file))
         {
-            File.Delete(path);
+            throw new UserError($"{file} is a directory; specify a file, such as {Path.Combine(file, "seed.backup")}");
+        }
+
+        if (File.Exists(file))
+        {
+            throw new UserError($"{file} already exists; choose a different file name");
+        }
+
+        if (Path.GetDirectoryName(file) is { } parentDirectory && !Directory.Exists(parentDirectory))
+        {
+            throw new UserError($"directory {parentDirectory} not found; create it or choose a different path");
         }
     }
 
     /// <returns>True if the backup contains a database.</returns>
     private static bool Verify(string file, ProgramContext? context)
     {
+        using var progress = context is null ? null : new ConsoleProgressBar(context, "Verify");
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
         if (!File.Exists(file))
         {
             throw new UserError($"file {file} not found; specify a file created by `clustermonitor backup`");
@@ -268,7 +276,6 @@ internal static class BackupFile
         var notABackup = $"{file} is not a valid backup; specify a file created by `clustermonitor backup`";
         try
         {
-            using var progress = context is null ? null : new ConsoleProgressBar(context, "Verify");
             using var connection = Open(file, SqliteOpenMode.ReadOnly);
             var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
             if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
@@ -298,6 +305,11 @@ internal static class BackupFile
         catch (SqliteException e) when (e.SqliteErrorCode == SQLITE_CORRUPT)
         {
             throw new UserError($"{file} is corrupt or truncated ({e.Message}); copy it again or restore a different backup", e);
+        }
+        catch (SqliteException e) when (e.SqliteErrorCode == SQLITE_CANTOPEN && ServiceAccountScope.IsActive && rootAccess is null)
+        {
+            throw new UserError(
+                $"cannot read {file} as the service account, which owns its directory; change the file's owner or move it elsewhere", e);
         }
         catch (Exception e) when (e is SqliteException or InvalidDataException)
         {
@@ -331,6 +343,7 @@ internal static class BackupFile
 
     private static List<BackupEntry> ReadFiles(string file)
     {
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
         using var connection = Open(file, SqliteOpenMode.ReadOnly);
         using var command = connection.CreateCommand();
         command.CommandText = $"SELECT * FROM {FilesTable} ORDER BY path";
@@ -354,14 +367,14 @@ internal static class BackupFile
 
     private static void CopyDatabase(string file, string tempPath, ProgramContext context)
     {
-        File.Delete(tempPath);
+        SqliteFiles.Delete(tempPath);
         using (var progress = new ConsoleProgressBar(context, "Restore"))
         {
             progress.Track(() => GetCopyProgress(tempPath, file));
 
             // File.Copy would preserve the backup's permissions, which may be read-only or world-readable.
             FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
-            using var source = File.OpenRead(file);
+            using var source = OpenBackup(file);
             using var copy = File.OpenWrite(tempPath);
             source.CopyTo(copy);
             copy.Flush(flushToDisk: true);
@@ -372,8 +385,19 @@ internal static class BackupFile
         HistoryDatabase.Execute(connection, $"DROP TABLE {FilesTable}");
     }
 
-    private static double GetCopyProgress(string copy, string source) =>
-        FileStamp.FromPath(copy).Length / (double)Math.Max(1, FileStamp.FromPath(source).Length);
+    private static FileStream OpenBackup(string file)
+    {
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
+        return File.OpenRead(file);
+    }
+
+    private static double GetCopyProgress(string copy, string source) => GetLength(copy) / (double)Math.Max(1, GetLength(source));
+
+    private static long GetLength(string file)
+    {
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
+        return FileStamp.FromPath(file).Length;
+    }
 
     public static string? QueryScalar(SqliteConnection connection, string sql)
     {

@@ -30,25 +30,19 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
         var tempPath = backupPath + ".config.part";
         try
         {
-            FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
             using (var connection = BackupFile.Open(_file.FilePath, SqliteOpenMode.ReadWrite))
             {
-                using var command = ControlDatabase.CreateCommand(connection, "VACUUM INTO @p0", tempPath);
-                command.ExecuteNonQuery();
+                BackupFile.CopyInto(connection, tempPath);
             }
 
-            return files with
-            {
-                Files =
-            [
-                .. files.Files,
-                new BackupEntry(EntryPath, (int)FileModes.OwnerFile, File.ReadAllBytes(tempPath)),
-            ]
-            };
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(tempPath);
+            var entry = new BackupEntry(EntryPath, (int)FileModes.OwnerFile, File.ReadAllBytes(tempPath));
+            return files with { Files = [.. files.Files, entry] };
         }
         finally
         {
-            File.Delete(tempPath);
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(tempPath);
+            SqliteFiles.Delete(tempPath);
         }
     }
 
@@ -66,6 +60,7 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
         {
             if (entry is not null)
             {
+                SqliteFiles.Delete(tempPath);
                 FileModes.WriteAtomically(tempPath, entry.Data, FileModes.OwnerFile);
                 VerifyCopy(tempPath);
             }
@@ -82,19 +77,17 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
             }
 
             List<string> messages = [];
-            if (File.Exists(_file.FilePath))
+            var preservedPath = $"{_file.FilePath}.{BackupFileSet.PreRestorePrefix}{timestamp}";
+            var hadDatabase = File.Exists(_file.FilePath);
+            MoveTo(preservedPath);
+            if (hadDatabase)
             {
-                var preservedPath = $"{_file.FilePath}.{BackupFileSet.PreRestorePrefix}{timestamp}";
-                MoveTo(preservedPath);
                 messages.Add($"Moved the previous users, settings and audit log to {preservedPath}");
             }
 
-            _file.ClearMarker();
             if (entry is not null)
             {
-                // Delete any stale journal, which SQLite would otherwise apply to the restored database.
-                File.Delete(_file.JournalPath);
-                File.Move(tempPath, _file.FilePath);
+                SqliteFiles.Move(tempPath, _file.FilePath);
                 _file.MarkInitialized();
                 messages.Add($"Restored the users, settings and audit log in {_file.FilePath}");
             }
@@ -103,7 +96,7 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
         }
         finally
         {
-            File.Delete(tempPath);
+            SqliteFiles.Delete(tempPath);
         }
     }
 
@@ -130,13 +123,8 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
     /// <summary>Renames the database without opening it.</summary>
     public void MoveTo(string path)
     {
-        if (File.Exists(_file.JournalPath))
-        {
-            File.Move(_file.JournalPath, new ControlDatabaseFile(path).JournalPath, overwrite: true);
-        }
-
         _file.ClearMarker();
-        File.Move(_file.FilePath, path, overwrite: true);
+        SqliteFiles.Move(_file.FilePath, path);
     }
 
     private static void VerifyCopy(string path)

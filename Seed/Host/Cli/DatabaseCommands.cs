@@ -116,6 +116,7 @@ internal static class DatabaseCommands
                     + $"{run.GetDataFolder().Path}, then create a new backup");
         }
 
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
         run.Context.Out.WriteLine($"Backup written to {Path.GetFullPath(file)} ({new FileInfo(file).Length / 1048576.0:0.0} MiB)");
         return Task.FromResult(ExitCodes.Success);
     }
@@ -167,7 +168,7 @@ internal static class DatabaseCommands
             var rows = new SqliteToPostgresMigrator(source, target).Run(progress.Report);
             guard.Register(target, run.Context.WriteError);
             SqliteConnection.ClearAllPools();
-            File.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
+            SqliteFiles.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
             run.Context.Out.WriteLine(
                 $"Migrated {Quantity.FormatCount(rows, "row")}. The seed will use PostgreSQL on its next start. "
                     + $"You can delete {folder.SeedDatabaseFile}.moved");

@@ -22,7 +22,7 @@ internal static class InstallSeedCommand
             "Install the seed and its data from a source checkout as a systemd service. Use the same options as for `seed run`",
             SeedLookup.Local);
         addRunOptions(command);
-        command.SetHandler(RunAsync);
+        command.SetPrivilegedHandler(RunAsync);
     }
 
     /// <summary>Returns the seed's config file, followed by the settings that keep its name and address.</summary>
@@ -44,6 +44,7 @@ internal static class InstallSeedCommand
         var config = new StringBuilder();
         if (settings.GetOptionalString(SettingsLoader.ConfigKey) is { } file)
         {
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
             config.AppendLine(File.ReadAllText(file));
         }
 
@@ -63,7 +64,11 @@ internal static class InstallSeedCommand
             "this command must be run as ./clustermonitor in a clone; to start an installed seed, run "
                 + "`sudo systemctl enable --now clustermonitor-seed`");
         var folder = run.GetDataFolder();
-        var config = CreateConfig(folder, run.Settings);
+        string config;
+        using (ServiceAccountScope.Enter(folder))
+        {
+            config = CreateConfig(folder, run.Settings);
+        }
 
         // The config can contain passwords, so it is not passed as an argument.
         using var process = Process.Start(new ProcessStartInfo("bash", [Path.Combine(clone, "packaging", "install-seed.sh"), folder.Path])

@@ -46,7 +46,7 @@ internal static class JoinSeedCommand
         var noRun = new Option<bool>("--no-run") { Description = "Join without starting the seed, for example when it runs as a service" };
         command.Add(seed, token, noRun);
         addOptions(command);
-        command.SetHandler(async joinRun =>
+        command.SetPrivilegedHandler(async joinRun =>
         {
             HostPort.TryParse(joinRun.Arguments.GetValue(seed)!, DefaultPort, out var seedAddress, out _);
             if (!JoinToken.TryParse(joinRun.Arguments.GetValue(token)!, out var joinToken, out var error))
@@ -87,6 +87,7 @@ internal static class JoinSeedCommand
         var context = run.Context;
         var settings = run.Settings;
         var folder = new DataFolder(settings.GetString("monitor.data"));
+        using var account = ServiceAccountScope.Enter(folder);
         if (Directory.Exists(folder.CaDirectory))
         {
             throw new UserError($"{folder.Path} already contains a cluster CA; specify a different directory with --data");

@@ -115,6 +115,7 @@ internal static class RulesCommand
         var environment = (Func<string, string?>)run.Context.Environment.GetValueOrDefault;
         resolvedPath = path ?? defaultPath;
         var file = new RulesFile(resolvedPath, environment, new ChannelDependencies(run.Context.Time, environment), run.ReadStoredConfig());
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(resolvedPath);
         return path is null ? file.ReadOrDefault() : file.Read();
     }
 

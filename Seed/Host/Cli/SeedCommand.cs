@@ -10,7 +10,7 @@ internal static class SeedCommand
         var root = runner.Root;
         AddPortOption(root, recursive: true);
         AddRunOptions(root, "127.0.0.1");
-        root.SetHandler(SeedRunCommand.RunAsync);
+        root.SetPrivilegedHandler(SeedRunCommand.RunAsync);
         JoinSeedCommand.AddTo(root, command => AddRunOptions(command, "0.0.0.0"), SeedRunCommand.RunAsync);
         MaintenanceCommand.AddTo(root);
         TrustCommand.AddTo(root);

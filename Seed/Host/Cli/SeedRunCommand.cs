@@ -65,6 +65,7 @@ internal static class SeedRunCommand
         }
 
         using var signals = new ProgramSignals(OnSignal, showDashboard ? () => { } : null);
+        using var stopRegistration = context.StopToken.Register(() => OnSignal("stop requested"));
         using var dashboard = showDashboard ? new DashboardProcess(settings) : null;
         using var systemd = new SystemdNotifier(context.Environment, context.Time);
         systemd.NotifyStarting();
@@ -187,7 +188,8 @@ internal static class SeedRunCommand
     private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
     {
         var connect = runningAddress is { } address
-            ? $" at {address}; connect with `{UnifiedCli.Invocation} --seed {address} {folder.CommandLineOption}`,"
+            ? $" at {address}; connect with "
+                + $"`{UnifiedCli.Invocation} --seed {ShellQuoting.QuoteIfNeeded(address.ToString())} {folder.CommandLineOption}`,"
             : ";";
         return new UserError(
             $"a seed is already running with data directory {folder.Path}{connect} stop it with "

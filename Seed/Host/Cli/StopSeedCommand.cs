@@ -15,7 +15,7 @@ internal static class StopSeedCommand
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     public static void AddTo(ProgramCommand seed) =>
-        seed.AddCommand("stop", "Stop the seed on this host", SeedLookup.Local).SetHandler(RunAsync);
+        seed.AddCommand("stop", "Stop the seed on this host", SeedLookup.Local).SetPrivilegedHandler(RunAsync);
 
     private static async Task<int> RunAsync(CommandInvocation run)
     {
@@ -46,6 +46,7 @@ internal static class StopSeedCommand
 
     private static bool IsLocked(DataFolder folder)
     {
+        using var account = ServiceAccountScope.Enter(folder);
         using var seedLock = SeedLock.TryAcquire(folder, out _);
         return seedLock is null;
     }

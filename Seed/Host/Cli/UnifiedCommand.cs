@@ -16,7 +16,7 @@ internal static class UnifiedCommand
             "Start a seed and, in an interactive terminal, open the dashboard. If --config is omitted, the previous config file is used",
             SeedLookup.RecordedConfig);
         AddRunOptions(run, "127.0.0.1");
-        run.SetHandler(SeedRunCommand.RunAsync);
+        run.SetPrivilegedHandler(SeedRunCommand.RunAsync);
         StopSeedCommand.AddTo(seed);
         InstallSeedCommand.AddTo(seed, install => AddRunOptions(install, "127.0.0.1"));
         JoinSeedCommand.AddTo(seed, join => AddRunOptions(join, "0.0.0.0"), SeedRunCommand.RunAsync);

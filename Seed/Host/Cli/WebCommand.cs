@@ -51,7 +51,7 @@ internal static class WebCommand
                 await PrintNoteAsync(
                     run,
                     $"This guest link signs in one browser with the {rights.Role.Name} role until {FormatTime(linkExpiresAt)}. "
-                        + $"To reset the password of {name}, run `clustermonitor user invite {QuoteArgument(name)} "
+                        + $"To reset the password of {name}, run `clustermonitor user invite {ShellQuoting.QuoteIfNeeded(name)} "
                         + $"--role {existingUser!.Rights.Role.Name}`")
                     .ConfigureAwait(false);
             }
@@ -97,7 +97,8 @@ internal static class WebCommand
             {
                 await PrintNoteAsync(
                     run,
-                    $"Another token named {name} remains valid. To delete it, run `clustermonitor token revoke {QuoteArgument(other.Key)}`")
+                    $"Another token named {name} remains valid. "
+                        + $"To delete it, run `clustermonitor token revoke {ShellQuoting.QuoteIfNeeded(other.Key)}`")
                     .ConfigureAwait(false);
             }
 
@@ -223,10 +224,6 @@ internal static class WebCommand
     }
 
     private static string GetAuthor(CommandInvocation run) => CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
-
-    private static string QuoteArgument(string text) => text.All(c => char.IsLetterOrDigit(c) || c is '.' or '_' or '-' or '@')
-        ? text
-        : $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     private static string FormatTime(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
 

@@ -48,14 +48,14 @@ internal static class EnrollmentEndpoints
         }).ConfigureAwait(false);
         var lines = response.Text.Split('\n');
         var loopback = response.LoopbackCommand.Length > 0 ? new LoopbackJoinDto(response.LoopbackCommand, lines[^1]) : null;
+        var join = JoinCommand.TryParse(loopback?.Command ?? lines[0]) ?? throw new UserError(JoinCommand.InvalidMessage);
         KubernetesSetupDto? setup = null;
         if (body.Kubernetes is { } cluster)
         {
-            var commands = KubernetesSetup.FormatCommands(cluster, loopback?.Command ?? lines[0]);
-            setup = new KubernetesSetupDto(KubernetesSetup.ImageNotice, commands);
+            setup = new KubernetesSetupDto(KubernetesSetup.ImageNotice, KubernetesSetup.FormatCommands(cluster, join));
         }
 
-        return new JoinTokenDto(lines[0], lines[1..], loopback, setup, InstallCommand.Format(response, lines[0]));
+        return new JoinTokenDto(lines[0], lines[1..], loopback, setup, InstallCommand.Format(response, join), join.FormatForShell());
     }
 
     private static string GetNamePattern(JoinTokenRequest body)

@@ -105,21 +105,20 @@ internal static class EnrollmentCommands
         var response = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
         var lines = response.Text.Split('\n');
         var isLoopback = response.LoopbackCommand.Length > 0;
-
-        // The format is "PROGRAM join HOST:PORT --token TOKEN".
-        var words = (isLoopback ? response.LoopbackCommand : lines[0]).Split(' ');
-        HostPort.TryParseSeed(words[2], null, out var seed, out _);
+        var join = JoinCommand.TryParse(isLoopback ? response.LoopbackCommand : lines[0])
+            ?? throw new UserError(JoinCommand.InvalidMessage);
+        var seed = join.Seed;
         if (address is not null && !isLoopback && HostPort.TryParseSeed(address, seed.Port, out var requested, out _))
         {
-            words[2] = requested.ToString();
+            join = join with { Seed = requested };
         }
 
-        string[] commands = [UnifiedCli.ConvertJoinCommand(string.Join(' ', words))];
+        string[] commands = [run.Context.Terminals.IsOutputTerminal ? join.FormatForShell() : join.FormatAsWords()];
         var notes = isLoopback ? lines[1..^1] : lines[1..];
-        var installCommand = InstallCommand.Format(response, commands[0]);
+        var installCommand = InstallCommand.Format(response, join);
         if (cluster is not null)
         {
-            commands = KubernetesSetup.FormatCommands(cluster, commands[0]);
+            commands = KubernetesSetup.FormatCommands(cluster, join);
             notes = KubernetesSetup.ConvertNotes(notes);
         }
         else if (installOnly)

@@ -106,7 +106,8 @@ internal sealed class ReportOptions
 
         try
         {
-            await File.WriteAllTextAsync(file, output.Html).ConfigureAwait(false);
+            using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
+            File.WriteAllText(file, output.Html);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -146,7 +146,7 @@ internal static class CheckCommands
         }
 
         var url = await GetPushUrlAsync(session, name).ConfigureAwait(false);
-        session.Print($"After each run, call: curl -fsS --retry 3 {url}");
+        session.Print($"After each run, call: curl -fsS --retry 3 {ShellQuoting.QuoteIfNeeded(url)}");
         return PushUrlForm.GetHint(url) is { } hint ? session.Print(hint) : ExitCodes.Success;
     }
 

@@ -161,7 +161,8 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
             + (kind.NotFoundHint is { } hint ? $". {hint}" : "");
 
     private string FormatAlreadyExists(string name) =>
-        $"{kind.Noun} {name} already exists; run `{UnifiedCli.Name} {kind.Command} edit {name} KEY=VALUE` to change it, "
+        $"{kind.Noun} {name} already exists; "
+            + $"run `{UnifiedCli.Name} {kind.Command} edit {ShellQuoting.QuoteIfNeeded(name)} KEY=VALUE` to change it, "
             + "or choose a different name";
 
     private int PrintOutcome(string text) => Print(isDryRun ? "The change is valid (dry run)" : text);

@@ -14,12 +14,13 @@ internal static class LoginCommand
             "Log in to a remote seed. To get the login command, run `clustermonitor join-token create --role operator` on the seed",
             SeedLookup.None);
         JoinDashboardCommand.Configure(login, LogInAsync);
-        root.AddCommand("logout", "Remove the saved login", SeedLookup.None).SetHandler(run => Task.FromResult(LogOut(run)));
+        root.AddCommand("logout", "Remove the saved login", SeedLookup.None).SetPrivilegedHandler(run => Task.FromResult(LogOut(run)));
     }
 
     private static async Task<int> LogInAsync(CommandInvocation run, HostPort seed, JoinToken token)
     {
         var folder = GetFolder(run);
+        using var account = ServiceAccountScope.Enter(folder);
         try
         {
             if (!HasDataOption(run))
@@ -55,6 +56,7 @@ internal static class LoginCommand
     private static int LogOut(CommandInvocation run)
     {
         var folder = GetFolder(run);
+        using var account = ServiceAccountScope.Enter(folder);
         if (!SeedAddressResolver.HasJoined(folder))
         {
             throw new UserError("not logged in");

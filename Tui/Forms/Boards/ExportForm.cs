@@ -35,6 +35,7 @@ internal sealed class ExportForm : Form
                 var path = Path.GetFullPath(name.StartsWith("~/", StringComparison.Ordinal)
                     ? Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), name[2..])
                     : name);
+                using (ServiceAccountScope.AccessAsRoot(path))
                 using (var writer = new StreamWriter(new FileStream(path, FileMode.CreateNew)))
                 {
                     writer.Write(CsvWriter.ByteOrderMark + csv);

@@ -40,6 +40,7 @@ internal sealed record CommandChannel(
     {
         using var process = new SystemProcess { StartInfo = CreateStartInfo(notification, redactor) };
         AmbientCapabilities.DropNetRaw();
+        ServiceAccountScope.MakePermanent();
         process.Start();
         try
         {

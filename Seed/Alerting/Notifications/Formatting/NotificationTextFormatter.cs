@@ -165,7 +165,7 @@ internal static class NotificationTextFormatter
             return null;
         }
 
-        return $"clustermonitor alert ack {TextSanitizer.ToSingleLine(notification.Id, MaxNameLength)}";
+        return $"clustermonitor alert ack {ShellQuoting.QuoteIfNeeded(TextSanitizer.ToSingleLine(notification.Id, MaxNameLength))}";
     }
 
     public static string? FormatAcknowledgeHint(Notification notification) =>

@@ -5,13 +5,13 @@ using System.Text.RegularExpressions;
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Host.Startup;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.ControlPlane.Auth;
 using static ClusterMonitor.Seed.Tests.Fleet.Nodes.NodeRegistryHarness;
 
 namespace ClusterMonitor.Seed.Tests.Api.Scopes;
 
 /// <summary>Runs a complete seed. Every name, ID and label in the scope contains "apple", and every other one contains "zebra".</summary>
-[Slow]
 public sealed class ScopeTests : DataFolderTestBase
 {
     private const string Rules = """
@@ -396,6 +396,11 @@ public sealed class ScopeTests : DataFolderTestBase
         var context = TestCli.CreateContext(error: _log);
         var seed = await TestSeed.StartAsync(
             SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
+        using (var seedLock = SeedLock.TryAcquire(Folder, out _)!)
+        {
+            seedLock.WriteAddress(seed.Address); // Join commands contain the port.
+        }
+
         await WaitUntilAsync(() => Task.FromResult(FindAddress().Success));
         _address = new Uri(FindAddress().Groups[1].Value);
         MetricDescriptor[] references =

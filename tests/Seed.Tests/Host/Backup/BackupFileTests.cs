@@ -272,6 +272,54 @@ public sealed class BackupFileTests : DataFolderTestBase
         Assert.Equal((0, expected, "newer"), (restore.Code, ReadFile(SourceFolder, file), ReadFile(SourceFolder, "seed/journal.db")));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Restore_does_not_apply_the_write_ahead_log_of_the_previous_database(bool isDeleted)
+    {
+        CreateDatabase();
+        var database = SourceFolder.SeedDatabaseFile;
+        BackupFile.Write(SourceFolder, database, BackupPath, Context);
+        byte[] log;
+        using (var connection = BackupFile.Open(database, Microsoft.Data.Sqlite.SqliteOpenMode.ReadWrite))
+        {
+            BackupFile.QueryScalar(connection, "PRAGMA journal_mode = WAL");
+            BackupFile.QueryScalar(connection, "INSERT INTO journal VALUES (1)");
+            log = File.ReadAllBytes(database + "-wal");
+        }
+
+        File.WriteAllBytes(database + "-wal", log);
+        if (isDeleted)
+        {
+            File.Delete(database);
+        }
+
+        BackupFile.Restore(SourceFolder, database, BackupPath, Context);
+
+        using var restored = BackupFile.Open(database, Microsoft.Data.Sqlite.SqliteOpenMode.ReadWrite);
+        Assert.Equal("0", BackupFile.QueryScalar(restored, "SELECT COUNT(*) FROM journal"));
+        Assert.Equal(log, File.ReadAllBytes(Assert.Single(Directory.GetFiles(SourceFolder.SeedDirectory, "*before-restore-*-wal"))));
+    }
+
+    [Fact]
+    public void Restore_leaves_no_side_file_of_a_deleted_database_or_an_interrupted_restore()
+    {
+        CreateDatabase();
+        TestJournal.Execute(SourceFolder.ConfigDatabaseFile, "CREATE TABLE settings(n INTEGER)");
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
+        string[] databases = ["journal.db", "journal.db.part", "config.db", "config.db.part"];
+        string[] sideFiles = [.. databases.SelectMany(name => new[] { $"seed/{name}-wal", $"seed/{name}-shm", $"seed/{name}-journal" })];
+        foreach (var file in sideFiles)
+        {
+            WriteFile(TargetFolder, file, "stale");
+        }
+
+        BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath, Context);
+
+        Assert.True(File.Exists(TargetFolder.ConfigDatabaseFile));
+        Assert.DoesNotContain(sideFiles, file => File.Exists(Path.Combine(TargetFolder.Path, file)));
+    }
+
     private static void WriteInstalledFiles(DataFolder folder, string content)
     {
         foreach (var file in InstalledFiles)

@@ -15,6 +15,12 @@ public sealed class MigrationTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>A seed that was compiled ahead of time for the end-to-end tests starts in half the time.</summary>
+    private static readonly string SeedProgram =
+        Environment.GetEnvironmentVariable("E2E_PROGRAMS") is { } programs && File.Exists(Path.Combine(programs, "Seed", "Seed.dll"))
+            ? Path.Combine(programs, "Seed", "Seed.dll")
+            : typeof(ConfigStore).Assembly.Location;
+
     private readonly Dictionary<string, string> _environment = new() { ["MONITOR_SEED_WEB_PORT"] = "0" };
     private readonly ConcurrentQueue<string> _log = new();
     private PostgresSchema? _schema;
@@ -113,7 +119,7 @@ public sealed class MigrationTests : IDisposable
 
         using var blocker = database.Open();
         HistoryDatabase.Execute(blocker, "BEGIN; " + (database.IsSqlite ? "SELECT COUNT(*) FROM sqlite_master" : conflictingPostgresSql));
-        var journal = new ControlDatabaseFile(data.Folder.ConfigDatabaseFile).JournalPath;
+        var journal = data.Folder.ConfigDatabaseFile + "-journal";
         var staleJournal = FileStamp.FromPath(journal);
         const string WaitersSql = "SELECT COUNT(*) FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY(pg_blocking_pids(pid))";
         await RunProcessAsync(
@@ -148,11 +154,7 @@ public sealed class MigrationTests : IDisposable
         _log.Clear();
         var config = Path.Combine(data.Folder.Path, "seed.conf");
         await File.WriteAllTextAsync(config, "monitor.seed.web.public { enabled = on, groups.Shop.Orders = db-1 }");
-        string[] arguments =
-        [
-            typeof(ConfigStore).Assembly.Location, "--data", data.Folder.Path, "--name", "seed-1", "--port", "0", "--headless",
-            "--no-agent",
-        ];
+        string[] arguments = [SeedProgram, "--data", data.Folder.Path, "--name", "seed-1", "--port", "0", "--headless", "--no-agent"];
         var startInfo = new ProcessStartInfo("dotnet", [.. arguments, "--config", config]) { RedirectStandardError = true };
         foreach (var (name, value) in _environment)
         {

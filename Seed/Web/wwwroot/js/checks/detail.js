@@ -6,6 +6,7 @@ import { ApiError, get, getErrorMessage, post } from '../lib/api.js';
 import { formatComparison } from '../lib/catalog.js';
 import { isEnabled, listEntries, toggleEnabled } from '../lib/config.js';
 import { renderCopyable } from '../lib/copy.js';
+import { quoteIfNeeded } from '../lib/quoting.js';
 import { find, h, setText } from '../lib/dom.js';
 import { confirmDelete, renderSource } from '../lib/editor.js';
 import { openDialog } from '../lib/form.js';
@@ -132,7 +133,7 @@ function renderPushUrl(url) {
   return [
     h('header', {}, h('h2', {}, 'Push URL')),
     h('div', { class: 'body stack tight' },
-      renderCopyable(`curl -fsS --retry 3 ${new URL(`api/push/${url.split('/').at(-1)}`, location.href)}`),
+      renderCopyable(`curl -fsS --retry 3 ${quoteIfNeeded(new URL(`api/push/${url.split('/').at(-1)}`, location.href).href)}`),
       h('p', { class: 'quiet' }, 'Call this secret URL after each run. You can append /start, /fail or the exit code.')),
   ];
 }

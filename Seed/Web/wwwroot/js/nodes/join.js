@@ -77,12 +77,11 @@ export function createJoinPanel(fleet) {
   }
 
   async function createCommand() {
-    /** @type {{ command: string, install_command?: string, warnings: string[], loopback: { command: string, warning: string } | null }} */
-    const { command, install_command: install, warnings, loopback } = await post('join-tokens', { for: lifetime.value });
+    /** @type {{ shell_command: string, install_command?: string, warnings: string[], loopback: { warning: string } | null }} */
+    const { shell_command: command, install_command: install, warnings, loopback } = await post('join-tokens', { for: lifetime.value });
     const status = h('p', { role: 'status' }, h('span', { class: 'status info' }, 'Waiting for the agent to connect…'));
     const notices = warnings.map(warning => warning === loopback?.warning ? LOOPBACK_NOTICE : warning);
-    // The API returns the legacy NodeAgent command for compatibility with existing scripts.
-    joinCommand = (loopback?.command ?? command).replace(/^NodeAgent join /, 'clustermonitor agent join ');
+    joinCommand = command;
     installCommand = install ?? '';
     renderCommand();
     output.replaceChildren(

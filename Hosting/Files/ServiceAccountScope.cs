@@ -1,0 +1,136 @@
+using System.Reflection;
+using System.Runtime.InteropServices;
+
+namespace ClusterMonitor.Hosting.Files;
+
+/// <summary>
+/// Makes a root process act as the service account that owns a data directory. That account can replace any file in the directory with a
+/// symbolic link, so root's permissions must not apply there. The scope affects all threads, and scopes cannot be nested.
+/// </summary>
+public sealed class ServiceAccountScope : IDisposable
+{
+    private static volatile ServiceAccountScope? _current;
+
+    private readonly uint _user;
+    private readonly uint _group;
+    private readonly uint _rootGroup = UnixAccounts.GetEffectiveGroup();
+    private readonly uint[] _rootGroups = UnixAccounts.GetSupplementaryGroups();
+    private bool _isPermanent;
+
+    private ServiceAccountScope(uint user, uint group)
+    {
+        _user = user;
+        _group = group;
+    }
+
+    /// <summary>Gets a value indicating whether the process was started as root and currently acts as a service account.</summary>
+    public static bool IsActive => _current is not null;
+
+    /// <summary>Returns null and changes nothing unless the process runs as root and a service account owns the directory.</summary>
+    public static ServiceAccountScope? Enter(DataFolder folder)
+    {
+        if (!OperatingSystem.IsLinux() || FileOwnership.EffectiveUser() != 0
+            || FileOwnership.GetStatus(folder.Path, followLink: true) is not { } owner || !UnixAccounts.IsServiceAccount(owner.User))
+        {
+            return null;
+        }
+
+        // In a container, root can lack the capability to switch users. An account that cannot reach the directory, such as a container
+        // volume on the host, is not an account of this system.
+        var scope = new ServiceAccountScope(owner.User, owner.Group);
+        if (!scope.TrySwitch() || !Directory.Exists(folder.Path))
+        {
+            scope.Dispose();
+            return null;
+        }
+
+        if (!CanReadProgram())
+        {
+            scope.Dispose();
+            LoadProgram();
+            _ = scope.TrySwitch();
+        }
+
+        return scope;
+    }
+
+    /// <summary>
+    /// Restores root's file permissions on the calling thread, for a file that the user has named. Returns null and changes nothing if no
+    /// scope is active, or if the service account owns the file or a parent directory. The caller must not await or start a thread.
+    /// </summary>
+    public static IDisposable? AccessAsRoot(string path)
+    {
+        if (_current is not { } scope || path.Length == 0)
+        {
+            return null;
+        }
+
+        var fullPath = Path.GetFullPath(path);
+        var access = new RootFileAccess();
+        for (var entry = fullPath; entry is not null; entry = Path.GetDirectoryName(entry))
+        {
+            if (FileOwnership.GetStatus(entry, followLink: true)?.User == scope._user)
+            {
+                access.Dispose();
+                return null;
+            }
+        }
+
+        return access;
+    }
+
+    /// <summary>Gives up root for the rest of the process. Call this before starting a program that the service account chose.</summary>
+    public static void MakePermanent()
+    {
+        if (_current is { } scope)
+        {
+            UnixAccounts.SetAllIds(scope._user, scope._group);
+            scope._isPermanent = true;
+        }
+    }
+
+    public void Dispose()
+    {
+        if (_isPermanent)
+        {
+            return;
+        }
+
+        _current = null;
+        UnixAccounts.RestoreRoot(_rootGroup, _rootGroups);
+    }
+
+    private static bool CanReadProgram() => Directory.Exists(Path.Combine(AppContext.BaseDirectory, "."))
+        && GetRuntimePaths("NATIVE_DLL_SEARCH_DIRECTORIES").All(Directory.Exists);
+
+    /// <summary>The runtime loads libraries on first use, which would fail for a clone in root's home directory.</summary>
+    private static void LoadProgram()
+    {
+        foreach (var file in GetRuntimePaths("TRUSTED_PLATFORM_ASSEMBLIES"))
+        {
+            Assembly.Load(Path.GetFileNameWithoutExtension(file));
+        }
+
+        foreach (var file in GetRuntimePaths("NATIVE_DLL_SEARCH_DIRECTORIES").SelectMany(path => Directory.GetFiles(path, "*.so")))
+        {
+            // The runtime includes optional libraries whose dependencies may be missing.
+            _ = NativeLibrary.TryLoad(file, out _);
+        }
+    }
+
+    private static string[] GetRuntimePaths(string property) =>
+        (AppContext.GetData(property) as string ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+
+    private bool TrySwitch()
+    {
+        _current = UnixAccounts.TrySetEffectiveIds(_user, _group) ? this : null;
+        return IsActive;
+    }
+
+    private sealed class RootFileAccess : IDisposable
+    {
+        private readonly (uint User, uint Group) _previous = UnixAccounts.SetFileSystemIds(0, 0);
+
+        public void Dispose() => UnixAccounts.SetFileSystemIds(_previous.User, _previous.Group);
+    }
+}
