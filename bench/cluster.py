@@ -42,6 +42,9 @@ def publish(*names):
 
 
 def program(name):
+    precompiled = os.environ.get("E2E_PROGRAMS")
+    if BUILT and precompiled and os.path.isdir(os.path.join(precompiled, name)):
+        return os.path.join(precompiled, name, name)
     if BUILT:
         return os.path.join(ROOT, PROJECTS[name], "bin", BUILT, "net10.0", name)
     return os.path.join(BIN, name, name)

@@ -1,11 +1,8 @@
-using System.Reflection;
 using System.Text.RegularExpressions;
-using ArchUnitNET.Loader;
 
 namespace ClusterMonitor.Architecture.Tests;
 
 /// <summary>Checks the dependencies between the folders of each program, based on the compiled assemblies.</summary>
-[Slow]
 public sealed class LayeringTests
 {
     private const string RootNamespace = "ClusterMonitor.";
@@ -52,18 +49,17 @@ public sealed class LayeringTests
         "Tui.Rendering",
     ];
 
-    private static readonly ArchUnitNET.Domain.Architecture Assemblies = new ArchLoader()
-        .LoadAssemblies([.. new[] { "Seed", "NodeAgent", "Tui", "ClusterMonitor.Client" }.Select(Assembly.Load)])
-        .Build();
-
     private static readonly (string Source, string Target)[] Dependencies =
-    [
-        .. Assemblies.Types
-            .SelectMany(type => type.Dependencies, (type, dependency) => (Source: type, dependency.Target))
-            .Where(d => !d.Target.IsGenericParameter) // ArchUnitNET attributes these to an arbitrary type with the same parameter name
-            .Select(d => (d.Source.FullName, d.Target.FullName))
-            .Distinct(),
-    ];
+        [.. new[] { "Seed", "NodeAgent", "Tui", "ClusterMonitor.Client" }.SelectMany(TypeDependencies.Read)];
+
+    [Fact]
+    public void Each_program_has_dependencies_between_its_layers() => Assert.Equal(
+        ["NodeAgent", "Seed", "Tui"],
+        Dependencies.Select(dependency => (Source: FindLayer(dependency.Source), Target: FindLayer(dependency.Target)))
+            .Where(layers => layers.Source is not null && layers.Target is not null && layers.Source != layers.Target)
+            .Select(layers => GetProgram(layers.Source!))
+            .Distinct()
+            .Order(StringComparer.Ordinal));
 
     [Fact]
     public void The_layers_are_the_top_level_folders_of_each_program()
@@ -97,7 +93,7 @@ public sealed class LayeringTests
     public void Only_the_embedded_dashboard_and_the_command_line_of_the_seed_use_Tui() => Violations.AssertNone(
         from dependency in Dependencies
         where IsIn(dependency.Source, "Seed") && IsIn(dependency.Target, "Tui") && !IsIn(dependency.Source, "Seed.Host.Cli")
-        where dependency.Source.Split('+', '/')[0] != "ClusterMonitor.Seed.Host.Startup.EmbeddedDashboard"
+        where dependency.Source != "ClusterMonitor.Seed.Host.Startup.EmbeddedDashboard"
         select $"{dependency.Source} -> {dependency.Target}");
 
     [Fact]

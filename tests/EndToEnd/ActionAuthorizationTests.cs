@@ -60,7 +60,7 @@ public sealed class ActionAuthorizationTests : IAsyncLifetime
 
     private async Task<SystemdContainer> StartMachineAsync()
     {
-        _fleet.LaunchSeed("--no-agent");
+        await _fleet.StartHostedSeedAsync("--no-agent");
         await _fleet.GetStatusAsync();
         return await SystemdContainer.JoinAsync(_fleet, Node, Policy, _fleet.Port);
     }

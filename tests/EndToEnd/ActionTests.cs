@@ -70,7 +70,7 @@ public sealed class ActionTests : WebUiTestBase
     [FactRequires(SystemdContainer.Requirements)]
     public async Task Reports_a_clear_error_and_records_one_event_for_each_failed_action()
     {
-        await Fleet.StartSeedAsync("--no-agent");
+        await Fleet.StartHostedSeedAsync("--no-agent");
         using var proxy = new FaultInjectingProxy(Fleet.Port);
         await using var machine = await SystemdContainer.JoinAsync(Fleet, Node, """
             restart = [slow, gone, "app@*"]
@@ -123,7 +123,7 @@ public sealed class ActionTests : WebUiTestBase
     [FactRequires(SystemdContainer.Requirements)]
     public async Task Runs_command_unit_process_and_log_actions_within_the_agent_policy()
     {
-        await Fleet.StartSeedAsync("--no-agent");
+        await Fleet.StartHostedSeedAsync("--no-agent");
         await using var machine = await SystemdContainer.JoinAsync(Fleet, Node, """
             start = [crashes], log = [talks], end = on
             run {
@@ -193,14 +193,14 @@ public sealed class ActionTests : WebUiTestBase
         [.. (await Fleet.GetEventsAsync(Node)).Where(e => GetString(e, "to") == "action").Select(e => e.GetProperty("action"))];
 
     private async Task<IReadOnlyList<JsonElement>> GetAlertsAsync(params string[] options) =>
-        [.. (await Wait.ForSuccessAsync(() => Fleet.RunTuiAsync(["alerts", "--json", .. options])))
+        [.. (await Wait.ForSuccessAsync(() => Fleet.QueryAsync(["alerts", "--json", .. options])))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)];
 
     /// <returns>The ID of the resulting alert.</returns>
     private async Task<string> HangWebServerAsync(SystemdContainer machine)
     {
-        await Wait.ForAsync("the check is up", () => Fleet.RunTuiAsync("checks"), checks => Regex.IsMatch(checks.Out, @"web +up"));
+        await Wait.ForAsync("the check is up", () => Fleet.QueryAsync("checks"), checks => Regex.IsMatch(checks.Out, @"web +up"));
         await machine.RunAsync("systemctl kill --signal STOP web");
         return GetString((await Wait.ForAsync("the alert is firing", () => GetAlertsAsync(), all => all.Any(IsHung))).First(IsHung), "id");
 

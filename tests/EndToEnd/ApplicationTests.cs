@@ -88,6 +88,5 @@ public sealed class ApplicationTests : WebUiTestBase
 
     private Task<string> FetchAsync(string path) => Page.EvaluateExpressionAsync<string>($"fetch('{path}').then(r => r.text())");
 
-    private Task<ProgramResult> RunAsync(params string[] args) =>
-        RunningProgram.RunAsync(Programs.Seed, Fleet.Folder, ["--unified-cli", "application", .. args, "--data", Fleet.Data]);
+    private Task<ProgramResult> RunAsync(params string[] args) => Fleet.RunCommandAsync(["application", .. args]);
 }

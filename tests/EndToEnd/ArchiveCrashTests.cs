@@ -35,7 +35,7 @@ public sealed class ArchiveCrashTests
         var endTime = DateTimeOffset.UtcNow;
 
         // On a busy host, only the last seed process may run long enough to compact anything.
-        Task<ProgramResult> CheckAsync() => RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "check", "--data", fleet.Data);
+        Task<ProgramResult> CheckAsync() => fleet.RunHostedAsync(Programs.Seed, "check", "--data", fleet.Data);
         await Wait.ForAsync(
             "at least one row is archived",
             CheckAsync,
@@ -66,7 +66,7 @@ public sealed class ArchiveCrashTests
     private static async Task<IReadOnlyDictionary<long, double>> GetUptimeAsync(
         MonitoredFleet fleet, DateTimeOffset from, DateTimeOffset to, int step)
     {
-        var history = await fleet.RunTuiAsync(
+        var history = await fleet.QueryAsync(
             "history", "a", "system.uptime",
             "--from", from.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
             "--to", to.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),

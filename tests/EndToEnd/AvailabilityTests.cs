@@ -116,7 +116,7 @@ public sealed class AvailabilityTests
     public async Task Rejects_a_second_agent_with_the_same_name_and_logs_the_reason()
     {
         await using var fleet = new MonitoredFleet();
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         fleet.StartAgent("a");
         await fleet.WaitForStateAsync("a", "up");
 
@@ -141,7 +141,7 @@ public sealed class AvailabilityTests
     public async Task Marks_a_node_as_expected_off_when_it_stops_during_maintenance()
     {
         await using var fleet = new MonitoredFleet();
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         var a = fleet.StartAgent("a");
         await fleet.WaitForStateAsync("a", "up");
         var missingEvery = await RunningProgram.RunAsync(
@@ -184,6 +184,6 @@ public sealed class AvailabilityTests
     private static DateTimeOffset GetTime(JsonElement e) => e.GetProperty("time").GetDateTimeOffset();
 
     private static async Task<IEnumerable<long>> GetHistoryTimestampsAsync(MonitoredFleet fleet) =>
-        (await fleet.RunTuiAsync(
+        (await fleet.QueryAsync(
             "history", "a", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
 }

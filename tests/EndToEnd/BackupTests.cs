@@ -86,7 +86,7 @@ public sealed class BackupTests
             ]);
         await fleet.WaitForAsync("both nodes are up again", s => s.GetState("seed") == "up" && s.GetState("web-1") == "up");
         await Wait.ForAsync(
-            "the check is up", () => fleet.RunTuiAsync("checks", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);
+            "the check is up", () => fleet.QueryAsync("checks", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);
         Assert.Contains("ann", await AssertSucceedsAsync(fleet, restoredData, "web", "list"), StringComparison.Ordinal);
 
         var corruptBackup = Path.Combine(fleet.Folder, "damaged");

@@ -108,7 +108,6 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         Assert.Contains("has no option", await GetWarningsAsync("board", "show", "fleet", "--var", "node=x"), StringComparison.Ordinal);
         Assert.Contains("patterns", await GetWarningsAsync("wall", "create", "fleet", "--var", "node=web-*"), StringComparison.Ordinal);
 
-        async Task<string> GetWarningsAsync(params string[] args) =>
-            (await RunningProgram.RunAsync(Programs.Seed, Fleet.Folder, ["--unified-cli", .. args, "--data", Fleet.Data])).Error;
+        async Task<string> GetWarningsAsync(params string[] args) => (await Fleet.RunCommandAsync(args)).Error;
     }
 }

@@ -11,7 +11,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
 {
     private string _configPath = "";
     private IBrowser? _browser;
-    private RunningProgram? _seed;
+    private ProgramRun? _seed;
 
     private protected MonitoredFleet Fleet { get; } = new();
 
@@ -54,16 +54,18 @@ public abstract class ChromiumTestBase : IAsyncLifetime
             await _seed.StopAsync();
         }
 
-        _seed = await Fleet.StartSeedAsync("--config", _configPath);
+        _seed = await Fleet.StartHostedSeedAsync("--config", _configPath);
         await _seed.WaitForOutputAsync("Web UI at");
     }
 
     protected async Task LaunchBrowserAsync()
     {
+        // The headless shell has no browser UI, and needs less CPU time.
         _browser = await Puppeteer.LaunchAsync(new LaunchOptions
         {
-            ExecutablePath = FactRequiresAttribute.FindExecutable("chromium"),
-            Args = ["--no-sandbox", "--ignore-certificate-errors"],
+            ExecutablePath = FactRequiresAttribute.FindExecutable("chromium-headless-shell")
+                ?? FactRequiresAttribute.FindExecutable("chromium"),
+            Args = ["--no-sandbox", "--ignore-certificate-errors", "--disable-gpu"],
             UserDataDir = Path.Combine(Fleet.Folder, "browser"),
             Timeout = (int)Wait.DefaultTimeout.TotalMilliseconds,
         });

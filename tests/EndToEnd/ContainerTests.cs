@@ -27,7 +27,7 @@ public sealed class ContainerTests : IAsyncLifetime
         await using var fleet = new MonitoredFleet();
         var name = $"busy-{fleet.Port}";
         await StartContainerAsync(name);
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
 
         var busy = await Wait.ForAsync(
             "the container reports CPU usage", () => FindContainerAsync(fleet, name), c => c?.GetProperty("cpu").GetDouble() > 0.1);
@@ -55,7 +55,7 @@ public sealed class ContainerTests : IAsyncLifetime
 
     private static async Task<JsonElement?> FindContainerAsync(MonitoredFleet fleet, string name)
     {
-        var list = JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.RunTuiAsync("containers", "--json"))).RootElement;
+        var list = JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.QueryAsync("containers", "--json"))).RootElement;
         return list.GetProperty("workloads").EnumerateArray()
             .Where(c => GetString(c, "name") == name)
             .Select(c => (JsonElement?)c)
@@ -65,7 +65,7 @@ public sealed class ContainerTests : IAsyncLifetime
     /// <summary>Returns the container's mean CPU usage from <c>Tui top</c>, or null if the container is not listed.</summary>
     private static async Task<double?> GetMeanCpuAsync(MonitoredFleet fleet, string name, string since = "1m")
     {
-        var result = await fleet.RunTuiAsync("top", "container.cpu.time", "--since", since, "--count", "1000", "--json");
+        var result = await fleet.QueryAsync("top", "container.cpu.time", "--since", since, "--count", "1000", "--json");
         return result.ExitCode != 0
             ? null
             : JsonDocument.Parse(result.GetOutputOrThrow()).RootElement.GetProperty("entries").EnumerateArray()
@@ -75,7 +75,7 @@ public sealed class ContainerTests : IAsyncLifetime
     }
 
     private static async Task<string[]> GetAlertRulesAsync(MonitoredFleet fleet, string name) =>
-        [.. (await Wait.ForSuccessAsync(() => fleet.RunTuiAsync("alerts", "--json"))).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        [.. (await Wait.ForSuccessAsync(() => fleet.QueryAsync("alerts", "--json"))).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)
             .Where(a => a.GetProperty("attributes").TryGetProperty("container", out var container) && container.GetString() == name)
             .Select(a => GetString(a, "rule"))];

@@ -10,7 +10,7 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await _fleet.StartSeedAsync();
+        await _fleet.StartHostedSeedAsync();
         await _fleet.WaitForStateAsync("seed", "up");
     }
 

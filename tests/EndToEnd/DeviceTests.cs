@@ -20,7 +20,7 @@ public sealed class DeviceTests
         var webPort = MonitoredFleet.GetFreePort();
         var config = await WriteFileAsync(fleet.Folder, "test.conf", $"monitor.seed.web.port = {webPort}\n{AgentConfig}");
         var notificationsPath = await WriteFileAsync(fleet.Folder, "notifications", "");
-        await fleet.StartSeedAsync("--no-agent", "--config", config);
+        await fleet.StartHostedSeedAsync("--no-agent", "--config", config);
         await WriteFileAsync(fleet.Data, "rules.conf", $$"""
             receivers.test { type = command, command = [/bin/sh, -c, "(cat; echo) >> {{notificationsPath}}"] }
             routes = [ { match { node = {{Name}}, rule = ["node-*", service-down, port-down] }, receivers = test } ]
@@ -77,7 +77,7 @@ public sealed class DeviceTests
         await using var device = await SnmpDevice.StartAsync();
         await using var fleet = new MonitoredFleet();
         var config = await WriteFileAsync(fleet.Folder, "test.conf", $"monitor.seed.web.enabled = off\n{AgentConfig}");
-        await fleet.StartSeedAsync("--no-agent", "--config", config);
+        await fleet.StartHostedSeedAsync("--no-agent", "--config", config);
         fleet.StartAgent("a", "--config", config);
         await fleet.WaitForStateAsync("a", "up");
 
@@ -88,8 +88,7 @@ public sealed class DeviceTests
         Assert.True(Regex.IsMatch(output, Expected), output);
         await Wait.ForAsync("the check shows its coverage", () => RunCheckAsync("show", Name), text => text.Contains("found: ports"));
 
-        Task<string> RunCheckAsync(params string[] arguments) => Wait.ForSuccessAsync(
-            () => RunningProgram.RunAsync(Programs.Seed, fleet.Folder, ["--unified-cli", "check", .. arguments, "--data", fleet.Data]));
+        Task<string> RunCheckAsync(params string[] arguments) => Wait.ForSuccessAsync(() => fleet.RunCommandAsync(["check", .. arguments]));
     }
 
     [FactRequires("snmpd")]
@@ -115,12 +114,10 @@ public sealed class DeviceTests
         await fleet.GetStatusAsync();
         var port = MonitoredFleet.GetFreePort();
         var second = await fleet.JoinSeedAsync("b", $"{SharedConfig}\nmonitor.seed.port = {port}");
-        await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
-            Programs.Seed,
-            fleet.Folder,
-            ["--unified-cli", "check", "add", device.Address, "community=public", "every=2s", "--name", Name, "--data", fleet.Data]));
+        await Wait.ForSuccessAsync(
+            () => fleet.RunCommandAsync("check", "add", device.Address, "community=public", "every=2s", "--name", Name));
         await WaitForSampleAsync(fleet);
-        await using var secondFeed = new StatusFeed(RunningProgram.Start(
+        await using var secondFeed = new StatusFeed(SharedProcess.Default.Start(
             Programs.Tui,
             fleet.Folder,
             [.. StatusFeed.Arguments, "--seed", $"127.0.0.1:{port}", "--data", Path.Combine(fleet.Folder, "b")]));
@@ -151,7 +148,7 @@ public sealed class DeviceTests
 
     /// <summary>Returns the result text of each location at which the check succeeds.</summary>
     private static async Task<Dictionary<string, string>> GetLocationsAsync(MonitoredFleet fleet) =>
-        JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.RunTuiAsync("checks", Name, "--json"))).RootElement
+        JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.QueryAsync("checks", Name, "--json"))).RootElement
             .GetProperty("places").EnumerateArray()
             .Where(place => place.GetProperty("says").GetString() == "good")
             .ToDictionary(place => place.GetProperty("node").GetString()!, place => place.GetProperty("reason").GetString() ?? "");

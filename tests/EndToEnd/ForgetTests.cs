@@ -9,7 +9,7 @@ public sealed class ForgetTests
     public async Task Revokes_the_certificate_if_it_is_still_valid(bool isRevoked)
     {
         await using var fleet = new MonitoredFleet();
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         var token = await fleet.CreateTokenAsync("agent");
         var agent = fleet.Start(
             Programs.NodeAgent, "join", fleet.Address, "--token", token, "--name", "old-1", "--data", Path.Combine(fleet.Folder, "old"));

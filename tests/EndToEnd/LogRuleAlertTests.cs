@@ -16,7 +16,7 @@ public sealed class LogRuleAlertTests
             rules.log-rule-failing.for = 3s
             grouping.interval = 1s
             """);
-        fleet.LaunchSeed("--no-agent");
+        await fleet.StartHostedSeedAsync("--no-agent");
         await fleet.GetStatusAsync();
         var portOfB = $"{MonitoredFleet.GetFreePort()}";
         await fleet.JoinSeedAsync("b", "", "--no-agent", "--host", "127.0.0.1", "--port", portOfB);
@@ -49,13 +49,13 @@ public sealed class LogRuleAlertTests
         await WaitForAlertAsync("web-2: log rule upstream cannot be evaluated: journald dropped lines");
 
         Task WaitForAlertAsync(string text) =>
-            Wait.ForAsync(text, () => fleet.RunTuiAsync("alerts", "--json"), result => result.Out.Contains(text, StringComparison.Ordinal));
+            Wait.ForAsync(text, () => fleet.QueryAsync("alerts", "--json"), result => result.Out.Contains(text, StringComparison.Ordinal));
 
         async Task AssertCountAsync(string node, int expected)
         {
             var result = await Wait.ForAsync(
                 $"{node} counts {expected} lines",
-                () => fleet.RunTuiAsync("history", node, "log.matches", "--since", "1m", "--step", "1s", "--json"),
+                () => fleet.QueryAsync("history", node, "log.matches", "--since", "1m", "--step", "1s", "--json"),
                 history => history.MeansByTimestamp.Values.Any(count => count >= expected));
             Assert.Equal(expected, result.MeansByTimestamp.Values.Max());
         }
@@ -69,7 +69,7 @@ public sealed class LogRuleAlertTests
             rules.greeting { log = hello, in = journald, within = 1h }
             rules.log-rule-failing { for = 3s, clear-for = 1s }
             """);
-        fleet.LaunchSeed();
+        await fleet.StartHostedSeedAsync();
         await WaitForAlertsAsync("the missing helper is reported", alerts => alerts.Contains("log rules require the helper"));
         await using var machine = await SystemdContainer.JoinAsync(fleet, "web-1", """log = ["*", journald]""", fleet.Port);
         await Wait.ForAsync("the rule has started", ReadCountsAsync, counts => counts.MeansByTimestamp.Count > 0);
@@ -87,10 +87,10 @@ public sealed class LogRuleAlertTests
         Assert.Equal(2, search.GetOutputOrThrow().Split('\n').Count(line => line.EndsWith(": hello", StringComparison.Ordinal)));
 
         Task WaitForAlertsAsync(string description, Func<string, bool> predicate) =>
-            Wait.ForAsync(description, () => fleet.RunTuiAsync("alerts", "--json"), result => predicate(result.Out));
+            Wait.ForAsync(description, () => fleet.QueryAsync("alerts", "--json"), result => predicate(result.Out));
 
         Task<ProgramResult> ReadCountsAsync() =>
-            fleet.RunTuiAsync("history", "web-1", "log.matches", "--since", "1m", "--step", "1s", "--json");
+            fleet.QueryAsync("history", "web-1", "log.matches", "--since", "1m", "--step", "1s", "--json");
     }
 
     // The writer stays alive until its lines are stored, because journald looks up the unit of the sending process.

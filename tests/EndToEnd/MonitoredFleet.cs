@@ -10,7 +10,7 @@ namespace ClusterMonitor.EndToEnd;
 /// </summary>
 internal sealed class MonitoredFleet : IAsyncDisposable
 {
-    private readonly List<RunningProgram> _programs = [];
+    private readonly List<ProgramRun> _programs = [];
     private StatusFeed? _statusFeed;
 
     public MonitoredFleet()
@@ -57,10 +57,15 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     }
 
     /// <summary>Starts a seed without waiting for it to become ready.</summary>
-    public RunningProgram LaunchSeed(params string[] extraArgs) => Track(RunningProgram.Start(
-        Programs.Seed,
-        Folder,
-        ["--headless", "--port", Port.ToString(CultureInfo.InvariantCulture), "--data", Data, "--name", "seed", .. extraArgs]));
+    public RunningProgram LaunchSeed(params string[] extraArgs) => Start(Programs.Seed, GetSeedArguments(extraArgs));
+
+    /// <summary>Starts a seed in the <see cref="SharedProcess"/> and waits until it is listening. This seed cannot be killed.</summary>
+    public async Task<ProgramRun> StartHostedSeedAsync(params string[] extraArgs)
+    {
+        var seed = Track(SharedProcess.Default.Start(Programs.Seed, Folder, GetSeedArguments(extraArgs)));
+        await seed.WaitForOutputAsync("Listening on");
+        return seed;
+    }
 
     /// <summary>Joins and starts another seed, whose data directory is NAME in <see cref="Folder"/>.</summary>
     public async Task<RunningProgram> JoinSeedAsync(string name, string config, params string[] extraArgs)
@@ -72,8 +77,8 @@ internal sealed class MonitoredFleet : IAsyncDisposable
         // An attempt that times out may have used its token.
         var result = await Wait.ForAsync(
             $"seed {name} joins",
-            async () => await RunningProgram.RunAsync(
-                Programs.Seed, Folder, ["join", Address, "--token", await CreateTokenAsync("seed"), "--no-run", .. options]),
+            async () => await RunHostedAsync(
+                Programs.Seed, ["join", Address, "--token", await CreateTokenAsync("seed"), "--no-run", .. options]),
             attempt => !attempt.Error.Contains("no response from seed", StringComparison.Ordinal));
         Assert.True(result.ExitCode == 0, result.Error + string.Join('\n', _programs.Select(p => p.Transcript)));
         var seed = Start(Programs.Seed, ["--headless", .. options, .. extraArgs]);
@@ -110,20 +115,34 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     public RunningProgram Start(string program, params string[] args) => Track(RunningProgram.Start(program, Folder, args));
 
     /// <summary>Stops a program when the fleet is disposed.</summary>
-    public RunningProgram Track(RunningProgram program)
+    public T Track<T>(T program)
+        where T : ProgramRun
     {
         _programs.Add(program);
         return program;
     }
 
+    /// <summary>Runs a command in the <see cref="SharedProcess"/>.</summary>
+    public Task<ProgramResult> RunHostedAsync(string program, params string[] args) =>
+        SharedProcess.Default.RunAsync(program, Folder, args);
+
+    /// <summary>Runs a <c>clustermonitor</c> command in the <see cref="SharedProcess"/>.</summary>
+    public Task<ProgramResult> RunCommandAsync(params string[] args) =>
+        RunHostedAsync(Programs.Seed, ["--unified-cli", .. args, "--data", Data]);
+
     /// <summary>Runs a <c>Seed</c> command, retrying until it succeeds, and returns its standard output.</summary>
     public Task<string> RunSeedCommandAsync(params string[] args) =>
-        Wait.ForSuccessAsync(() => RunningProgram.RunAsync(Programs.Seed, Folder, [.. args, "--data", Data]));
+        Wait.ForSuccessAsync(() => RunHostedAsync(Programs.Seed, [.. args, "--data", Data]));
 
     public async Task<string> CreateTokenAsync(string role) =>
         (await RunSeedCommandAsync("token", "create", "--role", role)).Split()
             .First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
 
+    /// <summary>Runs a <c>Tui</c> command in the <see cref="SharedProcess"/>, which is cheap enough for polling.</summary>
+    public Task<ProgramResult> QueryAsync(params string[] args) =>
+        RunHostedAsync(Programs.Tui, [.. args, "--seed", Address, "--data", Data]);
+
+    /// <summary>Runs a <c>Tui</c> command in its own process.</summary>
     public Task<ProgramResult> RunTuiAsync(params string[] args) =>
         RunningProgram.RunAsync(Programs.Tui, Folder, [.. args, "--seed", Address, "--data", Data]);
 
@@ -134,7 +153,7 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     public Task<FleetStatus> WaitForAsync(string description, Func<FleetStatus, bool> predicate)
     {
         _statusFeed ??= new StatusFeed(
-            RunningProgram.Start(Programs.Tui, Folder, [.. StatusFeed.Arguments, "--seed", Address, "--data", Data]));
+            SharedProcess.Default.Start(Programs.Tui, Folder, [.. StatusFeed.Arguments, "--seed", Address, "--data", Data]));
         return _statusFeed.WaitForAsync(description, predicate, () => string.Join("\n", _programs.Select(p => p.Transcript)));
     }
 
@@ -153,15 +172,8 @@ internal sealed class MonitoredFleet : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var program in _programs)
-        {
-            await program.DisposeAsync();
-        }
-
-        if (_statusFeed is not null)
-        {
-            await _statusFeed.DisposeAsync();
-        }
+        await Task.WhenAll(_programs.Select(program => program.DisposeAsync().AsTask())
+            .Append(_statusFeed?.DisposeAsync().AsTask() ?? Task.CompletedTask));
 
         foreach (var pid in FindProcessIds(""))
         {
@@ -171,7 +183,10 @@ internal sealed class MonitoredFleet : IAsyncDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    private Task<string> QueryJsonAsync(string command) => Wait.ForSuccessAsync(() => RunTuiAsync(command, "--json"));
+    private Task<string> QueryJsonAsync(string command) => Wait.ForSuccessAsync(() => QueryAsync(command, "--json"));
+
+    private string[] GetSeedArguments(string[] extraArgs) =>
+        ["--headless", "--port", Port.ToString(CultureInfo.InvariantCulture), "--data", Data, "--name", "seed", .. extraArgs];
 
     private static string ReadCommandLine(int pid)
     {

@@ -15,12 +15,15 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
         CultureInfo.InvariantCulture, $"cm{Environment.ProcessId}{(char)('a' + Interlocked.Increment(ref s_instanceCount))}");
     private readonly List<RunningProgram> _programs = [];
     private readonly int _agentHostCount;
+    private SharedProcess? _commands;
     private StatusFeed? _statusFeed;
 
     private NamespaceNetwork(int agentHostCount) => _agentHostCount = agentHostCount;
 
     /// <summary>The root directory that contains one data directory per host.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("clustermonitor-e2e-").FullName;
+
+    private SharedProcess Commands => _commands ??= new SharedProcess("ip", "netns", "exec", GetNamespaceName(0));
 
     /// <param name="agentHostCount">The number of hosts in addition to the seed host.</param>
     public static async Task<NamespaceNetwork> CreateAsync(int agentHostCount = 2)
@@ -111,19 +114,15 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
     }
 
     /// <summary>Runs a program on the seed host and waits for it to exit.</summary>
-    public async Task<ProgramResult> RunAsync(string program, params string[] args)
-    {
-        await using var running = RunningProgram.Start(
-            "ip", Folder, ["netns", "exec", GetNamespaceName(0), .. Programs.GetCommand(program), .. args, "--data", GetDataDirectory(0)]);
-        return await running.WaitForExitAsync();
-    }
+    public Task<ProgramResult> RunAsync(string program, params string[] args) =>
+        Commands.RunAsync(program, Folder, [.. args, "--data", GetDataDirectory(0)]);
 
     /// <summary>Runs a program on the seed host, retrying until it succeeds, and returns its standard output.</summary>
     public Task<string> QueryAsync(string program, params string[] args) => Wait.ForSuccessAsync(() => RunAsync(program, args));
 
     public Task<FleetStatus> WaitForAsync(string description, Func<FleetStatus, bool> predicate)
     {
-        _statusFeed ??= new StatusFeed(Start(0, Programs.Tui, [.. StatusFeed.Arguments, "--data", GetDataDirectory(0)]));
+        _statusFeed ??= new StatusFeed(Commands.Start(Programs.Tui, Folder, [.. StatusFeed.Arguments, "--data", GetDataDirectory(0)]));
         return _statusFeed.WaitForAsync(description, predicate, () => string.Join("\n", _programs.Select(p => p.Transcript)));
     }
 
@@ -132,6 +131,11 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
         foreach (var program in _programs)
         {
             await program.DisposeAsync();
+        }
+
+        if (_commands is not null)
+        {
+            await _commands.DisposeAsync();
         }
 
         for (var host = 0; host <= _agentHostCount; host++)

@@ -70,7 +70,7 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
     {
         var result = await Wait.ForAsync(
             "points of " + metric,
-            () => _fleet.RunTuiAsync("history", "web-1", metric, "--since", "5m", "--step", "1s", "--json"),
+            () => _fleet.QueryAsync("history", "web-1", metric, "--since", "5m", "--step", "1s", "--json"),
             e => e.ExitCode == 0 && JsonDocument.Parse(e.Out).RootElement.GetProperty("points").GetArrayLength() > 1);
         var root = JsonDocument.Parse(result.Out).RootElement;
         Assert.Equal("web-1", root.GetProperty("node").GetString());

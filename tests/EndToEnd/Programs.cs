@@ -13,11 +13,13 @@ internal static class Programs
 
     public static string Tui { get; } = Find("Tui");
 
+    public static string CommandHost { get; } = Find("CommandHost", "tests");
+
     /// <summary>Returns the command line that starts a program, prefixed with the dotnet host for a DLL.</summary>
     public static string[] GetCommand(string program) =>
         program.EndsWith(".dll", StringComparison.Ordinal) ? [RunningProgram.DotnetHostPath, program] : [program];
 
-    public static string Find(string name)
+    public static string Find(string name, string parentDirectory = "")
     {
         if (Environment.GetEnvironmentVariable("E2E_PROGRAMS") is { Length: > 0 } published && Path.Combine(published, name) is var folder
             && Directory.Exists(folder))
@@ -26,11 +28,11 @@ internal static class Programs
                 ?? throw new FileNotFoundException($"{name} not found in {folder}; publish it first");
         }
 
-        var file = Path.Combine(GetOutputDirectory(name), name + ".dll");
+        var file = Path.Combine(GetOutputDirectory(name, parentDirectory), name + ".dll");
         return File.Exists(file) ? file : throw new FileNotFoundException($"{file} not found; build {name} first", file);
     }
 
-    private static string GetOutputDirectory(string name)
+    private static string GetOutputDirectory(string name, string parentDirectory)
     {
         // The base directory is tests/EndToEnd/bin/Release/net10.0, or bin/EndToEnd/release with the artifacts output layout.
         var testOutput = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
@@ -39,6 +41,6 @@ internal static class Programs
             return Path.Combine(testOutput.Parent.Parent!.FullName, name, testOutput.Name);
         }
 
-        return Path.Combine(RepositoryPaths.Root, name, "bin", testOutput.Parent.Name, testOutput.Name);
+        return Path.Combine(RepositoryPaths.Root, parentDirectory, name, "bin", testOutput.Parent.Name, testOutput.Name);
     }
 }

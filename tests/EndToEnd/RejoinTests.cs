@@ -14,7 +14,7 @@ public sealed class RejoinTests
         await using var fleet = new MonitoredFleet();
         var a = fleet.StartAgent("a");
         await a.WaitForOutputAsync("Waiting for the agent certificate");
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         await fleet.WaitForStateAsync("a", "up");
         Assert.Equal(2, a.Transcript.Split("Waiting for the agent certificate").Length);
     }
@@ -65,7 +65,7 @@ public sealed class RejoinTests
 
         fleet.StartAgent("a");
         await Wait.ForAsync("the restarted agent loads the outbox", () => File.Exists(outbox), exists => !exists);
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         await fleet.WaitForStateAsync("a", "up");
         await Wait.ForAsync(
             $"the {count} samples from {from} to {to}",
@@ -78,7 +78,7 @@ public sealed class RejoinTests
     public async Task Renamed_node_keeps_its_ID_metric_history_and_availability_history()
     {
         await using var fleet = new MonitoredFleet();
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         var oldAgent = fleet.StartAgent("old");
         await fleet.WaitForStateAsync("old", "up");
         var before = DateTimeOffset.UtcNow;
@@ -105,7 +105,7 @@ public sealed class RejoinTests
     public async Task Node_view_shows_the_outage_and_its_reason_after_the_agent_is_killed()
     {
         await using var fleet = new MonitoredFleet();
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         var a = fleet.StartAgent("a");
         await fleet.WaitForStateAsync("a", "up");
         a.Signal(RunningProgram.SigKill);
@@ -115,7 +115,7 @@ public sealed class RejoinTests
         // closed.
         var frame = await Wait.ForAsync(
             "the outage and its reason are shown",
-            () => fleet.RunTuiAsync("frame", "--view", "node", "--node", "a", "--size", "140x50"),
+            () => fleet.QueryAsync("frame", "--view", "node", "--node", "a", "--size", "140x50"),
             frame => frame.Out.Contains("outages", StringComparison.Ordinal)
                 && (frame.Out.Contains("connection closed by peer", StringComparison.Ordinal)
                     || frame.Out.Contains("connection lost: ", StringComparison.Ordinal)));
@@ -133,6 +133,6 @@ public sealed class RejoinTests
     }
 
     private static async Task<IEnumerable<long>> GetHistoryTimestampsAsync(MonitoredFleet fleet, string node) =>
-        (await fleet.RunTuiAsync(
+        (await fleet.QueryAsync(
             "history", node, "system.cpu.load_average.1m", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
 }

@@ -11,7 +11,7 @@ public sealed class RenewalTests
     public async Task Dashboard_renews_an_expiring_certificate_once_when_it_runs_a_query()
     {
         await using var fleet = new MonitoredFleet();
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         var dashboardDirectory = Path.Combine(fleet.Folder, "workstation", "dashboard");
         Directory.CreateDirectory(dashboardDirectory);
         using var expiring = await IssueAsync(fleet.Data, "ada-laptop", TimeSpan.FromHours(6));

@@ -16,7 +16,7 @@ public sealed class RuleStatusTests : IAsyncLifetime
     public async Task A_metric_that_no_node_reports_is_reported_when_saving_validating_and_listing()
     {
         const string Warning = "rules.typo.metric: no node reports \"shop_erors_total\"";
-        await _fleet.StartSeedAsync();
+        await _fleet.StartHostedSeedAsync();
         await WaitForStatusAsync("clock-skew", "ok");
 
         Assert.Contains(Warning, (await RunAsync("rule", "add", "typo", "metric=shop_erors_total", "above=1")).Error);
@@ -35,7 +35,8 @@ public sealed class RuleStatusTests : IAsyncLifetime
     [Fact]
     public async Task Imported_rules_are_reported_fire_and_keep_later_changes()
     {
-        await File.WriteAllTextAsync(Path.Combine(_fleet.Folder, "alerts.yml"), """
+        var alerts = Path.Combine(_fleet.Folder, "alerts.yml");
+        await File.WriteAllTextAsync(alerts, """
             groups:
             - name: host
               rules:
@@ -45,26 +46,27 @@ public sealed class RuleStatusTests : IAsyncLifetime
               - { alert: NoLeader, expr: etcd_server_has_leader == 0 }
               - { alert: Subquery, expr: "max_over_time(up[5m:]) == 0" }
             """);
-        await _fleet.StartSeedAsync();
+        await _fleet.StartHostedSeedAsync();
         await WaitForStatusAsync("clock-skew", "ok");
 
-        var dryRun = await RunAsync("import", "prometheus-rules", "alerts.yml", "--dry-run");
+        var dryRun = await RunAsync("import", "prometheus-rules", alerts, "--dry-run");
         var report = dryRun.Out + dryRun.Error;
         Assert.Matches(
             @"working +HasMemory\nno data +NoLeader\n +no node reports etcd_server_has_leader\n.*agent\.conf.*\nunsupported +Subquery",
             report);
         Assert.DoesNotContain("HasMemory", (await RunAsync("rule", "list")).Out);
 
-        Assert.Contains("Created 2, updated 0", (await RunAsync("import", "prometheus-rules", "alerts.yml")).Out);
+        Assert.Contains("Created 2, updated 0", (await RunAsync("import", "prometheus-rules", alerts)).Out);
         await Wait.ForAsync("the alert", () => RunAsync("alert", "list"), list => list.Out.Contains("memory found on"));
         await Wait.ForAsync("the backtest", () => RunAsync("rule", "test", "HasMemory"), test => test.Out.Contains("fired once"));
 
         Assert.Equal(0, (await RunAsync("rule", "disable", "NoLeader")).ExitCode);
-        Assert.Contains("Created 0, updated 0; 2 unchanged", (await RunAsync("import", "prometheus-rules", "alerts.yml")).Out);
+        Assert.Contains("Created 0, updated 0; 2 unchanged", (await RunAsync("import", "prometheus-rules", alerts)).Out);
         Assert.Matches("NoLeader +disabled", (await RunAsync("rule", "list")).Out);
         Assert.Contains("config.import", (await RunAsync("audit", "list", "--json")).Out);
 
-        await File.WriteAllTextAsync(Path.Combine(_fleet.Folder, "mixin.yml"), """
+        var mixin = Path.Combine(_fleet.Folder, "mixin.yml");
+        await File.WriteAllTextAsync(mixin, """
             groups:
             - name: mixin
               rules:
@@ -75,14 +77,13 @@ public sealed class RuleStatusTests : IAsyncLifetime
               - { alert: Label, expr: "node_load1{cluster='a'} > 1" }
               - { alert: Samples, expr: "count_over_time(node_load1[1m]) < 4" }
             """);
-        report = (await RunAsync("import", "prometheus-rules", "mixin.yml", "--job", "linux=clustermonitor", "--dry-run")).Out;
+        report = (await RunAsync("import", "prometheus-rules", mixin, "--job", "linux=clustermonitor", "--dry-run")).Out;
         Assert.Matches(@"inlined +instance:load\nworking +Mapped\nno data +Absent\n.*\n.*--job", report);
         Assert.Matches(@"go_goroutines: .*keep.*\n +job:limit: missing recording rule", report);
         Assert.Matches(@"no data +Label\n.*\n.*""cluster"" does not exist.*\ndiffers +Samples", report);
     }
 
-    private Task<ProgramResult> RunAsync(params string[] args) =>
-        RunningProgram.RunAsync(Programs.Seed, _fleet.Folder, ["--unified-cli", .. args, "--data", _fleet.Data]);
+    private Task<ProgramResult> RunAsync(params string[] args) => _fleet.RunCommandAsync(args);
 
     private async Task<JsonElement> WaitForStatusAsync(string rule, string state) => (await Wait.ForAsync(
         $"{rule} is {state}",

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
@@ -24,7 +23,7 @@ internal sealed record ProgramResult(int ExitCode, string Out, string Error)
 }
 
 /// <summary>A child process under test. The process is killed when this instance is disposed.</summary>
-internal sealed partial class RunningProgram : IAsyncDisposable
+internal sealed partial class RunningProgram : ProgramRun
 {
     public const int SigKill = 9;
     public const int SigTerm = 15;
@@ -32,29 +31,19 @@ internal sealed partial class RunningProgram : IAsyncDisposable
     public const int SigStop = 19;
 
     private readonly Process _process;
-    private readonly StringBuilder _stdout = new();
-    private readonly StringBuilder _stderr = new();
-    private readonly string _name;
     private readonly Task _readTask;
 
     private RunningProgram(string name, Process process)
+        : base(name)
     {
-        _name = name;
         _process = process;
         _process.Start();
-        _readTask = Task.WhenAll(ReadAsync(_process.StandardOutput, _stdout), ReadAsync(_process.StandardError, _stderr));
+        _readTask = Task.WhenAll(ReadAsync(_process.StandardOutput, AppendOutput), ReadAsync(_process.StandardError, AppendError));
     }
 
     public int Id => _process.Id;
 
-    /// <summary>The standard output captured so far.</summary>
-    public string Output => GetText(_stdout);
-
-    /// <summary>The last complete line of standard output, or null if there is none yet.</summary>
-    public string? LastLine =>
-        Output is var text && text.LastIndexOf('\n') is > 0 and var end ? text[(text.LastIndexOf('\n', end - 1) + 1)..end] : null;
-
-    public bool HasExited => _process.HasExited;
+    public override bool HasExited => _process.HasExited;
 
     public static string DotnetHostPath { get; } = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") is { Length: > 0 } host
         ? host
@@ -64,6 +53,12 @@ internal sealed partial class RunningProgram : IAsyncDisposable
     public static RunningProgram Start(string program, string workingDirectory, params string[] args)
     {
         string[] command = [.. Programs.GetCommand(program), .. args];
+        var process = new Process { StartInfo = CreateStartInfo(command, workingDirectory) };
+        return new RunningProgram(string.Join(' ', command.Take(2).Select(Path.GetFileName)), process);
+    }
+
+    public static ProcessStartInfo CreateStartInfo(string[] command, string workingDirectory)
+    {
         var startInfo = new ProcessStartInfo(command[0], command[1..])
         {
             WorkingDirectory = workingDirectory,
@@ -78,12 +73,12 @@ internal sealed partial class RunningProgram : IAsyncDisposable
             startInfo.Environment.Remove(name);
         }
 
-        startInfo.Environment[DiscoveryOptOut.Variable] = "off";
-        startInfo.Environment["DOTNET_TieredPGO"] = "0";
-        startInfo.Environment["DOTNET_TC_CallCountThreshold"] = "1000"; // Hexadecimal. Cuts a short-lived seed's CPU time by a third.
-        startInfo.Environment["TERM"] = "xterm-256color";
-        startInfo.Environment["XDG_STATE_HOME"] = workingDirectory; // Isolate from the user's saved state.
-        return new RunningProgram(string.Join(' ', command.Take(2).Select(Path.GetFileName)), new Process { StartInfo = startInfo });
+        foreach (var (name, value) in CreateEnvironment(workingDirectory))
+        {
+            startInfo.Environment[name] = value;
+        }
+
+        return startInfo;
     }
 
     /// <summary>Starts a program and waits for it to exit.</summary>
@@ -124,64 +119,33 @@ internal sealed partial class RunningProgram : IAsyncDisposable
     }
 
     /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
-    public Task<ProgramResult> StopAsync()
+    public override Task<ProgramResult> StopAsync()
     {
         Signal(SigTerm);
         return WaitForExitAsync();
     }
 
-    /// <summary>Waits until the text appears on standard output or standard error. Fails if the process exits without writing it.</summary>
-    public async Task WaitForOutputAsync(string text, Func<string>? transcript = null)
-    {
-        await Wait.ForAsync($"{_name} prints \"{text}\"", () => Transcript, t => t.Contains(text) || HasExited, transcript);
-        await (HasExited ? _readTask : Task.CompletedTask);
-        Assert.Contains(text, Transcript);
-    }
-
-    public async Task<ProgramResult> WaitForExitAsync()
-    {
-        using var cts = new CancellationTokenSource(Wait.DefaultTimeout);
-        try
-        {
-            await _process.WaitForExitAsync(cts.Token);
-            await _readTask.WaitAsync(cts.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            throw new TimeoutException($"{_name} did not exit within {Wait.DefaultTimeout.TotalSeconds} s.\n{Transcript}");
-        }
-
-        return new ProgramResult(_process.ExitCode, GetText(_stdout), GetText(_stderr));
-    }
-
-    /// <summary>All output captured so far, formatted for test failure messages.</summary>
-    public string Transcript => $"--- {_name} stdout\n{GetText(_stdout)}\n--- {_name} stderr\n{GetText(_stderr)}";
-
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _process.Kill();
         await _process.WaitForExitAsync();
         _process.Dispose();
     }
 
+    protected override async Task<int> GetExitCodeAsync()
+    {
+        await _process.WaitForExitAsync();
+        await _readTask;
+        return _process.ExitCode;
+    }
+
     // Read characters instead of lines, because terminal output is not line-delimited.
-    private static async Task ReadAsync(StreamReader reader, StringBuilder output)
+    private static async Task ReadAsync(StreamReader reader, Action<string> append)
     {
         var buffer = new char[4096];
         for (int count; (count = await reader.ReadAsync(buffer)) > 0;)
         {
-            lock (output)
-            {
-                output.Append(buffer, 0, count);
-            }
-        }
-    }
-
-    private static string GetText(StringBuilder builder)
-    {
-        lock (builder)
-        {
-            return builder.ToString();
+            append(new string(buffer, 0, count));
         }
     }
 

@@ -135,6 +135,5 @@ public sealed class ScrapeTargetTests : WebUiTestBase
     private Task<string> WaitForListAsync(string pattern) =>
         Wait.ForAsync($"the list matches {pattern}", () => RunAsync("application", "list"), text => Regex.IsMatch(text, pattern));
 
-    private async Task<string> RunAsync(params string[] args) =>
-        (await RunningProgram.RunAsync(Programs.Seed, Fleet.Folder, ["--unified-cli", .. args, "--data", Fleet.Data])).GetOutputOrThrow();
+    private async Task<string> RunAsync(params string[] args) => (await Fleet.RunCommandAsync(args)).GetOutputOrThrow();
 }

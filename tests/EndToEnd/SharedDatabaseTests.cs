@@ -28,7 +28,7 @@ public sealed class SharedDatabaseTests
 
         var jobs = await Wait.ForAsync(
             "the job is listed",
-            () => Wait.ForSuccessAsync(() => fleet.RunTuiAsync("jobs", "--json")),
+            () => Wait.ForSuccessAsync(() => fleet.QueryAsync("jobs", "--json")),
             json => json.Contains("\"nightly-export\"", StringComparison.Ordinal));
         var job = Assert.Single(
             JsonDocument.Parse(jobs).RootElement.GetProperty("workloads").EnumerateArray(),

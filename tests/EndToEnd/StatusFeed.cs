@@ -2,8 +2,8 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Streams the fleet status from one long-running <c>Tui</c> process to avoid starting a process for each poll.</summary>
-internal sealed class StatusFeed(RunningProgram program) : IAsyncDisposable
+/// <summary>Streams the fleet status from one long-running <c>Tui</c> command to avoid connecting for each poll.</summary>
+internal sealed class StatusFeed(ProgramRun program) : IAsyncDisposable
 {
     public static readonly string[] Arguments = ["status", "--json", "--follow"];
 

@@ -79,7 +79,7 @@ public sealed class TerminalTests
     public async Task Second_seed_attaches_a_dashboard_to_the_running_seed_and_q_only_detaches()
     {
         await using var fleet = new MonitoredFleet();
-        await fleet.StartSeedAsync();
+        await fleet.StartHostedSeedAsync();
         await fleet.WaitForStateAsync("seed", "up");
         var second = fleet.StartOnTerminal(Programs.Seed, "--data", fleet.Data);
         await second.WaitForOutputAsync("seed");

@@ -9,7 +9,7 @@ public sealed class TunnelTests
     {
         await using var fleet = new MonitoredFleet();
         var (url, config) = await ConfigureHttpsAsync(fleet);
-        var seed = await fleet.StartSeedAsync("--config", config, "--no-agent");
+        var seed = await fleet.StartHostedSeedAsync("--config", config, "--no-agent");
         var token = (await fleet.RunSeedCommandAsync("token", "create")).Trim().Split(' ')[^1];
         var agent = fleet.Start(Programs.NodeAgent, "join", url, "--token", token, "--wait", "--name", "web-1", "--data", "web-1");
         await agent.WaitForOutputAsync("allow remote agents");

@@ -69,7 +69,7 @@ public sealed class TwoSeedsTests
         string GetDataDirectory(string name) => Path.Combine(fleet.Folder, name);
 
         async Task<string> ListChecksOnSeedBAsync() =>
-            (await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, ["checks", .. seedBArgs])).Out;
+            (await fleet.RunHostedAsync(Programs.Tui, ["checks", .. seedBArgs])).Out;
 
         // A seed bound to loopback prints an external address that it does not listen on, so replace the address.
         async Task<string[]> CreateJoinArgsAsync(string address, string role, string name)
@@ -84,7 +84,7 @@ public sealed class TwoSeedsTests
         async Task<List<long>> GetOutageTimestampsAsync(params string[] seedArgs)
         {
             string[] queryArgs = ["history", "web", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json", .. seedArgs];
-            var result = await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, queryArgs);
+            var result = await fleet.RunHostedAsync(Programs.Tui, queryArgs);
             return [.. result.MeansByTimestamp.Keys.Where(s => s >= from && s < from + 5 && !result.Error.Contains("is not responding"))];
         }
     }

@@ -63,7 +63,7 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
             """);
         var jobs = await Wait.ForAsync(
             "the job's output is listed",
-            () => Wait.ForSuccessAsync(() => _fleet.RunTuiAsync("jobs", "--json")),
+            () => Wait.ForSuccessAsync(() => _fleet.QueryAsync("jobs", "--json")),
             json => json.Contains("cannot reach", StringComparison.Ordinal));
 
         Assert.DoesNotContain("Swordfish", jobs, StringComparison.Ordinal);
@@ -84,7 +84,7 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
 
         var jobs = await Wait.ForAsync(
             "the active timer is listed",
-            () => Wait.ForSuccessAsync(() => _fleet.RunTuiAsync("jobs", "--json")),
+            () => Wait.ForSuccessAsync(() => _fleet.QueryAsync("jobs", "--json")),
             json => json.Contains("\"report\"", StringComparison.Ordinal));
 
         var backup = Assert.Single(
@@ -144,7 +144,7 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
     private async Task StartSeedAsync(string rules, params string[] args)
     {
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(_fleet.Data).FullName, "rules.conf"), rules);
-        _fleet.LaunchSeed(args);
+        await _fleet.StartHostedSeedAsync(args);
         await _fleet.GetStatusAsync();
     }
 
@@ -173,7 +173,7 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
         Wait.ForAsync($"{rule} fires", () => GetFiringAlertsAsync(rule), alerts => alerts.Count > 0);
 
     private async Task<List<JsonElement>> GetFiringAlertsAsync(string rule) =>
-        [.. (await Wait.ForSuccessAsync(() => _fleet.RunTuiAsync("alerts", "--json")))
+        [.. (await Wait.ForSuccessAsync(() => _fleet.QueryAsync("alerts", "--json")))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)
             .Where(a => a.GetProperty("rule").GetString() == rule && a.GetProperty("state").GetString() == "firing")];

@@ -31,7 +31,7 @@ public sealed class WrongClockTests
         await seed.KillAsync();
         await StartWithFakeClockAsync();
         await Wait.ForAsync("compaction adds rows with the wrong time", GetArchivedRowCountAsync, count => count > rowCount);
-        var status = await Wait.ForAsync("the client connects", () => fleet.RunTuiAsync("status"), result => result.ExitCode == 0);
+        var status = await Wait.ForAsync("the client connects", () => fleet.QueryAsync("status"), result => result.ExitCode == 0);
         Assert.Contains("expired data is kept", status.Error, StringComparison.Ordinal);
 
         var correctedAt = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
@@ -63,7 +63,7 @@ public sealed class WrongClockTests
         {
             var history = await Wait.ForAsync(
                 "the history is read",
-                () => fleet.RunTuiAsync("history", "seed", "system.uptime", "--step", "1s", "--json"),
+                () => fleet.QueryAsync("history", "seed", "system.uptime", "--step", "1s", "--json"),
                 result => result.ExitCode == 0);
             return [.. history.MeansByTimestamp.Keys];
         }

@@ -6,7 +6,6 @@ using ClusterMonitor.Seed.Certificates;
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
 /// <summary>Tests over real links which messages a certificate authorizes and for how long.</summary>
-[Slow]
 public sealed class RoleTests : TrustTestBase
 {
     [Fact]

@@ -8,7 +8,6 @@ using Microsoft.AspNetCore.Routing;
 namespace ClusterMonitor.Seed.Tests.Web;
 
 /// <summary>Enumerates the mapped endpoints, so that a new endpoint is covered automatically.</summary>
-[Slow]
 public sealed partial class EndpointAuthorizationTests : WebTestKit
 {
     private IEnumerable<RouteEndpoint> ProtectedRoutes => Server!.Routes.Where(r => r.Metadata.GetMetadata<IAllowAnonymous>() is null);
@@ -25,6 +24,19 @@ public sealed partial class EndpointAuthorizationTests : WebTestKit
             route.Metadata.GetOrderedMetadata<AuthorizationPolicy>().SelectMany(p => p.Requirements).OfType<PermissionRequirement>().Any(),
             $"{route.RoutePattern.RawText} does not call RequirePermission"));
     }
+
+    [Fact]
+    public void Only_static_files_status_pages_and_the_listed_endpoints_are_anonymous() => Assert.Equal(
+        [
+            "/api/push/{token}/{signal?}", "/install/{**route}", "/link", "/ping/{token}/{signal?}", "/ready", "/signin", "/signin-oidc",
+            "/signin-sso", "/signout", "/signout-oidc", "/wall", "/wall/data", "/{token:length(36):guid}/{signal?}",
+        ],
+        Server!.Routes
+            .Where(route => route.Metadata.GetMetadata<IAllowAnonymous>() is not null)
+            .Select(route => route.RoutePattern.RawText!)
+            .Where(pattern => !PublicContentRegex().IsMatch(pattern))
+            .Distinct()
+            .Order(StringComparer.Ordinal));
 
     [Fact]
     public async Task Every_protected_endpoint_requires_authentication() =>
@@ -67,6 +79,9 @@ public sealed partial class EndpointAuthorizationTests : WebTestKit
 
     /// <summary>The Prometheus API is read-only, but accepts POST for long queries.</summary>
     private static bool IsPrometheusRoute(string route) => route.Contains(" /prometheus/", StringComparison.Ordinal);
+
+    [GeneratedRegex(@"^/status(-embed)?(/\{page\})?(\.json|\.atom)?$|\.(js|css|svg)$")]
+    private static partial Regex PublicContentRegex();
 
     [GeneratedRegex(@"\{[^}]*\}")]
     private static partial Regex ParameterRegex();

@@ -5,7 +5,6 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 namespace ClusterMonitor.Seed.Tests.ControlPlane.Auth;
 
 /// <summary>Revokes access on one standby seed while another seed, which has not received that change, writes later.</summary>
-[Slow]
 public sealed class RevocationTests : DataFolderTestBase
 {
     private static readonly ClientInfo Browser = new("192.0.2.1", "Firefox");

@@ -3,7 +3,6 @@ using ClusterMonitor.Seed.Tests.Clustering;
 
 namespace ClusterMonitor.Seed.Tests.Host.Supervision;
 
-[Slow]
 public sealed class MonitoringSupervisorTests : DataFolderTestBase
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);

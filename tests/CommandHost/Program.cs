@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.CommandLine;
+using ClusterMonitor.Seed.Host.Cli;
+using ClusterMonitor.Tui.Commands;
+
+namespace ClusterMonitor.CommandHost;
+
+/// <summary>
+/// Runs many command lines in one process, because most of the CPU time of a short-lived .NET process is spent on loading and compiling.
+/// Requests and responses are JSON lines on the standard streams. The process exits at the end of its input.
+/// </summary>
+internal static class Program
+{
+    private static readonly ConcurrentDictionary<int, CancellationTokenSource> StopSources = [];
+    private static readonly TextWriter Responses =
+        TextWriter.Synchronized(new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true });
+
+    private static void Main()
+    {
+        Console.SetOut(Console.Error);
+        while (Console.ReadLine() is { } line)
+        {
+            var request = JsonSerializer.Deserialize<HostRequest>(line)!;
+            if (request.Program is not null)
+            {
+                var stopToken = (StopSources[request.Id] = new CancellationTokenSource()).Token;
+                _ = Task.Run(() => RunAsync(request, stopToken));
+            }
+            else if (StopSources.TryGetValue(request.Id, out var stopSource))
+            {
+                _ = stopSource.CancelAsync();
+            }
+        }
+
+        // The threads of a running seed would keep the process alive.
+        Environment.Exit(0);
+    }
+
+    private static async Task RunAsync(HostRequest request, CancellationToken stopToken)
+    {
+        var context = new ProgramContext(
+            request.Program!,
+            new ForwardingWriter(text => Send(new HostResponse(request.Id, Out: text))),
+            new ForwardingWriter(text => Send(new HostResponse(request.Id, Error: text))),
+            TimeProvider.System,
+            new Random(),
+            request.Environment!,
+            TerminalStatus.None)
+        {
+            ReadLine = _ => null,
+            StopToken = stopToken,
+        };
+        var arguments = request.Arguments!;
+        var runner = UnifiedCli.IsRequested(ref arguments, executablePath: null) ? UnifiedCommand.Build(context)
+            : request.Program == "Seed" ? SeedCommand.Build(context)
+            : TuiCommand.Build(context);
+        var exitCode = await runner.RunAsync(arguments);
+        StopSources.TryRemove(request.Id, out _);
+        Send(new HostResponse(request.Id, ExitCode: exitCode));
+    }
+
+    private static void Send(HostResponse response) => Responses.WriteLine(JsonSerializer.Serialize(response));
+
+    private sealed class ForwardingWriter(Action<string> forward) : TextWriter
+    {
+        public override Encoding Encoding => Encoding.UTF8;
+
+        public override void Write(char value) => forward(value.ToString());
+
+        public override void Write(char[] buffer, int index, int count) => forward(new string(buffer, index, count));
+
+        public override void Write(string? value) => forward(value ?? "");
+
+        public override void WriteLine(string? value) => forward(value + "\n");
+    }
+}
