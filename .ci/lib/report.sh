@@ -1,0 +1,82 @@
+# shellcheck shell=bash
+# Runs checks and reports their results. Stages run concurrently, so the results are collected in files in $scratch.
+
+start_report() {
+  touch "${scratch:?}"/{counts,failures,times}
+}
+
+# Prints its input without interleaving it with the output of another stage.
+print_atomically() {
+  { flock 9; cat; } 9>>"$scratch/counts"
+}
+
+# count PASSED FAILED
+count() {
+  echo "$1 $2 ${current_stage:-none}" >>"$scratch/counts"
+}
+
+record_failure() {
+  count 0 1
+  echo "$1" >>"$scratch/failures"
+}
+
+has_failed() {
+  grep -qE "^[0-9]+ [1-9][0-9]* $1\$" "$scratch/counts"
+}
+
+format_time() {
+  printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
+}
+
+# time_stage NAME COMMAND…
+time_stage() {
+  local current_stage=$1 began=$SECONDS result=ok
+  "${@:2}"
+  if has_failed "$current_stage"; then result=FAIL; fi
+  printf '%-5s stage %-9s %6s\n' "$result" "$current_stage" "$(format_time $((SECONDS - began)))" |
+    tee -a "$scratch/times" | print_atomically
+}
+
+# check NAME COMMAND…: shows the output only if the command fails.
+check() {
+  local name=$1 began=$SECONDS output
+  shift
+  output=$(mktemp -p "$scratch")
+  if "$@" >"$output" 2>&1; then
+    count 1 0
+    print_atomically <<<"ok    $name ($((SECONDS - began)) s)"
+  else
+    record_failure "FAIL  $name"
+    { echo "FAIL  $name ($((SECONDS - began)) s): $*"; tail -n 60 "$output"; } | print_atomically
+  fi
+}
+
+# run_tests NAME COMMAND…: adds up the results of `dotnet test`. Skipped tests and a run without results count as failures.
+run_tests() {
+  local name=$1 code=0 began=$SECONDS output passed failed skipped
+  shift
+  output=$(mktemp -p "$scratch")
+  "$@" >"$output" 2>&1 || code=$?
+  read -r passed failed skipped < <(
+    sed -nE 's/.*(Passed!|Failed!) +- Failed: +([0-9]+), Passed: +([0-9]+), Skipped: +([0-9]+),.*/\2 \3 \4/p' "$output" |
+      awk '{ f += $1; p += $2; s += $3 } END { print p + 0, f + 0, s + 0 }')
+  failed=$((failed + skipped))
+  if ((failed == 0 && (code != 0 || passed == 0))); then failed=1; fi
+  count "$passed" "$failed"
+  local summary="$name: $passed passed, $failed failed, $skipped skipped ($((SECONDS - began)) s)"
+  if ((failed == 0)); then
+    { echo "ok    $summary"; sed -nE 's/^Passed! .*Duration: (.*) - (.*)\.dll.*/        \2: \1/p' "$output"; } | print_atomically
+  else
+    { echo "FAIL  $summary"; grep -vE '^\s*(Passed |Skipped |\[xUnit\.net )' "$output" | tail -n 150 || true; } | print_atomically
+    grep -A 4 '^  Failed ' "$output" | grep -vE '^(--| +(Error Message|Stack Trace):)' >>"$scratch/failures" || true
+  fi
+}
+
+# Repeats the times and failures at the end, which is the part of a long log that people see. Fails if any check has failed.
+finish() {
+  echo
+  cat "$scratch/times"
+  printf '      total           %6s\n' "$(format_time $SECONDS)"
+  head -n 24 "$scratch/failures" | cut -c 1-200
+  awk '{ p += $1; f += $2 } END { print p + 0 " passed, " f + 0 " failed"; exit (f > 0) }' "$scratch/counts"
+}

@@ -1,0 +1,83 @@
+# shellcheck shell=bash
+# The stages of .ci/run. Most run in a subshell, so they pass results to later stages only through files in $scratch.
+
+read -ra test_command < <(grep -m 1 '^dotnet test' README.md)
+
+stage_tools() {
+  check 'Debian packages' install_tools
+  check 'Kubernetes API server' install_kubernetes
+  check 'OpenID Connect provider' install_oidc_provider
+}
+
+stage_lint() {
+  check 'scripts: ESLint, tsc, ruff, mypy, ShellCheck' .ci/lint-scripts
+  check 'C# formatting' dotnet format whitespace . --folder --verify-no-changes
+}
+
+stage_build() {
+  check 'build (Release)' dotnet build -c Release -p:RunAnalyzersDuringBuild=true --nologo -v q
+}
+
+stage_test() {
+  # A different value of RunAnalyzersDuringBuild would cause a second build.
+  run_tests "${test_command[*]}, without optional tools" \
+    env -u DOTNET_TieredPGO -u DOTNET_TC_CallCountThreshold -u DOTNET_EnableWriteXorExecute \
+    RunAnalyzersDuringBuild=true PATH="$(create_plain_path)" "${test_command[@]}"
+}
+
+stage_programs() {
+  check 'programs, compiled ahead of time' .ci/compile-ahead "${scratch:?}/programs"
+}
+
+stage_extended() {
+  export MONITOR_TEST_LINTERS=installed MONITOR_TEST_RABBITMQ=/usr/lib/rabbitmq/bin
+  export MONITOR_TEST_KUBERNETES=$scratch/kubernetes/bin MONITOR_TEST_OIDC=$scratch/oidc
+  check 'PostgreSQL' start_postgres
+  check 'mail server' start_mail_server
+  check 'IRC server' start_irc_server
+  check 'an independent decoder reads the format in docs/dev/storage.md' python3 bench/read-block.py \
+    tests/Messages.Tests/Fixtures/wire/sampleblock-v3-recording.bin --is tests/Messages.Tests/Fixtures/recording/node-10min.csv.gz
+  run_tests 'the extended suite' "${test_command[@]}" --no-build --filter Suite=Extended
+}
+
+stage_packages() {
+  # Tests that run at the same time take precedence.
+  renice -n 5 $BASHPID >/dev/null
+  check "the agent's package: built, installed, purged" test_agent_package
+  check 'the install command: errors, installation, upgrade, reboot' test_install_command
+}
+
+# Ahead-of-time compilation would take most of the time, and only makes the program start faster.
+test_agent_package() {
+  packaging/build.sh --arch "$(dpkg --print-architecture)" --only agent --programs "$scratch/published" --out "$scratch/packages" \
+    -- -p:PublishReadyToRun=false &&
+    .ci/install-package "$scratch"/packages/*.deb
+}
+
+# Packages the seed of the programs stage with the agent of test_agent_package, so that nothing is compiled again.
+test_install_command() {
+  local arch
+  arch=$(dpkg --print-architecture)
+  cp -r "$scratch/programs/Seed" "$scratch/published/$arch/" &&
+    DPKG_DEB_COMPRESSOR_TYPE=none packaging/build.sh --arch "$arch" --only seed --programs "$scratch/published" --out "$scratch/packages" &&
+    BASE=/ PACKAGES=$scratch/packages tests/install-command.sh
+}
+
+stage_windows() {
+  check "the agent's installer for Windows" packaging/build.sh --only windows --out "$scratch/windows"
+  check 'the agent on Windows: measures, joins, misses no second, upgraded, removed' .ci/agent-on-windows "$scratch/windows"
+}
+
+# The timeout allows for 20 starts of the seed on a busy machine. See docs/reference/reliability.md.
+stage_faults() {
+  check 'kills, a full disk and a locked database' timeout 900 python3 bench/faults/run.py short --built Release
+}
+
+# See docs/reference/seed-health.md.
+stage_failover() {
+  local scenario=(timeout 600 python3 bench/faults/supervisor.py --quick --built Release --topology) standby
+  check 'a crash and a stall with a standby seed' "${scenario[@]}" standby &
+  standby=$!
+  check 'a crash and a stall with a shared database' "${scenario[@]}" shared
+  wait "$standby"
+}
