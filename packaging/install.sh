@@ -199,7 +199,7 @@ update_links
 install_docs
 
 if $real; then
-    # Once the service owns the directory, it could add a hard link to a file of root.
+    # Once the service owns the directory, it could add a hard link to a root-owned file.
     if [[ $(stat -L -c %U "$state") != clustermonitor ]]; then chown -R clustermonitor:clustermonitor "$state/"; fi
     systemd daemon-reload || true
     # The embedded agent of a running seed needs the helper, even though the agent service is not enabled.

@@ -122,17 +122,14 @@ upgrades() {
     [[ $(read_identity) == "$identity" ]]
 }
 
-# The agent's account replaces its files with links to files of root, and saves a label that looks like an option.
+# The agent's account replaces its settings with a link to a root-owned file, and saves a label that looks like an option.
 ignores_links_of_the_agent() {
-    local directory=$state/agents/web-1 file
+    local directory=$state/agents/web-1
     on host sh -c "printf 'label stolen=yes\n' >/root/secret; cp -a $directory /root/agent"
-    for file in joined node-id; do
-        on host runuser -u clustermonitor -- ln -sf /root/secret "$directory/$file"
-        not on host sh -c "$fleet_line"
-        [[ $(on host cat /root/secret) == 'label stolen=yes' ]]
-        not on host grep -r stolen $state
-        on host cp -a --remove-destination "/root/agent/$file" $directory/
-    done
+    on host runuser -u clustermonitor -- ln -sf /root/secret $directory/joined
+    prints 'Node web-1 is up' on host sh -c "$fleet_line"
+    not on host grep -r stolen $state
+    [[ $(on host cat /root/secret) == 'label stolen=yes' ]]
     on host runuser -u clustermonitor -- tee -a $directory/joined <<<'label --help'
     prints 'invalid' not on host sh -c "$fleet_line"
     on host cp -a /root/agent/joined $directory/

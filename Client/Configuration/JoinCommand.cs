@@ -7,7 +7,8 @@ namespace ClusterMonitor.Client.Configuration;
 /// <param name="ShouldWait">Whether the command retries until the seed is reachable.</param>
 internal sealed partial record JoinCommand(string Program, HostPort Seed, string Token, bool ShouldWait)
 {
-    public const string InvalidMessage = "the seed returned an invalid join command; set its address for new nodes again";
+    public const string InvalidMessage =
+        "the seed returned an invalid join command; correct its address with `clustermonitor node add --address HOST`";
 
     /// <summary>Parses "PROGRAM join HOST:PORT --token TOKEN [--wait]", and returns null for any other text.</summary>
     public static JoinCommand? TryParse(string text)

@@ -108,14 +108,32 @@ public sealed class ProgramCommand
     }
 
     /// <summary>Sets a handler that runs in the <see cref="ServiceAccountScope"/> of the data directory.</summary>
-    public void SetHandler(Func<CommandInvocation, Task<int>> handler) => SetAction(keepsRoot: false, async run =>
+    public void SetHandler(Func<CommandInvocation, Task<int>> handler) => SetPrivilegedHandler(async run =>
     {
         using var account = ServiceAccountScope.Enter(new DataFolder(run.Settings.GetString(SeedLocator.DataKey)));
         return await handler(run).ConfigureAwait(false);
     });
 
     /// <summary>Sets a handler that keeps the privileges of the process, or enters a <see cref="ServiceAccountScope"/> itself.</summary>
-    public void SetPrivilegedHandler(Func<CommandInvocation, Task<int>> handler) => SetAction(keepsRoot: true, handler);
+    public void SetPrivilegedHandler(Func<CommandInvocation, Task<int>> handler)
+    {
+        // --seed cannot be a recursive option, because it does not apply to commands such as `seed run`.
+        foreach (var (option, _, _) in _bindings.Where(b => !b.Option.Recursive && !Command.Options.Contains(b.Option)))
+        {
+            Command.Add(option);
+        }
+
+        Command.SetAction(arguments =>
+        {
+            var settings = SeedLocator.LoadSettings(_context, CreateSettingsLayer(arguments), _lookup);
+            foreach (var warning in settings.Warnings)
+            {
+                _context.WriteError(warning);
+            }
+
+            return handler(new CommandInvocation(_context, settings, arguments));
+        });
+    }
 
     /// <summary>
     /// Sets a handler that loads its own settings. Use this method for commands that reload settings or handle load errors.
@@ -127,26 +145,6 @@ public sealed class ProgramCommand
     public void SetHandlerWithLoader(Func<ProgramContext, Func<Action<string>, MonitorSettings>, Task<int>> handler) => Command.SetAction(
         arguments =>
             handler(_context, beforeRead => SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments), beforeRead)));
-
-    private void SetAction(bool keepsRoot, Func<CommandInvocation, Task<int>> handler)
-    {
-        // --seed cannot be a recursive option, because it does not apply to commands such as `seed run`.
-        foreach (var (option, _, _) in _bindings.Where(b => !b.Option.Recursive && !Command.Options.Contains(b.Option)))
-        {
-            Command.Add(option);
-        }
-
-        Command.SetAction(arguments =>
-        {
-            var settings = SeedLocator.LoadSettings(_context, CreateSettingsLayer(arguments), _lookup, keepsRoot);
-            foreach (var warning in settings.Warnings)
-            {
-                _context.WriteError(warning);
-            }
-
-            return handler(new CommandInvocation(_context, settings, arguments));
-        });
-    }
 
     private void Bind(Option option, string key, string? @fixed, Func<string, string?> validate)
     {

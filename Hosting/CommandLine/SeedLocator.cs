@@ -28,7 +28,7 @@ public static class SeedLocator
     /// </summary>
     public const string ServiceConfigVariable = "CLUSTERMONITOR_SERVICE_CONFIG";
 
-    internal static MonitorSettings LoadSettings(ProgramContext context, HoconObject options, SeedLookup lookup, bool keepsRoot)
+    internal static MonitorSettings LoadSettings(ProgramContext context, HoconObject options, SeedLookup lookup)
     {
         var settings = SettingsLoader.Load(context.Environment, options);
         var hasConfig = !settings.IsDefault(SettingsLoader.ConfigKey);
@@ -62,7 +62,8 @@ public static class SeedLocator
             return settings;
         }
 
-        using var account = keepsRoot ? null : ServiceAccountScope.Enter(new DataFolder(settings.GetString(DataKey)));
+        // The owner of the directory chooses the recorded path.
+        using var account = ServiceAccountScope.Enter(new DataFolder(settings.GetString(DataKey)));
         return LoadRecordedConfig(context, options, settings);
     }
 
@@ -74,7 +75,6 @@ public static class SeedLocator
             return settings;
         }
 
-        using var rootAccess = ServiceAccountScope.AccessAsRoot(config);
         if (!File.Exists(config))
         {
             context.WriteError($"ignoring the config file that the seed last ran with: {config} does not exist");

@@ -26,19 +26,19 @@ public sealed class ServiceAccountScope : IDisposable
     /// <summary>Gets a value indicating whether the process was started as root and currently acts as a service account.</summary>
     public static bool IsActive => _current is not null;
 
-    /// <summary>Returns null and changes nothing unless the process runs as root and a service account owns the directory.</summary>
+    /// <summary>
+    /// Returns null and changes nothing unless the process runs as root and a service account owns the directory or one of its parents.
+    /// </summary>
     public static ServiceAccountScope? Enter(DataFolder folder)
     {
-        if (!OperatingSystem.IsLinux() || FileOwnership.EffectiveUser() != 0
-            || FileOwnership.GetStatus(folder.Path, followLink: true) is not { } owner || !UnixAccounts.IsServiceAccount(owner.User))
+        if (!OperatingSystem.IsLinux() || FileOwnership.EffectiveUser() != 0 || FindServiceDirectory(folder) is not { } directory)
         {
             return null;
         }
 
-        // In a container, root can lack the capability to switch users. An account that cannot reach the directory, such as a container
-        // volume on the host, is not an account of this system.
-        var scope = new ServiceAccountScope(owner.User, owner.Group);
-        if (!scope.TrySwitch() || !Directory.Exists(folder.Path))
+        // In a container, root can lack the capability to switch users. On its host, the owner of a volume cannot reach the volume.
+        var scope = new ServiceAccountScope(directory.User, directory.Group);
+        if (!scope.TrySwitch() || !IsReachable(directory))
         {
             scope.Dispose();
             return null;
@@ -56,7 +56,7 @@ public sealed class ServiceAccountScope : IDisposable
 
     /// <summary>
     /// Restores root's file permissions on the calling thread, for a file that the user has named. Returns null and changes nothing if no
-    /// scope is active, or if the service account owns the file or a parent directory. The caller must not await or start a thread.
+    /// scope is active, or if the service account can change the file or its path. The caller must not await or start a thread.
     /// </summary>
     public static IDisposable? AccessAsRoot(string path)
     {
@@ -65,18 +65,13 @@ public sealed class ServiceAccountScope : IDisposable
             return null;
         }
 
-        var fullPath = Path.GetFullPath(path);
-        var access = new RootFileAccess();
-        for (var entry = fullPath; entry is not null; entry = Path.GetDirectoryName(entry))
+        List<PathEntry> entries;
+        using (new RootFileAccess())
         {
-            if (FileOwnership.GetStatus(entry, followLink: true)?.User == scope._user)
-            {
-                access.Dispose();
-                return null;
-            }
+            entries = [.. PathWalker.Walk(path)];
         }
 
-        return access;
+        return entries.Any(entry => scope.CanReplace(entry) && IsReachable(entry)) ? null : new RootFileAccess();
     }
 
     /// <summary>Gives up root for the rest of the process. Call this before starting a program that the service account chose.</summary>
@@ -100,6 +95,16 @@ public sealed class ServiceAccountScope : IDisposable
         UnixAccounts.RestoreRoot(_rootGroup, _rootGroups);
     }
 
+    private static PathEntry? FindServiceDirectory(DataFolder folder)
+    {
+        // In a user namespace, the parent directories of a bind mount often appear to belong to nobody.
+        var entries = PathWalker.Walk(folder.Path).ToList();
+        return entries.Find(
+            entry => UnixAccounts.IsServiceAccount(entry.User) && (entry.User != UnixAccounts.Nobody || entry == entries[^1]));
+    }
+
+    private static bool IsReachable(PathEntry entry) => FileOwnership.GetStatus(entry.Path, followLink: false) is not null;
+
     private static bool CanReadProgram() => Directory.Exists(Path.Combine(AppContext.BaseDirectory, "."))
         && GetRuntimePaths("NATIVE_DLL_SEARCH_DIRECTORIES").All(Directory.Exists);
 
@@ -120,6 +125,19 @@ public sealed class ServiceAccountScope : IDisposable
 
     private static string[] GetRuntimePaths(string property) =>
         (AppContext.GetData(property) as string ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+
+    private bool CanReplace(PathEntry entry)
+    {
+        // /dev/stdin leads through /proc/self, which belongs to the effective user.
+        if (entry.Path.StartsWith("/proc/", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        var isMember = entry.Group == _group || UnixAccounts.GetSupplementaryGroups().Contains(entry.Group);
+        var writeModes = isMember ? UnixFileMode.GroupWrite | UnixFileMode.OtherWrite : UnixFileMode.OtherWrite;
+        return entry.User == _user || (entry.IsDirectory && (entry.EffectiveMode & writeModes) != 0);
+    }
 
     private bool TrySwitch()
     {

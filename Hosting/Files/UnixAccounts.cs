@@ -6,6 +6,8 @@ namespace ClusterMonitor.Hosting.Files;
 /// <summary>Reads and changes the user and group IDs of this process on Linux. See credentials(7).</summary>
 internal static class UnixAccounts
 {
+    public const uint Nobody = 65534;
+
     private const string ServiceAccountName = "clustermonitor";
 
     /// <summary>
@@ -13,7 +15,7 @@ internal static class UnixAccounts
     /// nobody. See https://systemd.io/UIDS-GIDS/ for the ranges.
     /// </summary>
     public static bool IsServiceAccount(uint user) =>
-        user != 0 && (user is < 1000 or (>= 61184 and <= 65534) || Marshal.PtrToStringUTF8(GetName(user)) == ServiceAccountName);
+        user != 0 && (user is < 1000 or (>= 61184 and <= Nobody) || Marshal.PtrToStringUTF8(GetName(user)) == ServiceAccountName);
 
     public static uint[] GetSupplementaryGroups()
     {

@@ -41,13 +41,20 @@ public sealed class ServiceAccountTests : IAsyncLifetime
 
         (await RunAsync("report", "--html", "private/report.html", "--data", _fleet.Data)).GetOutputOrThrow();
         Assert.Contains("<html", await ShellAsync("cat private/report.html"), StringComparison.Ordinal);
+        await ShellAsync($"install -d -m 770 -g 65534 reports && ln -s {PrivateDirectory}/secret reports/report.html");
+        Assert.NotEqual(0, (await RunAsync("report", "--html", "reports/report.html", "--data", _fleet.Data)).ExitCode);
+        Assert.Equal("root-only\n", await ShellAsync("cat private/secret"));
+
+        var command = string.Join(' ', Programs.GetCommand(Programs.Seed).Select(word => $"'{word}'"));
+        var validation = await ShellAsync($"echo 'rules.a {{ metric = a, above = 1 }}' | {command} rules check /dev/stdin --data data");
+        Assert.StartsWith("/dev/stdin: ", validation, StringComparison.Ordinal);
         (await RunAsync("seed", "stop", "--data", _fleet.Data)).GetOutputOrThrow();
         await seed.WaitForExitAsync();
 
         await ShellAsync($"mv data/seed data/moved && ln -s {PrivateDirectory} data/seed");
         Assert.NotEqual(0, (await RunAsync("restore", "private/backup", "--data", _fleet.Data)).ExitCode);
         Assert.Equal("backup\nincomplete\nreport.html\nsecret\n", await ShellAsync("ls private"));
-        await ShellAsync("rm data/seed");
+        await ShellAsync($"rm data/seed && chown {Account} private/backup");
         (await RunAsync("restore", "private/backup", "--data", _fleet.Data)).GetOutputOrThrow();
         Assert.Equal($"{Account}\n", await ShellAsync("stat -c %u:%g data/seed/* | sort -u"));
 

@@ -309,7 +309,7 @@ internal static class BackupFile
         catch (SqliteException e) when (e.SqliteErrorCode == SQLITE_CANTOPEN && ServiceAccountScope.IsActive && rootAccess is null)
         {
             throw new UserError(
-                $"cannot read {file} as the service account, which owns its directory; change the file's owner or move it elsewhere", e);
+                $"cannot read {file} as the service account, which can write to its directory; change its owner or move it elsewhere", e);
         }
         catch (Exception e) when (e is SqliteException or InvalidDataException)
         {

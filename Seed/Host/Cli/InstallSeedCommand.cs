@@ -44,7 +44,6 @@ internal static class InstallSeedCommand
         var config = new StringBuilder();
         if (settings.GetOptionalString(SettingsLoader.ConfigKey) is { } file)
         {
-            using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
             config.AppendLine(File.ReadAllText(file));
         }
 

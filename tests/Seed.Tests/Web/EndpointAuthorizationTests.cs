@@ -28,8 +28,8 @@ public sealed partial class EndpointAuthorizationTests : WebTestKit
     [Fact]
     public void Only_static_files_status_pages_and_the_listed_endpoints_are_anonymous() => Assert.Equal(
         [
-            "/api/push/{token}/{signal?}", "/install/{**route}", "/link", "/ping/{token}/{signal?}", "/ready", "/signin", "/signin-oidc",
-            "/signin-sso", "/signout", "/signout-oidc", "/wall", "/wall/data", "/{token:length(36):guid}/{signal?}",
+            "/api/push/{token}/{signal?}", "/ping/{token}/{signal?}", "/ready", "/signin", "/signin-oidc", "/signin-sso", "/signout",
+            "/signout-oidc", "/wall", "/wall/data", "/{token:length(36):guid}/{signal?}",
         ],
         Server!.Routes
             .Where(route => route.Metadata.GetMetadata<IAllowAnonymous>() is not null)

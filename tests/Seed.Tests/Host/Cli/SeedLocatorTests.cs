@@ -84,6 +84,5 @@ public sealed class SeedLocatorTests : DataFolderTestBase
     }
 
     private MonitorSettings Load(SeedLookup lookup, TextWriter? error = null) =>
-        SeedLocator.LoadSettings(
-            TestCli.CreateContext(error: error) with { Environment = _environment }, HoconObject.Empty, lookup, keepsRoot: false);
+        SeedLocator.LoadSettings(TestCli.CreateContext(error: error) with { Environment = _environment }, HoconObject.Empty, lookup);
 }
