@@ -10,6 +10,7 @@
 #               windows: the agent's installer and archive for Windows, which are made by this option only
 #   --programs  take published programs from DIR/ARCH/{Seed,NodeAgent,Tui} if they are there; what is published is left there
 #   --          what follows goes to `dotnet publish`: -p:PublishReadyToRun=false takes less time, for programs that start slower
+#               -p:NativeCompiler= skips the native build, so that the agent and the dashboard include .NET
 #
 # Agent and dashboard become machine code. The compiler for it comes from conda-forge, once, if micromamba or conda is there; without it they
 # have .NET in them, as the seed has, and take more memory.
@@ -109,7 +110,7 @@ publish() {
     if [[ $1 == arm64 ]]; then runtime=linux-arm64; fi
     # An incremental build can keep files of another commit, compiler or set of options.
     rm -rf -- "$build"
-    if [[ "${parts[*]}" != seed && "${options[*]}" != *-p:PublishReadyToRun=false* ]]; then compiler=$(compiler "$1"); fi
+    if [[ "${parts[*]}" != seed && " ${options[*]} " != *@(-p:PublishReadyToRun=false| -p:NativeCompiler= )* ]]; then compiler=$(compiler "$1"); fi
     for part in "${parts[@]}"; do
         program=$(program_of "$part") to=$programs/$1/$(program_of "$part")
         if [[ -x $to/$program ]]; then continue; fi

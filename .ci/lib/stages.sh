@@ -41,16 +41,14 @@ stage_extended() {
 }
 
 stage_packages() {
-  # Tests that run at the same time take precedence.
-  renice -n 5 $BASHPID >/dev/null
   check "the agent's package: built, installed, purged" test_agent_package
   check 'the install command: errors, installation, upgrade, reboot' test_install_command
 }
 
-# Ahead-of-time compilation would take most of the time, and only makes the program start faster.
+# A native build takes too long. Without ReadyToRun code, each of the agent's 200 starts would take seconds.
 test_agent_package() {
   packaging/build.sh --arch "$(dpkg --print-architecture)" --only agent --programs "$scratch/published" --out "$scratch/packages" \
-    -- -p:PublishReadyToRun=false &&
+    -- -p:NativeCompiler= &&
     .ci/install-package "$scratch"/packages/*.deb
 }
 
