@@ -30,6 +30,7 @@ public sealed class BrowserTests : WebUiTestBase
     [FactRequires("chromium")]
     public async Task Reconnects_after_a_silently_dropped_connection_and_after_the_tab_was_frozen()
     {
+        RequiresTabs = true;
         var seedPort = MonitoredFleet.GetFreePort();
         using var proxy = new FaultInjectingProxy(seedPort);
         var (certificate, key) = await CreateCertificateAsync(Fleet.Folder);

@@ -21,6 +21,9 @@ public abstract class ChromiumTestBase : IAsyncLifetime
     /// <summary>The most recently signed-in page.</summary>
     protected IPage Page { get; set; } = null!;
 
+    /// <summary>Selects the full browser. The headless shell needs less CPU time, but has no tabs to bring to the front.</summary>
+    protected bool RequiresTabs { get; set; }
+
     public virtual Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
@@ -60,11 +63,10 @@ public abstract class ChromiumTestBase : IAsyncLifetime
 
     protected async Task LaunchBrowserAsync()
     {
-        // The headless shell has no browser UI, and needs less CPU time.
+        var headlessShell = RequiresTabs ? null : FactRequiresAttribute.FindExecutable("chromium-headless-shell");
         _browser = await Puppeteer.LaunchAsync(new LaunchOptions
         {
-            ExecutablePath = FactRequiresAttribute.FindExecutable("chromium-headless-shell")
-                ?? FactRequiresAttribute.FindExecutable("chromium"),
+            ExecutablePath = headlessShell ?? FactRequiresAttribute.FindExecutable("chromium"),
             Args = ["--no-sandbox", "--ignore-certificate-errors", "--disable-gpu"],
             UserDataDir = Path.Combine(Fleet.Folder, "browser"),
             Timeout = (int)Wait.DefaultTimeout.TotalMilliseconds,
