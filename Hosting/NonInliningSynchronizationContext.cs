@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Prevents Akka's channel executor from running actors on the thread that sends them a message. The runtime does not inline task
-/// continuations on a thread with a derived synchronization context, and queues them to the thread pool instead.
+/// Keeps task continuations off the current thread, including those of Akka's channel executor, which a user's configuration can select.
+/// The runtime does not inline continuations on a thread with a derived synchronization context, and queues them to the thread pool.
 /// </summary>
 internal sealed class NonInliningSynchronizationContext : SynchronizationContext;

@@ -69,6 +69,7 @@ stage_windows() {
 # The timeout allows for 20 starts of the seed on a busy machine. See docs/reference/reliability.md.
 stage_faults() {
   check 'kills, a full disk and a locked database' timeout 900 python3 bench/faults/run.py short --built Release
+  check 'an overloaded seed' timeout 900 python3 bench/faults/overload.py --quick --built Release
 }
 
 # See docs/reference/seed-health.md.

@@ -59,9 +59,11 @@ internal sealed class FleetRow(string id)
 
     private bool IsUpInMaintenance => State == AvailabilityState.AvailabilityUp && IsInMaintenance;
 
-    /// <summary>Gets a value indicating whether the metrics are current. Only nodes that are up or suspect have current metrics.</summary>
-    public bool HasCurrentMetrics =>
-        State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Metrics.TimeMs > 0;
+    /// <summary>Gets a value indicating whether the metrics are current.</summary>
+    public bool HasCurrentMetrics => IsReporting && !Status.IsStale;
+
+    /// <summary>Gets a value indicating whether the node is up or suspect, and has sent a sample.</summary>
+    public bool IsReporting => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Metrics.TimeMs > 0;
 
     /// <summary>Gets whether the agent runs with <c>host-metrics = off</c>, as the Kubernetes reader does.</summary>
     public bool AreHostMetricsDisabled => Identity is { Cores: 0, IsDevice: false };

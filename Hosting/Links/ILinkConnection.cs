@@ -8,8 +8,8 @@ internal interface ILinkConnection : IDisposable
     /// <summary>Gets the address of the peer, or null if it is unknown.</summary>
     IPAddress? RemoteAddress { get; }
 
-    /// <summary>Gets a value indicating whether received data is waiting to be read. False if unknown.</summary>
-    bool HasUnreadData => false;
+    /// <summary>Gets the number of received bytes that are waiting to be read, or 0 if unknown.</summary>
+    int UnreadBytes => 0;
 
     /// <summary>Connects to a seed directly or through a tunnel, depending on the address.</summary>
     static async Task<ILinkConnection> OpenAsync(HostPort seed, CancellationToken cancellationToken) => seed.IsTunnel

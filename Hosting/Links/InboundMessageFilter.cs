@@ -14,6 +14,9 @@ public readonly record struct FilterResult(
 {
     /// <summary>Gets a value indicating whether the payload may be delivered.</summary>
     public bool IsAllowed => Reason is null;
+
+    /// <summary>Gets a value indicating whether the payload was dropped without inspection because the seed is behind.</summary>
+    public bool IsThinned { get; init; }
 }
 
 /// <summary>Represents an internal Akka message that is not on the allowlist. The policy denies it for all peers.</summary>
@@ -37,8 +40,12 @@ public sealed class InboundMessageFilter(
     Akka.Serialization.Serialization serialization,
     Func<PeerIdentity, ActorPath?, object, AccessDenied?> authorize)
 {
+    private readonly byte[] _sampleManifest = GetManifest(serialization, new LiveSample());
+    private readonly byte[] _helloManifest = GetManifest(serialization, new NodeHello());
     private byte[] _lastPathBytes = [];
     private ActorPath? _lastPath;
+
+    internal MessageThinner? Thinner { get; init; }
 
     /// <summary>Determines whether a seed may relay a payload between two agents. Only cluster membership traffic is relayed.</summary>
     /// <param name="payload">The Akka payload.</param>
@@ -107,6 +114,13 @@ public sealed class InboundMessageFilter(
 
     private FilterResult InspectMonitorMessage(in AkkaMessage message)
     {
+        if (Thinner is not null
+            && ((message.HasManifest(_sampleManifest) && Thinner.ShouldDropSample())
+                || (message.HasManifest(_helloManifest) && Thinner.ShouldDropHello())))
+        {
+            return new FilterResult { IsThinned = true };
+        }
+
         object content;
         try
         {
@@ -117,10 +131,18 @@ public sealed class InboundMessageFilter(
             return new FilterResult("failed to deserialize the message; the peer may be running a newer version");
         }
 
+        if (content is LiveSample sample && Thinner?.ShouldDropAfterGap(sample.HasDelta) is true)
+        {
+            return new FilterResult { IsThinned = true };
+        }
+
         return authorize(peer, ParsePath(message.LocalPath), content) is { } denial
             ? new FilterResult(denial.Reason, denial.Response, GetSender(message))
             : default;
     }
+
+    private static byte[] GetManifest(Akka.Serialization.Serialization serialization, object message) =>
+        Encoding.UTF8.GetBytes(Akka.Serialization.Serialization.ManifestFor(serialization.FindSerializerFor(message), message));
 
     private static string? GetSender(in AkkaMessage message) => message.Sender.IsEmpty ? null : Encoding.UTF8.GetString(message.Sender);
 

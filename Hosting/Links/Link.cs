@@ -69,6 +69,8 @@ internal sealed class Link
     /// <summary>Frames are sent every 500 ms. A shorter idle time is not worth a system call.</summary>
     private const long MaxExpectedIdleMs = 1_000;
 
+    private const long NoPendingEcho = long.MaxValue;
+
     private readonly ILinkOwner _owner;
     private readonly LinkStream _stream;
     private readonly FrameWriter _writer;
@@ -79,6 +81,7 @@ internal sealed class Link
     private long _lastSentMs;
     private long _roundTripUs;
     private long? _lastRoundTripProbeMs;
+    private long _echoPendingSinceMs = NoPendingEcho;
     private volatile bool _isEchoRequested;
     private bool _isTerminated;
 
@@ -102,6 +105,9 @@ internal sealed class Link
 
     public bool IsOutbound { get; }
 
+    /// <summary>Gets the throttle of an agent's link on a seed, or null for any other link.</summary>
+    public LinkThrottle? Throttle { get; init; }
+
     /// <summary>Gets the creation time, in milliseconds on the owner's clock.</summary>
     public long CreatedMs { get; }
 
@@ -124,12 +130,28 @@ internal sealed class Link
     public long GetIdleMs()
     {
         var nowMs = _owner.NowMs;
-        if (nowMs - Volatile.Read(ref _lastReceivedMs) > MaxExpectedIdleMs && _stream.HasUnreadData)
+        if (nowMs - Volatile.Read(ref _lastReceivedMs) <= MaxExpectedIdleMs)
         {
-            Volatile.Write(ref _lastReceivedMs, nowMs);
+            return Math.Max(0, nowMs - Volatile.Read(ref _lastReceivedMs));
         }
 
-        return Math.Max(0, nowMs - Volatile.Read(ref _lastReceivedMs));
+        var unreadBytes = _stream.UnreadBytes;
+        if (Throttle is { IsWaiting: true })
+        {
+            Throttle.ReleaseIfQuiet(unreadBytes);
+            if (nowMs - LastSentMs >= Throttle.Backlog.HeartbeatInterval.TotalMilliseconds)
+            {
+                SendEmptyHeartbeat();
+            }
+        }
+        else if (unreadBytes == 0)
+        {
+            var tunnelDelayMs = _stream.IsTunnel && Throttle is not null ? Throttle.Backlog.MeasureTunnelDelayMs() : 0;
+            return Math.Max(0, nowMs - Volatile.Read(ref _lastReceivedMs) - tunnelDelayMs);
+        }
+
+        Volatile.Write(ref _lastReceivedMs, nowMs);
+        return 0;
     }
 
     /// <param name="reader">The frame reader, which may already contain buffered frames.</param>
@@ -138,7 +160,7 @@ internal sealed class Link
         var end = DescribeLoss("connection closed by peer");
         try
         {
-            do
+            while (true)
             {
                 Volatile.Write(ref _lastReceivedMs, _owner.NowMs);
                 var frames = 0;
@@ -162,8 +184,21 @@ internal sealed class Link
                     using var timer = new PeriodicTimer(delay);
                     await timer.WaitForNextTickAsync().ConfigureAwait(false);
                 }
+
+                // A turn lasts until the link has read everything that has arrived.
+                var read = reader.FillAsync();
+                var hasTurnEnded = !read.IsCompleted;
+                if (!await read.ConfigureAwait(false))
+                {
+                    return;
+                }
+
+                if (hasTurnEnded && Throttle is not null)
+                {
+                    Volatile.Write(ref _lastReceivedMs, _owner.NowMs);
+                    await Throttle.WaitForTurnAsync().ConfigureAwait(false);
+                }
             }
-            while (await reader.FillAsync().ConfigureAwait(false));
         }
         catch (InvalidDataException e)
         {
@@ -199,6 +234,7 @@ internal sealed class Link
             _channels[channelId] = end;
         }
 
+        Throttle?.Exempt();
         _writer.Send(LinkFrame.CreateWithStrings(FrameKind.Open, BitConverter.GetBytes(channelId), to, from));
         return channelId;
     }
@@ -225,8 +261,14 @@ internal sealed class Link
         return true;
     }
 
-    /// <summary>Requests an echo from the peer with the next heartbeat.</summary>
-    public void RequestEcho() => _isEchoRequested = true;
+    /// <summary>Requests an echo from the peer with the next heartbeat, unless the peer has yet to answer an earlier request.</summary>
+    /// <returns>The milliseconds for which that earlier request has been unanswered, or 0 if there is none.</returns>
+    public long RequestEcho()
+    {
+        var pendingSinceMs = Volatile.Read(ref _echoPendingSinceMs);
+        _isEchoRequested = pendingSinceMs == NoPendingEcho;
+        return _isEchoRequested ? 0 : _owner.NowMs - pendingSinceMs;
+    }
 
     public void SendHeartbeat()
     {
@@ -235,16 +277,16 @@ internal sealed class Link
         if (_lastRoundTripProbeMs is null || now - _lastRoundTripProbeMs >= RoundTripIntervalMs)
         {
             _lastRoundTripProbeMs = now;
-            SendHeartbeat(_owner.NowUs);
+            SendEchoRequest(_owner.NowUs);
         }
         else if (_isEchoRequested)
         {
             // Backdate the timestamp so that the echo is not recorded as a round-trip measurement.
-            SendHeartbeat(_owner.NowUs - MaxRoundTripUs);
+            SendEchoRequest(_owner.NowUs - MaxRoundTripUs);
         }
         else
         {
-            _writer.Send([1, 0, 0, 0, (byte)FrameKind.Heartbeat]);
+            SendEmptyHeartbeat();
         }
 
         _isEchoRequested = false;
@@ -330,6 +372,18 @@ internal sealed class Link
         }
     }
 
+    private void SendEmptyHeartbeat()
+    {
+        Volatile.Write(ref _lastSentMs, _owner.NowMs);
+        _writer.Send([1, 0, 0, 0, (byte)FrameKind.Heartbeat]);
+    }
+
+    private void SendEchoRequest(long timeUs)
+    {
+        Interlocked.CompareExchange(ref _echoPendingSinceMs, _owner.NowMs, NoPendingEcho);
+        SendHeartbeat(timeUs);
+    }
+
     private void SendHeartbeat(long timeUs)
     {
         Span<byte> frame = [1 + sizeof(long), 0, 0, 0, (byte)FrameKind.Heartbeat, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -347,8 +401,11 @@ internal sealed class Link
         if (!IsOutbound)
         {
             SendHeartbeat(timeUs);
+            return;
         }
-        else if (_owner.NowUs - timeUs is > 0 and < MaxRoundTripUs and var roundTripUs)
+
+        Volatile.Write(ref _echoPendingSinceMs, NoPendingEcho);
+        if (_owner.NowUs - timeUs is > 0 and < MaxRoundTripUs and var roundTripUs)
         {
             Volatile.Write(ref _roundTripUs, roundTripUs);
         }
@@ -369,6 +426,7 @@ internal sealed class Link
             throw new InvalidDataException($"channel ID {channel} is invalid or unavailable ({_channels.Count} channels open)");
         }
 
+        Throttle?.Exempt();
         if (_owner.OnChannelOpened(this, channel, addresses[0], addresses[1]) is { } rejection)
         {
             _writer.Send(LinkFrame.CreateWithStrings(FrameKind.Reject, BitConverter.GetBytes(channel), rejection));

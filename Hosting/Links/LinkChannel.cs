@@ -83,7 +83,7 @@ internal sealed class LinkChannel(
     {
         if (Volatile.Read(ref _listener) is { } listener)
         {
-            HeartbeatIsolation.Notify(listener, handleEvent);
+            listener.Notify(handleEvent);
             return;
         }
 

@@ -8,6 +8,7 @@ namespace ClusterMonitor.Hosting.Links;
 /// </summary>
 /// <remarks>
 /// Akka's own infrequent heartbeats still apply. They detect a member that has stopped while the link at its address remains open.
+/// They are ignored while the seed is behind, because the responses then wait in the sockets.
 /// </remarks>
 public sealed class LinkFailureDetector(Config config, EventStream eventStream) : PhiAccrualFailureDetector(config, eventStream)
 {
@@ -21,7 +22,7 @@ public sealed class LinkFailureDetector(Config config, EventStream eventStream) 
         eventStream, _ => throw new InvalidOperationException("The actor system does not use the link transport."));
 
     /// <inheritdoc/>
-    public override bool IsAvailable => _links.GetIdleMs(Member) is <= MaxIdleMs && base.IsAvailable;
+    public override bool IsAvailable => _links.GetIdleMs(Member) is <= MaxIdleMs && (base.IsAvailable || _links.Backlog.Load.IsBehind);
 
     // Akka assigns the address after it has created the detector.
     private Address Member => field ??= Akka.Actor.Address.Parse(Address);

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 
 namespace ClusterMonitor.Hosting.Links;
 
@@ -12,6 +13,7 @@ internal sealed class LinkListener : IDisposable
     private const int MaxHandshakesPerAddress = 128; // The limit is high because agents behind NAT share an address.
 
     private readonly LinkSettings _settings;
+    private readonly HandshakeQueue _handshakes;
     private readonly Func<DateTimeOffset> _now;
     private readonly Action<string> _onRejected;
     private readonly HandshakeLimiter _limiter = new(MaxHandshakes, MaxHandshakesPerAddress);
@@ -21,9 +23,10 @@ internal sealed class LinkListener : IDisposable
 
     /// <summary>Binds the port. Incoming connections are queued until <see cref="AcceptAsync"/> is called.</summary>
     /// <exception cref="UserError">The port is not available.</exception>
-    public LinkListener(LinkSettings settings, Func<DateTimeOffset> now, Action<string> onRejected)
+    public LinkListener(LinkSettings settings, HandshakeQueue handshakes, Func<DateTimeOffset> now, Action<string> onRejected)
     {
         _settings = settings;
+        _handshakes = handshakes;
         _now = now;
         _onRejected = onRejected;
         _enrollment = new EnrollmentProtocol(onRejected);
@@ -93,6 +96,7 @@ internal sealed class LinkListener : IDisposable
         PeerIdentity? peer = null;
         string? rejection;
         bool isHttp;
+        var hasStarted = false;
         (LinkHello Hello, FrameReader Reader)? handshake = null;
         try
         {
@@ -103,6 +107,14 @@ internal sealed class LinkListener : IDisposable
                 return;
             }
 
+            if (!await _handshakes.WaitAsync().ConfigureAwait(false))
+            {
+                connection.Dispose();
+                _onRejected($"Connection from {remoteAddress} rejected: the seed is overloaded");
+                return;
+            }
+
+            hasStarted = true;
             var sslStream = new SslStream(connection.Stream);
             (var peerCertificate, rejection) = await tls.AcceptAsync(sslStream, _now(), timeoutSource.Token).ConfigureAwait(false);
             stream = new LinkStream(connection, sslStream);
@@ -122,6 +134,11 @@ internal sealed class LinkListener : IDisposable
         }
         catch (Exception e)
         {
+            if (hasStarted && e is not (InvalidDataException or AuthenticationException))
+            {
+                _handshakes.OnInterrupted();
+            }
+
             // Untrusted input can cause any exception during the handshake, so catch and report all of them.
             var reason = e is OperationCanceledException
                 ? $"no {(peer is null ? "TLS handshake" : "hello")} within {_settings.HandshakeTimeout.TotalSeconds:0.#}s"

@@ -14,7 +14,7 @@ internal sealed class LinkStream(ILinkConnection connection, Stream stream)
 
     public bool IsTunnel => connection is TunnelConnection;
 
-    public bool HasUnreadData => connection.HasUnreadData;
+    public int UnreadBytes => connection.UnreadBytes;
 
     /// <summary>
     /// Gets a task that completes after <see cref="Close"/>, when the peer has closed its side or the linger timeout has elapsed.

@@ -145,11 +145,19 @@ public sealed class LinkTransport : Transport
         }
 
         var filter = new InboundMessageFilter(
-            link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage);
+            link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage)
+        {
+            Thinner = link.Throttle is null ? null : new MessageThinner(Links.Backlog, HashCode.Combine(from)),
+        };
         return payload =>
         {
             var result = filter.Inspect(payload);
-            return result.IsAllowed ? !result.IsJoinRequest || !TryForwardJoinRequest(result.Sender) : HandleRejection(link, result);
+            if (!result.IsAllowed)
+            {
+                return HandleRejection(link, result);
+            }
+
+            return !result.IsThinned && !(result.IsJoinRequest && TryForwardJoinRequest(result.Sender));
         };
     }
 

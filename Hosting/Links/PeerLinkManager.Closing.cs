@@ -21,6 +21,9 @@ public sealed partial class PeerLinkManager
         return idleMs;
     }
 
+    /// <summary>Returns how long a seed has left this host's data unread, in milliseconds. The first call starts the measurement.</summary>
+    public long ProbeReadDelay(Address seed) => Find(seed)?.RequestEcho() ?? 0;
+
     /// <summary>
     /// Stops listening and closes all links except those to other seeds. Called when this seed shuts down while other seeds keep running.
     /// </summary>

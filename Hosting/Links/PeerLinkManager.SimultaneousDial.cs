@@ -23,7 +23,11 @@ public sealed partial class PeerLinkManager
         {
             await stream.WriteAsync(new LinkHello(LocalAddress.ToString(), remoteAddress.ToString()).ToFrame()).ConfigureAwait(false);
             var previous = Find(remoteAddress);
-            return (_links[remoteAddress] = new Link(this, stream, peer, remoteAddress.ToAddress(), isOutbound: false), previous);
+            var link = new Link(this, stream, peer, remoteAddress.ToAddress(), isOutbound: false)
+            {
+                Throttle = peer.Role == PeerRoles.Agent ? new LinkThrottle(Backlog) : null,
+            };
+            return (_links[remoteAddress] = link, previous);
         }
         finally
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Hosting.AkkaInternals;
 
 namespace ClusterMonitor.Hosting.Links;
 
@@ -47,6 +48,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
     private PeerLinkManager(ExtendedActorSystem system)
     {
         _system = system;
+        Backlog = new SeedBacklog(SeedExecutor.GetQueue(system.EventStream));
         Settings = LinkSettings.Read(system.Settings.Config.GetConfig(LinkSettings.Section));
         _tls = LinkTlsAuthenticator.Load(Settings.Certificate);
         _dialer = new LinkDialer(Settings, () => UtcNow, peer => _authorizer?.AuthorizePeer(peer));
@@ -70,6 +72,9 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
     /// <summary>Gets the round-trip time in microseconds of each outbound link, by peer certificate name.</summary>
     public IEnumerable<(string Peer, long Microseconds)> RoundTripTimes =>
         _links.Values.Where(l => l.RoundTripUs > 0).Select(l => (l.Peer.Name, l.RoundTripUs));
+
+    /// <summary>Gets the backlog of a seed. Other programs are never behind.</summary>
+    public SeedBacklog Backlog { get; }
 
     internal LinkSettings Settings { get; }
 
@@ -190,7 +195,8 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
         int port;
         if (Settings.IsListener)
         {
-            _listener = new RebindableListener(Settings, s => new LinkListener(s, () => UtcNow, RejectionLog.Add));
+            var handshakes = new HandshakeQueue(Backlog);
+            _listener = new RebindableListener(Settings, s => new LinkListener(s, handshakes, () => UtcNow, RejectionLog.Add));
             port = _listener.Port;
         }
         else
@@ -402,7 +408,6 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
             await previous.CloseAsync(GoodbyeCode.Rejected, "replaced by a newer connection").ConfigureAwait(false);
         }
 
-        HeartbeatIsolation.EnableForLargeFleet(_links.Count);
         _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
 
         // The certificate may have been revoked during the hello exchange.

@@ -6,18 +6,18 @@ internal sealed class TcpConnection(Socket socket) : ILinkConnection
 
     public IPAddress? RemoteAddress { get; } = (socket.RemoteEndPoint as IPEndPoint)?.Address;
 
-    public bool HasUnreadData
+    public int UnreadBytes
     {
         get
         {
             try
             {
-                return socket.Available > 0;
+                return socket.Available;
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
                 // The read loop reports that the connection has closed.
-                return false;
+                return 0;
             }
         }
     }

@@ -18,10 +18,6 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
     public TimerScheduler(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log)
     {
-        if (scheduler?.GetBoolean("akka.scheduler.punctual") == true)
-        {
-            DisableInlining();
-        }
     }
 
     public override TimeSpan MonotonicClock => TimerThread.Now - _startTime;
@@ -35,8 +31,6 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         _disposed = true;
         TimerThread.RemoveCanceled();
     }
-
-    internal static void DisableInlining() => TimerThread.DisableInlining();
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>

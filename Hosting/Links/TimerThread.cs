@@ -45,16 +45,6 @@ internal sealed class TimerThread(TimeProvider time)
         }
     }
 
-    /// <summary>
-    /// Forces continuations onto the thread pool. By default, Akka's channel executor runs actors inline on the timer thread. Inlining
-    /// halves the number of wake-ups but delays timers until the actors are idle.
-    /// </summary>
-    public void DisableInlining() =>
-        Schedule(
-            new TimerEntry(
-                () => SynchronizationContext.SetSynchronizationContext(new NonInliningSynchronizationContext()), null, () => false),
-            TimeSpan.Zero);
-
     /// <param name="interval">The repeat interval, or null for a one-shot timer, which is not aligned.</param>
     internal static TimeSpan GetDueTime(TimeSpan from, TimeSpan delay, TimeSpan? interval)
     {
@@ -94,6 +84,7 @@ internal sealed class TimerThread(TimeProvider time)
 
     private void Run()
     {
+        SynchronizationContext.SetSynchronizationContext(new NonInliningSynchronizationContext());
         while (true)
         {
             var (timer, due) = WaitForNext();

@@ -9,12 +9,15 @@ public sealed class ProgramLog : IDisposable
     /// </summary>
     private static readonly TimeSpan SuppressionPeriod = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
+
     private readonly TextWriter _writer;
     private readonly bool _ownsWriter;
     private readonly TimeProvider _time;
     private readonly LogLevel _minLevel;
     private readonly object _lock = new();
     private readonly Dictionary<string, DateTime> _lastLoggedTimes = [];
+    private LogQueue? _queue;
 
     private ProgramLog(TextWriter writer, bool ownsWriter, TimeProvider time, MonitorSettings settings)
     {
@@ -23,6 +26,9 @@ public sealed class ProgramLog : IDisposable
         _time = time;
         _minLevel = (LogLevel)LogFormatter.LevelNames.IndexOf(settings.GetChoice(LogFormatter.LevelKey, LogFormatter.LevelNames));
     }
+
+    /// <summary>Gets the number of lines that were dropped because the output was blocked or failed.</summary>
+    public long DroppedCount => (_queue?.DroppedCount ?? 0) + ((_writer as RotatingFileWriter)?.FailedWriteCount ?? 0);
 
     public static ProgramLog CreateForStandardError(ProgramContext context, MonitorSettings settings) =>
         new ProgramLog(context.Error, ownsWriter: false, context.Time, settings);
@@ -35,6 +41,13 @@ public sealed class ProgramLog : IDisposable
             path, settings.GetByteSize("monitor.log.file-size", 1024), settings.GetInt32("monitor.log.files", 0, 1000));
         return new ProgramLog(file, ownsWriter: true, context.Time, settings);
     }
+
+    /// <summary>Queues all further lines, so that logging never blocks. Services must call this before they start their actors.</summary>
+    public void WriteInBackground() => _queue ??= new LogQueue(_writer, count => LogFormatter.FormatLine(
+        _time.GetUtcNow(), LogLevel.WarningLevel, "log", $"Dropped lines because the output was blocked (count: {count})"));
+
+    /// <summary>Waits until the queued lines have been written. Returns false if the output is blocked.</summary>
+    public bool Flush() => _queue?.Flush(FlushTimeout) ?? true;
 
     public void Debug(string source, string text) => Write(LogLevel.DebugLevel, source, text);
 
@@ -53,7 +66,9 @@ public sealed class ProgramLog : IDisposable
 
     public void Dispose()
     {
-        if (_ownsWriter)
+        var isFlushed = Flush();
+        _queue?.Complete();
+        if (_ownsWriter && isFlushed)
         {
             _writer.Dispose();
         }
@@ -86,7 +101,7 @@ public sealed class ProgramLog : IDisposable
         var isAssociationFailure = entry.Cause?.GetType() is { Namespace: "Akka.Remote", Name: not "OversizedPayloadException" };
         var isInternal = entry.LogClass == typeof(CoordinatedShutdown)
             || (level < LogLevel.ErrorLevel && IsSeedClusterNamespace(entry.LogClass.Namespace ?? ""))
-            || IsUnreachableMemberWarning(entry)
+            || IsFailureDetectorWarning(entry)
             || (isRemoting && (level < LogLevel.ErrorLevel || isAssociationFailure));
         return isInternal ? LogLevel.DebugLevel : level;
     }
@@ -99,9 +114,13 @@ public sealed class ProgramLog : IDisposable
         namespaceName is "Akka.Cluster.SBR" || namespaceName.StartsWith("Akka.Cluster.Sharding", StringComparison.Ordinal)
         || namespaceName.StartsWith("Akka.Cluster.Tools", StringComparison.Ordinal);
 
-    /// <summary>Akka logs this warning whenever a link closes, even after a clean shutdown. Outages are recorded as node events.</summary>
-    private static bool IsUnreachableMemberWarning(LogEvent entry) =>
-        entry is Warning { Message: LogMessage message } && message.Format.Contains("as UNREACHABLE", StringComparison.Ordinal);
+    /// <summary>
+    /// Akka logs a warning whenever a link closes, even after a clean shutdown, and for each late heartbeat. Outages are recorded as node
+    /// events, and a backlog has its own warning.
+    /// </summary>
+    private static bool IsFailureDetectorWarning(LogEvent entry) => entry is Warning
+        && (entry.LogClass == typeof(Links.LinkFailureDetector)
+            || (entry.Message is LogMessage message && message.Format.Contains("as UNREACHABLE", StringComparison.Ordinal)));
 
     private bool ShouldIncludeStackTrace(Exception cause, LogLevel level, DateTime now)
     {
@@ -143,6 +162,12 @@ public sealed class ProgramLog : IDisposable
         }
 
         var line = LogFormatter.FormatLine(time, level, source, text);
+        if (_queue is not null)
+        {
+            _queue.Add(line);
+            return;
+        }
+
         lock (_lock)
         {
             _writer.WriteLine(line);

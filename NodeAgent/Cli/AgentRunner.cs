@@ -28,6 +28,7 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
         using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(context.StopToken);
         using var signals = new ProgramSignals(_ => stopSource.Cancel());
         using var log = ProgramLog.CreateForStandardError(context, options.Settings);
+        log.WriteInBackground();
         await new AgentRunner(context, options, identity, log).RunAsync(stopSource.Token).ConfigureAwait(false);
         return ExitCodes.Success;
     }

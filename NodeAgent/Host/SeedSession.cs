@@ -111,6 +111,7 @@ internal sealed class SeedSession
                 DialedAddress = _connector.LastAddress,
                 HasPeerSeeds = _connector.HasPeerSeeds,
                 PingSeed = () => PeerLinkManager.Get(system).ProbeIfIdle(seed),
+                ProbeReadDelay = () => PeerLinkManager.Get(system).ProbeReadDelay(seed),
                 OnRedirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),
                 JoinCluster = () => cluster.JoinSeedNodes([seed]),
                 GetRoundTripUs = () => PeerLinkManager.Get(system).RoundTripTimes.FirstOrDefault().Microseconds,
@@ -221,6 +222,9 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
 {
     private static readonly TimeSpan ReconnectTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>Reconnecting would add to the load of a busy seed, but a broken association looks the same.</summary>
+    private static readonly TimeSpan BusySeedTimeout = TimeSpan.FromMinutes(5);
+
     private volatile bool _isClusterTerminated;
     private long? _disconnectedAt = time.GetTimestamp();
 
@@ -263,6 +267,10 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
             case UplinkReport.HandshakeUnanswered
                 when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > ReconnectTimeout:
                 requestRestart("no response from any seed for 1 minute");
+                break;
+            case UplinkReport.HandshakeDelayed
+                when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > BusySeedTimeout:
+                requestRestart("the seed has been busy for 5 minutes");
                 break;
         }
     }

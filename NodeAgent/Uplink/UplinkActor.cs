@@ -12,6 +12,9 @@ namespace ClusterMonitor.NodeAgent.Uplink;
 /// </summary>
 internal sealed class UplinkActor : ReceiveActor, IWithTimers
 {
+    /// <summary>A seed that keeps up answers an echo request within this time, even on a slow network.</summary>
+    private const long MaxReadDelayMs = 1_000;
+
     private readonly AgentState _state;
     private readonly UplinkSession _session;
     private readonly OutboxCursor _outboxCursor;
@@ -138,17 +141,29 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         CheckSeedLiveness();
-        if (++_helloAttempts > _settings.MaxHelloAttemptsPerAddress)
+        var idleMs = _settings.PingSeed();
+        if (++_helloAttempts <= _settings.MaxHelloAttemptsPerAddress)
         {
-            // If the link is alive, the seed is only busy. Failing over would add load, because all seeds depend on the same cluster
-            // singleton.
-            _onReport(HasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.HandshakeUnanswered);
+            SendHello();
+        }
+        else if (idleMs < _settings.BusySeedTimeout.TotalMilliseconds)
+        {
+            // More handshakes would add load, and so would a failover, because all seeds depend on the same cluster singleton.
+            if (_helloAttempts % _settings.BusySeedBackoffFactor == 0)
+            {
+                _onReport(UplinkReport.HandshakeDelayed);
+                _log.LogOnce($"The seed at {SeedLocation} is busy; retrying less often");
+                SendHello();
+            }
+        }
+        else
+        {
+            _onReport(HasPeerSeeds && idleMs is null ? UplinkReport.SeedUnresponsive : UplinkReport.HandshakeUnanswered);
             _log.LogOnce($"No response from {SeedLocation}; retrying");
             _registryIndex++;
             _helloAttempts = 1;
+            SendHello();
         }
-
-        SendHello();
 
         // Apply ±20% jitter.
         ScheduleHello(_settings.HelloInterval * (0.8 + (0.4 * _random.NextDouble())));
@@ -354,9 +369,23 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _seed.Tell(checkResults, Self);
         }
 
-        if (_time.GetElapsedTime(_lastAckTimestamp) > _settings.GetAckTimeout(
-            _lastAckTimeoutTimestamp is { } at ? _time.GetElapsedTime(at) : null)
-            && _outboxCursor.HasInFlight)
+        if (_outboxCursor.HasInFlight)
+        {
+            CheckAckTimeout();
+        }
+    }
+
+    private void CheckAckTimeout()
+    {
+        var elapsed = _time.GetElapsedTime(_lastAckTimestamp);
+        if (elapsed > _settings.AckTimeout / 2
+            && _settings.ProbeReadDelay() > MaxReadDelayMs
+            && _settings.PingSeed() < _settings.BusySeedTimeout.TotalMilliseconds)
+        {
+            // The seed is alive but has not read the block yet. A new handshake would only add to its backlog.
+            _lastAckTimestamp = _time.GetTimestamp();
+        }
+        else if (elapsed > _settings.GetAckTimeout(_lastAckTimeoutTimestamp is { } at ? _time.GetElapsedTime(at) : null))
         {
             _lastAckTimeoutTimestamp = _time.GetTimestamp();
             Disconnect("timed out waiting for an acknowledgment");

@@ -10,6 +10,9 @@ internal enum UplinkReport
     Refused,
     HandshakeUnanswered,
 
+    /// <summary>The handshake is unanswered although the seed sends heartbeats, which means that it is busy.</summary>
+    HandshakeDelayed,
+
     /// <summary>A different seed process accepted the agent, which means that the previous cluster has terminated.</summary>
     SeedReplaced,
 

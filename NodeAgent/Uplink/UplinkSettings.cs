@@ -20,6 +20,9 @@ internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, strin
     /// </summary>
     public Func<long?> PingSeed { get; init; } = () => null;
 
+    /// <summary>Returns the milliseconds for which the seed has not read the link. The first call starts the measurement.</summary>
+    public Func<long> ProbeReadDelay { get; init; } = () => 0;
+
     /// <summary>Whether a previous connection reported other seeds that share the same database.</summary>
     public bool HasPeerSeeds { get; init; }
 
@@ -37,6 +40,12 @@ internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, strin
 
     /// <summary>The number of unanswered hello messages after which the next address is tried.</summary>
     public int MaxHelloAttemptsPerAddress { get; init; } = 3;
+
+    /// <summary>The number of retry intervals between hello messages to a seed that is busy.</summary>
+    public int BusySeedBackoffFactor { get; init; } = 8;
+
+    /// <summary>How long a seed may be silent and still count as busy rather than unreachable.</summary>
+    public TimeSpan BusySeedTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     public TimeSpan RefusedRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -29,6 +29,9 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// <summary>True if no agent can determine the check's state. False if eligible agents are offline, which node rules report.</summary>
     public bool IsUnassigned { get; init; }
 
+    /// <summary>A seed problem that may have caused the check's outage, or empty.</summary>
+    public string SeedImpairment { get; init; } = "";
+
     /// <summary>True if the check polls a device. Rules then apply to the device's node only, so that an outage raises one alert.</summary>
     public bool IsDevice { get; init; }
 

@@ -36,9 +36,6 @@ internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, Metr
 
     public IReadOnlyList<CollectorError> CollectorErrors { get; init; } = [];
 
-    /// <summary>The number of seconds in which the agent process took no sample, for example because its host was frozen.</summary>
-    public long MissedSamples { get; init; }
-
     /// <summary>The number of live samples dropped by rate limiting since the aggregate started.</summary>
     public long DroppedSamples { get; init; }
 
@@ -56,6 +53,12 @@ internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, Metr
     public bool FollowsGap(NodeSampleReceived previous) =>
         Sequence > previous.Sequence + 1 && Sample.TimeMs > previous.Sample.TimeMs + TimeSpan.MillisecondsPerSecond;
 }
+
+/// <summary>A period without a gap in the samples of an agent, in Unix milliseconds.</summary>
+internal readonly record struct SampledPeriod(long FromMs, long ToMs);
+
+/// <summary>Tells membership that the samples which did not arrive live have been stored. Times are on the agent's clock.</summary>
+internal sealed record BackfillStored(string NodeId, IReadOnlyList<SampledPeriod> Periods);
 
 /// <summary>Lists known nodes so that an aggregate is started for each one. Sent after recovery and when a node is added.</summary>
 internal sealed record EnsureNodesStarted(IReadOnlyList<NodeHello> Nodes);

@@ -12,15 +12,19 @@ public sealed class AvailabilityTests
     private const long ToleranceMs = 5_000;
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    public void Recorded_outages_match_what_happened(int randomSeed)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    [InlineData(5, true)]
+    [InlineData(6, true)]
+    [InlineData(7, true)]
+    public void Recorded_outages_match_what_happened(int randomSeed, bool hasLocalAgent)
     {
         var fleet = new Fleet(new SimulationOptions(randomSeed));
         var scenarios = new OutageScenarios(fleet);
-        scenarios.PlayAll();
+        Action play = hasLocalAgent ? scenarios.PlayWithLocalAgent : scenarios.PlayAll;
+        play();
 
         // The corrections must also survive a replay of the journal.
         fleet.Kill(Fleet.SeedHost);
@@ -30,7 +34,8 @@ public sealed class AvailabilityTests
         var query = new StateTimelinesQuery(0, scenarios.NowMs, UseHistoricalIdentity: true);
         var nodes = Ask<StateTimelines>(fleet, SeedPaths.Membership, query).Timelines;
         var checks = Ask<StateTimelines>(fleet, SeedPaths.Checks, query).Timelines;
-        Assert.Equal(fleet.AgentHosts.Append(OutageScenarios.Site), nodes.Concat(checks).Select(timeline => timeline.Name).Order());
+        var names = nodes.Concat(checks).Select(timeline => timeline.Name).Where(name => name != Fleet.LocalAgent);
+        Assert.Equal(fleet.AgentHosts.Append(OutageScenarios.Site), names.Order());
         var differences = nodes.Concat(checks).SelectMany(timeline => FindDifferences(timeline, scenarios)).ToList();
         Assert.True(differences.Count == 0, string.Join('\n', differences));
 

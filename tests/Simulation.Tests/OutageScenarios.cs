@@ -1,4 +1,5 @@
 using ClusterMonitor.Simulation.Faults;
+using SeedLoad = ClusterMonitor.Hosting.Links.SeedLoad;
 
 namespace ClusterMonitor.Simulation.Tests;
 
@@ -6,6 +7,8 @@ namespace ClusterMonitor.Simulation.Tests;
 internal sealed class OutageScenarios(Fleet fleet)
 {
     public const string Site = "shop";
+
+    private const long BacklogMs = 4_000;
 
     private string _scenario = "";
 
@@ -17,15 +20,23 @@ internal sealed class OutageScenarios(Fleet fleet)
 
     private string[] AllAgents => [.. fleet.AgentHosts];
 
-    public void PlayAll()
+    public void PlayAll() => Play(
+    [
+        AgentCrashes, AllHostsLosePower, AllHostsFreeze, AllHostsArePaused, AllHostsArePausedWithTheirClocks, RackIsCutOff,
+        HostRebootsCleanly, HostIsShutDown, ShutdownSpansSeedRestart, HostIsShutDownWithoutSeed, PowerCutIncludesSeed,
+        HostCrashesTwiceWithoutSeed, SeedRestarts, SeedIsCutOff, SeedIsCutOffAndRestarted, HostCrashesWhileSeedIsCutOff, SeedSleeps,
+        SeedIsStarved, SeedIsSlow, SeedDelaysConnections, SiteFails, SiteOutageSpansSeedRestart, SiteFailsWithoutSeed,
+    ]);
+
+    /// <summary>Plays the scenarios in which an agent on the seed's host keeps probing after all other agents are lost.</summary>
+    public void PlayWithLocalAgent()
     {
-        Action[] scenarios =
-        [
-            AgentCrashes, AllHostsLosePower, AllHostsFreeze, RackIsCutOff, HostRebootsCleanly, HostIsShutDown, ShutdownSpansSeedRestart,
-            HostIsShutDownWithoutSeed, PowerCutIncludesSeed, HostCrashesTwiceWithoutSeed, SeedRestarts, SeedIsCutOff,
-            SeedIsCutOffAndRestarted, HostCrashesWhileSeedIsCutOff, SeedSleeps, SeedIsStarved, SiteFails, SiteOutageSpansSeedRestart,
-            SiteFailsWithoutSeed,
-        ];
+        fleet.StartLocalAgent();
+        Play([SeedIsCutOff, SiteFails, SiteLosesPowerWithItsHosts, SiteIsPausedWithItsHosts, AllHostsLosePower, SeedIsSlow]);
+    }
+
+    private void Play(Action[] scenarios)
+    {
         fleet.Rng.Shuffle(scenarios);
         Wait(20, 30);
         foreach (var scenario in scenarios)
@@ -47,7 +58,9 @@ internal sealed class OutageScenarios(Fleet fleet)
 
     private void AllHostsLosePower() => WithoutPower(AllAgents, WaitAWhile);
 
-    private void AllHostsFreeze()
+    private void AllHostsFreeze() => Freeze(() => { });
+
+    private void Freeze(Action beforeResume)
     {
         foreach (var host in AllAgents)
         {
@@ -55,10 +68,31 @@ internal sealed class OutageScenarios(Fleet fleet)
         }
 
         Record(AllAgents, WaitAWhile);
+        beforeResume();
         foreach (var host in AllAgents)
         {
             fleet.GetProcess(host).Resume();
         }
+    }
+
+    /// <summary>A hypervisor stops the monotonic clock, so the agent does not count the samples that it misses.</summary>
+    private void AllHostsArePaused()
+    {
+        var start = fleet.Time.Elapsed;
+        Freeze(() => Array.ForEach(AllAgents, host => fleet.GetProcess(host).SuspendedTime += fleet.Time.Elapsed - start));
+    }
+
+    /// <summary>The wall clocks stop too, so the samples have no gap until the clocks are set.</summary>
+    private void AllHostsArePausedWithTheirClocks()
+    {
+        var start = fleet.Time.Elapsed;
+        Freeze(() => Array.ForEach(AllAgents, host =>
+        {
+            fleet.GetProcess(host).SuspendedTime += fleet.Time.Elapsed - start;
+            fleet.GetWallClock(host).Offset -= fleet.Time.Elapsed - start;
+        }));
+        Wait(40, 60);
+        Array.ForEach(AllAgents, host => fleet.GetWallClock(host).Offset = TimeSpan.Zero);
     }
 
     private void RackIsCutOff() => Record(AllAgents[1..], () => WithoutNetwork(AllAgents[1..], WaitAWhile));
@@ -96,7 +130,12 @@ internal sealed class OutageScenarios(Fleet fleet)
 
     private void SeedRestarts() => WithoutSeed(WaitAWhile);
 
-    private void SeedIsCutOff() => WithoutNetwork(AllAgents, WaitAWhile);
+    private void SeedIsCutOff()
+    {
+        fleet.IsSeedCutOff = true;
+        WithoutNetwork(AllAgents, WaitAWhile);
+        fleet.IsSeedCutOff = false;
+    }
 
     private void SeedIsCutOffAndRestarted() => WithoutNetwork(AllAgents, () =>
     {
@@ -105,7 +144,19 @@ internal sealed class OutageScenarios(Fleet fleet)
         Wait(0, 60);
     });
 
-    private void HostCrashesWhileSeedIsCutOff() => WithoutNetwork(AllAgents, () => CrashLater(fleet.PickAgent()));
+    /// <summary>The samples from before the crash are lost with the agent, so nothing excuses that time.</summary>
+    private void HostCrashesWhileSeedIsCutOff() => WithoutNetwork(AllAgents, () =>
+    {
+        var host = fleet.PickAgent();
+        Record([host], () =>
+        {
+            WaitAWhile();
+            fleet.Kill(host);
+            WaitAWhile();
+        });
+        Boot(host);
+        Wait(10, 30);
+    });
 
     private void SeedSleeps()
     {
@@ -127,6 +178,43 @@ internal sealed class OutageScenarios(Fleet fleet)
             Wait(1, 5);
         }
     });
+
+    /// <summary>A crash and a hang are outages at any load.</summary>
+    private void SeedIsSlow()
+    {
+        SetSeedLoad(new SeedLoad(BacklogMs, DelaysConnections: false));
+        WaitAWhile();
+        fleet.Kill(AllAgents[0]);
+        fleet.GetProcess(AllAgents[1]).Pause();
+        Record(AllAgents[..2], WaitAWhile);
+        SetSeedLoad(default);
+        fleet.Start(AllAgents[0]);
+        fleet.GetProcess(AllAgents[1]).Resume();
+    }
+
+    /// <summary>Three agents cannot reconnect, after a restart that was announced, a reset connection and a crash.</summary>
+    private void SeedDelaysConnections()
+    {
+        SetSeedLoad(new SeedLoad(BacklogMs, DelaysConnections: true));
+        Wait(5, 20);
+        fleet.GetAgent(AllAgents[0]).System.Terminate("no response");
+        fleet.GetAgent(AllAgents[1]).System.Link.Close("connection reset by peer");
+        fleet.Kill(AllAgents[2]);
+        Record([AllAgents[2]], WaitAWhile);
+        fleet.Start(AllAgents[2]);
+        WaitAWhile();
+        SetSeedLoad(default);
+    }
+
+    private void SetSeedLoad(SeedLoad load)
+    {
+        fleet.SeedLoad = load;
+        Array.ForEach(AllAgents, host => fleet.Network.SetExtraLatency(host, Fleet.SeedHost, load.DelayMs));
+    }
+
+    private void SiteLosesPowerWithItsHosts() => WithoutSite(AllHostsLosePower);
+
+    private void SiteIsPausedWithItsHosts() => WithoutSite(AllHostsArePaused);
 
     private void SiteFails() => WithoutSite(WaitAWhile);
 

@@ -30,9 +30,14 @@ internal sealed class AlertCommitter(
 
         peers.Replicate(events);
 
-        // Changes on the node that probes a site do not explain an alert about the site.
-        dependencies.Changes?.Prefetch(events.OfType<AlertFired>().Select(fired => fired.Alert)
-            .Where(alert => alert.CheckTitle.Length == 0 || alert.MachineId.Length > 0));
+        // On an overloaded seed, reading the history would delay the notification itself.
+        if (!engine.Evaluator.SeedCondition.IsBehind)
+        {
+            // Changes on the node that probes a site do not explain an alert about the site.
+            dependencies.Changes?.Prefetch(events.OfType<AlertFired>().Select(fired => fired.Alert)
+                .Where(alert => alert.CheckTitle.Length == 0 || alert.MachineId.Length > 0));
+        }
+
         var sequence = _postCommitQueue.Add(Dispatch, Now.MonotonicMs);
         commit(events, () => _postCommitQueue.OnCommitted(sequence));
 

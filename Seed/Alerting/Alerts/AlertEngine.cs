@@ -23,7 +23,6 @@ internal sealed class AlertEngine
     private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
     private readonly LagTracker _lag = new();
-    private readonly string _localNodeName;
     private readonly FailureLog _failureLog;
     private NotificationPlanner _planner = null!;
     private InhibitionExtender _inhibitions = null!;
@@ -31,10 +30,8 @@ internal sealed class AlertEngine
     private long _nextTextUpdateMs;
     private long _nextTimerCheckpointMs;
 
-    /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
-    public AlertEngine(AlertsState state, string localNodeName, ClockReading now, FailureLog failureLog)
+    public AlertEngine(AlertsState state, ClockReading now, FailureLog failureLog)
     {
-        _localNodeName = localNodeName;
         _failureLog = failureLog;
         Resume(state, now);
     }
@@ -64,8 +61,7 @@ internal sealed class AlertEngine
         State = state;
         Lifecycle = new AlertLifecycle(state);
         _planner = new NotificationPlanner(state, Lifecycle);
-        Evaluator = new RuleEvaluator(
-            key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _localNodeName, _failureLog);
+        Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _failureLog);
         _inhibitions = new InhibitionExtender(state, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert))?.RecoveryStartMs);
         Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
@@ -178,8 +174,9 @@ internal sealed class AlertEngine
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
     public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, IReadOnlyList<SeedProblem>? problems = null)
     {
+        var lagMs = Math.Max(_lag.TakeLagMs(), Evaluator.SeedCondition.BacklogMs);
         Evaluator.EvaluateSeedSample(
-            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _lag.TakeLagMs(), isDatabaseUp),
+            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, lagMs, isDatabaseUp),
             problems ?? [],
             State.OpenAlerts.Values,
             now);

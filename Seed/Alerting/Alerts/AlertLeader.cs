@@ -92,6 +92,9 @@ internal sealed class AlertLeader
             case NodeStatusChanged changed:
                 _engine.Apply(changed, Now);
                 break;
+            case SeedCondition condition:
+                _engine.Evaluator.SeedCondition = condition;
+                break;
             case CheckStatusChanged changed:
                 _engine.Apply(changed, Now);
                 break;

@@ -22,7 +22,14 @@ internal sealed class AlertPeers(IActorContext context, bool requiresElection)
 
     public void Remove(PeerDisconnected peer) => _links.Remove(peer.Name);
 
-    public void Replicate(IReadOnlyList<IMessage> events) => Send(AlertReplicationMapper.ToMessage(events), seedName: null);
+    public void Replicate(IReadOnlyList<IMessage> events)
+    {
+        // The first conversion loads the protobuf descriptors, which would delay the first notification of an overloaded seed by seconds.
+        if (_links.Count > 0)
+        {
+            Send(AlertReplicationMapper.ToMessage(events), seedName: null);
+        }
+    }
 
     /// <param name="seedName">The recipient, or null for all seeds.</param>
     public void SendSnapshot(AlertsState state, string? seedName, ClockReading now) =>

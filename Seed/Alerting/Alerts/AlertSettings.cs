@@ -16,9 +16,6 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     /// </summary>
     public Func<string> GetExternalUrl { get; init; } = () => "";
 
-    /// <summary>The name of the node on the seed's host, or empty if the host is not monitored.</summary>
-    public string LocalNodeName { get; init; } = "";
-
     /// <summary>The interval at which deadlines are checked, which bounds how late a timed transition can occur.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 

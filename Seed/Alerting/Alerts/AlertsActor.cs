@@ -21,6 +21,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private readonly RuleDistributor _rules;
     private readonly AlertLeader _leader;
     private readonly AlertFollower _follower;
+    private readonly RefreshThrottle _refreshThrottle = new();
     private bool _isEvaluating;
 
     /// <param name="pendingEvents">
@@ -31,7 +32,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         _settings = settings;
         _dependencies = dependencies;
-        _engine = new AlertEngine(State, settings.LocalNodeName, Now, new FailureLog(_log));
+        _engine = new AlertEngine(State, Now, new FailureLog(_log));
         _publisher = new AlertPublisher(_engine, settings.SeedIncarnation, dependencies, this);
         _peers = new AlertPeers(Context, settings.RequiresLeaderElection);
         _seedMonitor = new SeedMonitor(_engine, dependencies, _log);
@@ -258,16 +259,27 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             ApplyStoredChanges();
             _leader.Tick(canWrite: JournalError is null);
         });
-        Receive<TimerKind>(timer => timer == TimerKind.Refresh, _ =>
-        {
-            ReloadRules();
-            _seedMonitor.Sample(Now);
-            if (_leader.Refresh())
-            {
-                ReportProgress();
-            }
-        });
+        Receive<TimerKind>(timer => timer == TimerKind.Refresh, _ => RefreshLeader());
         ReceiveAny(message => _leader.Handle(message, Sender, canWrite: JournalError is null));
+    }
+
+    /// <summary>On an overloaded seed, a refresh can take longer than its interval, and would delay state changes without limit.</summary>
+    private void RefreshLeader()
+    {
+        var startMs = Now.MonotonicMs;
+        if (_engine.Evaluator.SeedCondition.IsBehind && _refreshThrottle.GetDelayMs(startMs) > 0)
+        {
+            return;
+        }
+
+        ReloadRules();
+        _seedMonitor.Sample(Now);
+        if (_leader.Refresh())
+        {
+            ReportProgress();
+        }
+
+        _refreshThrottle.Record(startMs, Now.MonotonicMs);
     }
 
     private void FollowerBehavior()

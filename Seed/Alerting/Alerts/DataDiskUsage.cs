@@ -4,6 +4,9 @@ internal static class DataDiskUsage
 {
     /// <summary>Returns a function that reads the used fraction of the data directory's disk, from 0 to 1, or NaN if unknown.</summary>
     public static Func<double> CreateUsageProvider(DataFolder folder) => () =>
+        GuardedFile.TryRun(folder.SeedDirectory, () => Read(folder), out var usage) ? usage : double.NaN;
+
+    private static double Read(DataFolder folder)
     {
         try
         {
@@ -17,5 +20,5 @@ internal static class DataDiskUsage
         {
             return double.NaN;
         }
-    };
+    }
 }

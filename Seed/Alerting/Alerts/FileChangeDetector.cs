@@ -19,7 +19,7 @@ internal sealed class FileChangeDetector(string path)
     /// <summary>Polls the file. Returns true on the first call and once for each subsequent change.</summary>
     public bool HasChanged()
     {
-        var current = FileStamp.FromPath(path);
+        var current = GuardedFile.GetStamp(path);
         var previous = _lastStamp;
         _lastStamp = current;
         if (_acceptedStamp == current || (_acceptedStamp is not null && current != previous))

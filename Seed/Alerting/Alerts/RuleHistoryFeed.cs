@@ -35,8 +35,12 @@ internal sealed class RuleHistoryFeed
 
     public void Tick(ClockReading now)
     {
-        _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(_owner, _owner);
-        _averageBackfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(_owner, _owner);
+        if (!_engine.Evaluator.SeedCondition.IsBehind)
+        {
+            _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(_owner, _owner);
+            _averageBackfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(_owner, _owner);
+        }
+
         _queryRules.Tick(_engine.Evaluator, now);
     }
 }

@@ -30,7 +30,10 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         registry.Replace("scrape targets", SeedProblem.FromConfig(_scrapeTargets.Poll(now)));
         registry.Set(SeedProblemKind.Persistence, "scrape target status", _scrapeTargets.Error);
         registry.Replace("stored reports", dependencies.GetStoredProblems());
-        registry.SetAndLog(SeedProblemKind.General, "samples", SilentNodes.Describe(engine.Evaluator.Nodes, now));
+
+        // The alert for the backlog already counts the nodes without samples.
+        var silentNodes = engine.Evaluator.SeedCondition.IsBehind ? "" : SilentNodes.Describe(engine.Evaluator.Nodes, now);
+        registry.SetAndLog(SeedProblemKind.General, "samples", silentNodes);
         if (!_isDatabaseUp)
         {
             _outageEndMs = now.MonotonicMs + RecoveryGraceMs;

@@ -5,11 +5,12 @@ namespace ClusterMonitor.Seed.Alerting.Checks;
 
 /// <summary>Derives the state and warnings of a check from the results of its locations, and records the transitions.</summary>
 /// <param name="seedName">The observer name recorded in the evidence.</param>
-internal sealed class CheckStateEvaluator(ChecksState state, ProbeLocationRegistry locations, string seedName, FailureLog failureLog)
+internal sealed class CheckStateEvaluator(
+    ChecksState state, ProbeLocationRegistry locations, IsolationReviewer isolation, string seedName, FailureLog failureLog)
 {
     private readonly List<IMessage> _events = [];
 
-    public CheckCorrector Corrector => field ??= new(state, locations, RaiseEvent);
+    public CheckCorrector Corrector => field ??= new(state, locations, isolation, RaiseEvent);
 
     /// <returns>True if the state, reason or warnings of the check have changed.</returns>
     public bool Evaluate(MonitoredService service, ClockReading now)
@@ -87,6 +88,8 @@ internal sealed class CheckStateEvaluator(ChecksState state, ProbeLocationRegist
         var result = QuorumResult.Evaluate(service, locations, now.WallMs).WithWarning(slowReason).WithWarning(flapping);
         var warning = QuorumResult.GetWarning(service);
         var isCorrected = Corrector.Review(service, result, now);
+        var wasExplained = service.MayBeCutOff;
+        service.MayBeCutOff = result.State == AvailabilityState.AvailabilityDown && isolation.MayExplain(service);
         if (result.State != service.History.State)
         {
             var evidence = string.Join(
@@ -94,7 +97,7 @@ internal sealed class CheckStateEvaluator(ChecksState state, ProbeLocationRegist
                     v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
             RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
-        else if (!isCorrected && (result.Reason, warning, flapping, slow).Equals(service.Details))
+        else if (!isCorrected && wasExplained == service.MayBeCutOff && (result.Reason, warning, flapping, slow).Equals(service.Details))
         {
             return false;
         }

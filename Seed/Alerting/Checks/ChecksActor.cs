@@ -25,6 +25,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly FailureLog _failureLog = new(Context.GetLogger());
     private readonly int _maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20);
+    private readonly RefreshThrottle _pollThrottle = new();
     private AgentMesh? _mesh;
     private ChecksEngine _engine;
     private long _publishedVersion;
@@ -104,12 +105,14 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     {
         Receive<ChecksSeen>(report =>
         {
-            _engine.BeginUpdate(Now);
             _engine.Apply(report, Now);
             _onDemandChecks.RecordResults(report);
             PublishChanges();
         });
         Receive<NodeStatusChanged>(_engine.Apply);
+        Receive<SeedCondition>(condition => _engine.Apply(condition, Now));
+        Receive<SeedPaused>(pause => _engine.Apply(pause, Now));
+        Receive<SeedIsolationConfirmed>(_engine.Apply);
         Receive<LeaderElected>(elected => _pushes?.Apply(elected));
         Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId));
         Receive<CheckConfigMismatchChanged>(mismatch =>
@@ -128,8 +131,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
                     OnTick();
                     break;
                 case TimerEvent.ReloadConfig:
-                    ReloadConfig();
-                    _dependencies.Peers?.Tell(new ChecksHashReported(_engine.ConfigHash), Self);
+                    PollConfig();
                     break;
                 default:
                     RecordLiveness();
@@ -229,7 +231,6 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
 
     private void OnTick()
     {
-        _engine.BeginUpdate(Now);
         if (_settings.IsMeshEnabled() != (_mesh is not null))
         {
             _mesh = _mesh is null ? new AgentMesh(_settings.SeedName) : null;
@@ -274,6 +275,20 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         {
             ReloadConfig();
         }
+    }
+
+    /// <summary>On an overloaded seed, a poll can take longer than its interval, and would delay results without limit.</summary>
+    private void PollConfig()
+    {
+        var startMs = Now.MonotonicMs;
+        if (_engine.IsSeedBehind && _pollThrottle.GetDelayMs(startMs) > 0)
+        {
+            return;
+        }
+
+        ReloadConfig();
+        _dependencies.Peers?.Tell(new ChecksHashReported(_engine.ConfigHash), Self);
+        _pollThrottle.Record(startMs, Now.MonotonicMs);
     }
 
     private void ReloadConfig()

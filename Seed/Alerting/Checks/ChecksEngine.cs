@@ -16,7 +16,8 @@ namespace ClusterMonitor.Seed.Alerting.Checks;
 internal sealed class ChecksEngine(ChecksState state, string seedName, string localNodeName, FailureLog failureLog, AgentMesh? mesh = null)
 {
     private readonly SortedDictionary<string, MonitoredService> _services = new(StringComparer.Ordinal);
-    private readonly ProbeLocationRegistry _locations = new(localNodeName);
+    private readonly ProbeLocationRegistry _locations = new();
+    private readonly IsolationReviewer _isolation = new(localNodeName);
     private readonly HashSet<MonitoredService> _changedServices = [];
     private long _lastRemovalVersion = 1;
 
@@ -28,14 +29,15 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
     public ulong ConfigHash { get; private set; } = ComputeHash([]);
 
+    public bool IsSeedBehind { get; private set; }
+
     public CheckAssigner Assigner => field ??= new(_services, _locations, mesh);
 
-    private CheckStateEvaluator Evaluator => field ??= new(state, _locations, seedName, failureLog);
+    private CheckStateEvaluator Evaluator => field ??= new(state, _locations, _isolation, seedName, failureLog);
 
     /// <summary>Called after recovery. Marks all active checks as unknown, backdated to the last time that a seed was running.</summary>
     public void Start(ClockReading now)
     {
-        _locations.LastRemoteContactMs = state.LastActiveMs;
         foreach (var (name, _) in state.Services
             .Where(s => s.Value.State is not (AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityLeft))
             .ToList())
@@ -45,15 +47,20 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         }
     }
 
-    /// <summary>Detects that the seed was suspended or stalled. Must be called before each tick and each report.</summary>
-    public void BeginUpdate(ClockReading now)
+    public void Apply(SeedCondition condition, ClockReading now)
     {
-        if (Evaluator.Corrector.ExcludePause(_services.Values, now))
+        IsSeedBehind = condition.IsBehind;
+        _isolation.Apply(condition, now.WallMs);
+    }
+
+    public void Apply(SeedIsolationConfirmed confirmed) => _isolation.Confirm(confirmed);
+
+    public void Apply(SeedPaused pause, ClockReading now)
+    {
+        foreach (var service in _services.Values)
         {
-            foreach (var service in _services.Values)
-            {
-                IncrementVersion(service);
-            }
+            Evaluator.Corrector.ExcludePause(service, pause, now);
+            IncrementVersion(service);
         }
     }
 
@@ -208,16 +215,28 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         {
             foreach (var locationState in service.LocationStates.Where(v => v.IsStale(service.Check, now)).ToList())
             {
-                ExcludeLocation(service, locationState, now);
+                if (IsSeedBehind)
+                {
+                    locationState.MarkOverdue(now);
+                    Refresh(service, now);
+                }
+                else
+                {
+                    ExcludeLocation(service, locationState, now);
+                }
+            }
+        }
+
+        foreach (var (name, failure) in _isolation.TakeExcused())
+        {
+            if (_services.TryGetValue(name, out var service) && Evaluator.Corrector.Excuse(service, failure, now))
+            {
+                _changedServices.Add(service);
+                IncrementVersion(service);
             }
         }
 
         _locations.RefreshIndexes();
-        if (_locations.HasRemoteAgent)
-        {
-            _locations.LastRemoteContactMs = now.WallMs;
-        }
-
         var shouldReassign = Assigner.NeedsReassignment;
         if (shouldReassign)
         {
@@ -286,11 +305,12 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         locationState.Location = _locations.Find(nodeId) ?? locationState.Location;
         if (locationState.RecordResult(result, service.Check, now))
         {
+            _isolation.RecordProbe(service, result, now.WallMs);
             if (locationState.Status == PlaceSays.NotDone && !result.Inconclusive)
             {
                 ExcludeLocation(service, locationState, now);
             }
-            else if (!result.Inconclusive && !service.IsInMaintenance(now.WallMs) && _locations.AgentCountIfAllUnavailable == 0)
+            else if (!result.Inconclusive && !service.IsInMaintenance(now.WallMs) && !_isolation.IsIsolated)
             {
                 locationState.CountLastResult(service.Check, service.History.State == AvailabilityState.AvailabilityUp);
             }

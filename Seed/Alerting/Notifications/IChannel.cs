@@ -24,6 +24,9 @@ internal interface IChannel
     /// <summary>Whether the service keeps an alert open and escalates it until a resolved notification arrives.</summary>
     bool TracksIncidents => false;
 
+    /// <summary>The file or program that the channel accesses before its first await, or null. Its mount may hang.</summary>
+    string? LocalPath => null;
+
     Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken);
 
     /// <summary>Closes any connection that was kept open between notifications.</summary>

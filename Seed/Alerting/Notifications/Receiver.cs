@@ -38,7 +38,11 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         DeliveryResult delivery;
         try
         {
-            delivery = await Channel.SendAsync(outgoing, redactor, timeout.Token).ConfigureAwait(false);
+            var token = timeout.Token;
+            var sending = Channel.LocalPath is { } path
+                ? await GuardedFile.RunAsync(path, () => Channel.SendAsync(outgoing, redactor, token), token).ConfigureAwait(false)
+                : Channel.SendAsync(outgoing, redactor, token);
+            delivery = await sending.ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {

@@ -85,7 +85,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
 
         fields.RejectUnknownKeys();
         block.RejectSecretPlaceholders("receivers", name);
-        var definition = string.Join('\n', fields.SecretFiles.Select(f => $"{f}: {FileStamp.FromPath(f)}").Prepend(block.ToHocon()));
+        var definition = string.Join('\n', fields.SecretFiles.Select(f => $"{f}: {GuardedFile.GetStamp(f)}").Prepend(block.ToHocon()));
         return new Receiver(name, definition, channel, channel.HandlesTimeouts ? Timeout.InfiniteTimeSpan : timeout)
         {
             SecretFiles = fields.SecretFiles,

@@ -27,7 +27,7 @@ internal sealed partial class SecretRedactor(Func<string, string?> getEnvironmen
     /// <exception cref="SecretException">The secret is missing or unreadable.</exception>
     public string Resolve(Secret secret)
     {
-        var value = secret.Read(getEnvironmentVariable);
+        var value = SecretFileCache.Read(secret, getEnvironmentVariable);
         Register(value);
         return value;
     }

@@ -451,11 +451,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
         if (!Timers.IsTimerActive(nameof(Tick)))
         {
-            if (!_dependencies.SharesDatabase)
-            {
-                HeartbeatIsolation.Enable();
-            }
-
             Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, HeartbeatInterval);
         }
 

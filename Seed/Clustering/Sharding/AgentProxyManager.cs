@@ -201,8 +201,11 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 
     private void SendReport()
     {
+        var load = _linkActivity.Load;
         var report = new SeedSight
         {
+            BacklogMs = load.DelayMs,
+            DelaysConnections = load.DelaysConnections,
             Address = _self.Address,
             HistoryBytes = _historySize.Bytes,
             HistoryExpectedBytes = _historySize.ExpectedBytes,

@@ -56,6 +56,13 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
     /// <inheritdoc/>
     public bool AreAgentReconnectsDelayed => _seeds.Any(s => s.Value.Gaps.Any(l => IsRecent(l.LastReportTimestamp)));
 
+    /// <inheritdoc/>
+    public SeedLoad Load => new(
+        _seeds.Values.Select(s => s.Load.DelayMs).DefaultIfEmpty().Max(), _seeds.Values.Any(s => s.Load.DelaysConnections));
+
+    /// <inheritdoc/>
+    public bool IsLinkMissing(Address address) => _links.GetValueOrDefault(address) is not { IsClosed: true } && GetIdleMs(address) is null;
+
     /// <summary>Returns the proxy manager on the seed that the agent is connected to, or null if that seed has expired.</summary>
     public IActorRef? GetProxyManager(Address agent) => GetReportForAgent(agent)?.Reporter;
 
@@ -156,6 +163,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
             ],
             HistorySize = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
             Gaps = previous?.Gaps ?? [],
+            Load = new SeedLoad(report.BacklogMs, report.DelaysConnections),
         };
         DetectReportGaps();
         RemoveExpiredSeeds();
@@ -307,6 +315,8 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
         public required HistorySizeReport HistorySize { get; init; }
 
         public required IReadOnlyList<ReportGap> Gaps { get; init; }
+
+        public required SeedLoad Load { get; init; }
     }
 
     /// <summary>

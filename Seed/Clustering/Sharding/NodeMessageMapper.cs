@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Nodes;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Query;
@@ -9,6 +10,18 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 internal static class NodeMessageMapper
 {
     private const int MinDeflatedDescriptors = 16;
+
+    public static NodeNews ToProto(BackfillStored backfill) => new()
+    {
+        Backfill = new SampledPeriods
+        {
+            FromMs = { backfill.Periods.Select(period => period.FromMs) },
+            ToMs = { backfill.Periods.Select(period => period.ToMs) },
+        },
+    };
+
+    public static BackfillStored FromProto(string nodeId, SampledPeriods periods) =>
+        new(nodeId, [.. periods.FromMs.Zip(periods.ToMs, (fromMs, toMs) => new SampledPeriod(fromMs, toMs))]);
 
     /// <summary>Converts an agent request. The request ID is omitted because the node actor assigns a new one.</summary>
     public static NodeOrder ToProto(AgentRequest agentRequest) => agentRequest.CreateMessage(0) switch

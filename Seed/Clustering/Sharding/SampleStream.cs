@@ -36,7 +36,6 @@ internal sealed class SampleStreamWriter(ulong streamId)
             Flags = (uint)sampled.Sample.Flags,
             LateMs = sampled.ReceivedAtMs - sampled.Sample.TimeMs,
             SkewMs = sampled.ClockSkewMs,
-            MissedSamples = sampled.MissedSamples,
             Shed = sampled.DroppedSamples,
             Sequence = sampled.Sequence,
             FailedCollectors = { sampled.CollectorErrors.Select(error => error.Text) },
@@ -132,7 +131,6 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
             RoundTripMs = step.HasRoundTripMs ? step.RoundTripMs : null,
             StreamId = _streamId,
             CollectorErrors = CollectorErrorReader.Read(step.CollectorErrors, step.FailedCollectors, schema),
-            MissedSamples = step.MissedSamples,
             DroppedSamples = step.Shed,
             Sequence = step.Sequence,
         };

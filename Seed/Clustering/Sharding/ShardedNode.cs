@@ -74,6 +74,7 @@ internal sealed class ShardedNode : ReceiveActor
         Receive<NodeStorageFailed>(failed => _nodeProxy?.Tell(
             new NodeNews { Trouble = new NodeTrouble { Writing = failed.IsWriteFailure, Why = failed.Reason } }, Self));
         Receive<NodeHistoryFailed>(failed => _nodeProxy?.Tell(new NodeNews { HistoryError = failed.Reason }, Self));
+        Receive<BackfillStored>(backfill => _nodeProxy?.Tell(NodeMessageMapper.ToProto(backfill), Self));
         Receive<AgentHandshakeCompleted>(handshake => _nodeProxy?.Tell(
             new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(handshake.Agent) }, Self));
     }

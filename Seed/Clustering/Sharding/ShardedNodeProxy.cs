@@ -133,6 +133,9 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
                 Context.Parent.Tell(
                     new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(nodeEvent.Greeted)));
                 break;
+            case NodeNews.NewsOneofCase.Backfill:
+                Context.Parent.Tell(NodeMessageMapper.FromProto(_nodeId, nodeEvent.Backfill));
+                break;
             case NodeNews.NewsOneofCase.History:
                 CompleteHistoryRequest(nodeEvent.History);
                 break;

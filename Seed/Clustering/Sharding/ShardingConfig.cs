@@ -11,11 +11,8 @@ internal static class ShardingConfig
 {
     private const string ClusterHocon = """
         akka {
-          # Cluster heartbeats use this dispatcher and must not wait for the few workers of the channel executor.
+          # Cluster heartbeats use this dispatcher and must not wait for other actors, or the other seeds would remove this seed.
           actor.internal-dispatcher.executor = thread-pool-executor
-
-          # Prevents busy actors from delaying heartbeats, which would cause the other seeds to remove this seed.
-          scheduler.punctual = on
           cluster {
             gossip-interval = 0.5s
             gossip-time-to-live = 2s

@@ -25,6 +25,9 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
     /// <summary>The time without a failure after which the seed counts as recovered.</summary>
     public static readonly TimeSpan StablePeriod = TimeSpan.FromMinutes(2);
 
+    /// <summary>How many times longer an overloaded seed may take. A restart would add load, but an actor can still hang.</summary>
+    private const int OverloadFactor = 10;
+
     /// <summary>Shorter than the leader timeout of other seeds, so that a seed knows when it may have been replaced.</summary>
     private static readonly TimeSpan OutageThreshold = TimeSpan.FromSeconds(8);
 
@@ -172,11 +175,17 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
     public void Fail(string reason) => _failed.TrySetResult(reason);
 
     /// <summary>Advances the time by <see cref="TickInterval"/>.</summary>
-    public void Tick(long wallMs)
+    /// <param name="isCatchingUp">Whether the seed is overloaded but still completing work, which slows down the stall timers.</param>
+    public void Tick(long wallMs, bool isCatchingUp = false)
     {
         lock (_lock)
         {
             _now += TickInterval;
+            foreach (var activity in isCatchingUp ? _lastProgress.Keys.ToList() : [])
+            {
+                _lastProgress[activity] += TickInterval - (TickInterval / OverloadFactor);
+            }
+
             if (_loading.Count == 0)
             {
                 _lastLoaded = _now;

@@ -7,7 +7,7 @@ internal sealed record SeedProblemKind(string Metric, string Unit)
     /// <summary>Advice, or the details of a problem that another rule already alerts on.</summary>
     public static SeedProblemKind Notice { get; } = new("", "");
 
-    /// <summary>A stall, which no rule can alert on.</summary>
+    /// <summary>A stall or a backlog, which affects everything else and has its own notification.</summary>
     public static SeedProblemKind Interruption { get; } = Notice with { IsListedFirst = true };
 
     /// <summary>Any failure that has no rule of its own.</summary>

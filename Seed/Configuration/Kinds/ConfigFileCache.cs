@@ -24,7 +24,7 @@ internal sealed class ConfigFileCache<T>(
     {
         lock (_lock)
         {
-            if (FileStamp.FromPath(path) != _stamp || (_failedSnapshot is not null && _failedSnapshot != config.Current))
+            if (GuardedFile.GetStamp(path) != _stamp || (_failedSnapshot is not null && _failedSnapshot != config.Current))
             {
                 try
                 {
@@ -48,7 +48,7 @@ internal sealed class ConfigFileCache<T>(
     {
         lock (_lock)
         {
-            _stamp = FileStamp.FromPath(path);
+            _stamp = GuardedFile.GetStamp(path);
             _failedSnapshot = config.Current;
             try
             {

@@ -22,8 +22,6 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
 
     public RestartReviewer Restarts => field ??= new RestartReviewer(Shutdowns, localNodeName);
 
-    private ImpairmentReviewer Recoveries => field ??= new ImpairmentReviewer(Impairments);
-
     /// <summary>Excludes a period in which the seed was not running although the state of the node did not change.</summary>
     public void ExcludeUnobserved(NodeRecord node, long fromMs, long toMs, string reason, ClockReading now, MembershipEffects effects)
     {
@@ -34,9 +32,9 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
     public void OnStateChanged(NodeRecord node, StateChanged change, ClockReading now, MembershipEffects effects)
     {
         node.SeedImpairment = Impairments.Describe(node, now.WallMs);
-        if (change.To == AvailabilityUp)
+        if (change.From == AvailabilityUp)
         {
-            Recoveries.Enqueue(node, now.WallMs);
+            node.LastArrivalBeforeLoss = node.LastArrival == default ? null : node.LastArrival;
         }
         else if (change is { From: AvailabilitySuspect, To: AvailabilityUnreachable } && !node.IsDevice)
         {
@@ -44,15 +42,29 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
         }
     }
 
-    public void Tick(bool areAllNodesHealthy, ClockReading now, MembershipEffects effects)
+    public void ReviewSamples(NodeRecord node, IEnumerable<SampledPeriod> sampled, ClockReading now, MembershipEffects effects)
     {
-        Recoveries.ReviewPending(new CorrectionRecorder(state, now, effects));
+        var corrections = new CorrectionRecorder(state, now, effects);
+        foreach (var isolation in ImpairmentReviewer.Review(node, sampled, Impairments.Periods, corrections))
+        {
+            effects.AddVerdict(new SeedIsolationConfirmed(isolation.FromMs, isolation.ToMs));
+        }
+    }
+
+    public void Tick(bool areAllNodesHealthy, SeedLoad load, ClockReading now, MembershipEffects effects)
+    {
+        var previous = Impairments.Condition;
+        Impairments.Update(state.Nodes.Values, areAllNodesHealthy, load, now);
+        if (Impairments.Condition != previous)
+        {
+            effects.AddVerdict(Impairments.Condition);
+        }
+
         if (areAllNodesHealthy)
         {
             return;
         }
 
-        Impairments.DetectIsolation(state.Nodes.Values, now.WallMs);
         foreach (var (id, node) in state.Nodes)
         {
             var impairment = Impairments.Describe(node, now.WallMs);

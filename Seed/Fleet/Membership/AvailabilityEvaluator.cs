@@ -136,11 +136,13 @@ internal static class AvailabilityEvaluator
         var isUnreachable = inactiveMs >= timing.UnreachableAfterMs + waitMs
             || (node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
                 && now.MonotonicMs - node.DisconnectedMonotonicMs >= timing.ReconnectTimeoutMs + waitMs);
-        var mayBeProxyReload = node.LinkCloseReason == LinkCloseInfo.TunnelLostReason
-            && now.MonotonicMs - node.DisconnectedMonotonicMs < FailureDetectionTimeouts.TunnelGraceMs;
+
+        // Some proxies close all tunnels when they reload.
+        var isExpectedBack = (node.WillReconnect || node.LinkCloseReason == LinkCloseInfo.TunnelLostReason)
+            && now.MonotonicMs - node.DisconnectedMonotonicMs < FailureDetectionTimeouts.FailoverGraceMs;
 
         // A node always passes through the suspect state before it becomes unreachable.
-        return isUnreachable && !mayBeProxyReload && node.EvaluatedState == AvailabilitySuspect
+        return isUnreachable && !isExpectedBack && node.EvaluatedState == AvailabilitySuspect
             ? (AvailabilityUnreachable, GetUnreachableReason(node, now, inactiveMs))
             : (AvailabilitySuspect, GetSuspectReason(node, inactiveMs));
     }

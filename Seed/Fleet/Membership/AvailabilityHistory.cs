@@ -82,6 +82,19 @@ internal sealed class AvailabilityHistory
     public StateChanged? FindLastDeparture() => _transitions.FindLast(t => t.From == AvailabilityState.AvailabilityUp);
 
     /// <summary>
+    /// If the node was down at a time, and the outage had started before an unobserved period, returns the transition that started it.
+    /// Otherwise, returns null.
+    /// </summary>
+    public StateChanged? FindInterruptedOutage(long timeMs)
+    {
+        var index = _transitions.Count == 0 ? 0 : FindTransitionIndex(0, timeMs);
+        return index > 0 && _transitions[index].To == AvailabilityState.AvailabilityDown ? FindOutageBeforeGap(index - 1) : null;
+    }
+
+    /// <summary>If the node is unknown and was in an outage before that, returns the transition that started it.</summary>
+    public StateChanged? FindOutageBeforeGap() => FindOutageBeforeGap(_transitions.Count - 1);
+
+    /// <summary>
     /// Returns the transitions that match a query, oldest first. If the limit is exceeded, only the newest transitions are returned.
     /// </summary>
     public static IEnumerable<StateChanged> Find(EventsQuery query, IEnumerable<AvailabilityHistory> histories)
@@ -318,6 +331,22 @@ internal sealed class AvailabilityHistory
             ? GetIntervals(fromMs, toMs).Prepend(
                 new StateInterval(AvailabilityState.AvailabilityUnknown, begin, end, "no data: outside the retention period"))
             : GetIntervals(fromMs, toMs);
+    }
+
+    private StateChanged? FindOutageBeforeGap(int index)
+    {
+        StateChanged? start = null;
+        for (; index > 0 && _transitions[index].To == AvailabilityState.AvailabilityUnknown; index -= 2)
+        {
+            if (_transitions[index - 1].To is not (AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable))
+            {
+                break;
+            }
+
+            start = _transitions[index - 1];
+        }
+
+        return start;
     }
 
     private void Overlay(AvailabilityCorrection correction)

@@ -59,6 +59,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var isTakeover = activeSinceMs <= state.LastSeedActivityMs && now.WallMs - state.LastSeedActivityMs < MaxFailoverMs;
         NodeInput outage = new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
         _lastActivity = now;
+        Corrector.Impairments.ObservingSinceMonotonicMs = now.MonotonicMs;
         _grace.Start(state.Nodes.Count);
         _offlinePeriod = (state.LastSeedActivityMs, now.WallMs);
         var effects = new MembershipEffects();
@@ -130,14 +131,33 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
-    public MembershipEffects HandleSample(NodeSampleReceived sample, ClockReading now)
+    public MembershipEffects HandleSample(NodeSampleReceived sample, IPeerActivityProvider evidence, ClockReading now)
     {
         var effects = BeginUpdate(now);
         if (state.Find(sample.NodeId) is { } node)
         {
             node.ClockSkewMs = sample.ClockSkewMs;
+            node.LastArrival = new SampleArrival(sample.Sample.TimeMs, now.WallMs - sample.Sample.TimeMs);
+
+            // The event for a new link can be lost or overtaken.
+            if (node is { Observations.Link: LinkState.LinkBroken, Address: { } address } && evidence.GetIdleMs(address) is not null)
+            {
+                ApplyInput(node, new NodeInput.LinkOpened(), now, effects);
+            }
+
             ApplyInput(node, new NodeInput.SampleReceived(sample.Incarnation), now, effects);
-            node.MissedSamples = sample.MissedSamples;
+            UpdateStaleness(node, now, effects);
+        }
+
+        return effects;
+    }
+
+    public MembershipEffects HandleBackfill(BackfillStored backfill, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        if (state.Find(backfill.NodeId) is { } node)
+        {
+            Corrector.ReviewSamples(node, backfill.Periods, now, effects);
         }
 
         return effects;
@@ -181,73 +201,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         _departures.Add(address, now.MonotonicMs);
         return ApplyInputByAddress(address, new NodeInput.ShutdownAnnounced(), now);
-    }
-
-    /// <summary>
-    /// True if all nodes were up with a recent sample at the last tick. In that case, no node can become suspect within half of the suspect
-    /// timeout.
-    /// </summary>
-    public bool AreAllNodesHealthy { get; private set; }
-
-    /// <summary>
-    /// Evaluates the timeouts of all nodes. <paramref name="evidence"/> provides the time of the last frame on each link.
-    /// </summary>
-    public MembershipEffects Tick(IPeerActivityProvider evidence, ClockReading now)
-    {
-        var effects = BeginUpdate(now);
-        if (evidence.AreAgentReconnectsDelayed)
-        {
-            _grace.OnReconnect(now);
-        }
-
-        AreAllNodesHealthy = true;
-        foreach (var node in state.Nodes.Values)
-        {
-            if (node.IsDevice)
-            {
-                // A device has no timeouts, but its maintenance window can end.
-                ApplyInput(node, NodeInput.Tick.Instance, now, effects);
-                continue;
-            }
-
-            // A recent sample proves liveness, so the link does not need to be checked.
-            var hasRecentSample = now.MonotonicMs - node.Observations.LastSampleMonotonicMs <= stateMachine.Timing.SuspectAfterMs / 2;
-            if (hasRecentSample && node.Observations is { State: AvailabilityState.AvailabilityUp, IsSameAgentProcess: true })
-            {
-                continue;
-            }
-
-            AreAllNodesHealthy = false;
-            if (_grace.Covers(node.Observations, now))
-            {
-                continue;
-            }
-
-            if (!hasRecentSample
-                && node.Address is { } address
-                && evidence.GetIdleMs(address) is { } idleMs)
-            {
-                ApplyInput(node, new NodeInput.FrameReceived(now.MonotonicMs - idleMs), now, effects);
-            }
-            else
-            {
-                ApplyInput(node, NodeInput.Tick.Instance, now, effects);
-            }
-
-            // The address may have been reused by another agent.
-            if (node.Address is { } nodeAddress && _members.GetNodeId(nodeAddress) == node.Hello.NodeId)
-            {
-                RemoveMemberIfDead(nodeAddress, node.Observations, now, effects);
-            }
-        }
-
-        foreach (var unknownMember in _members.GetUnboundUnreachableMembers())
-        {
-            RemoveMemberIfDead(unknownMember, null, now, effects);
-        }
-
-        Corrector.Tick(AreAllNodesHealthy, now, effects);
-        return effects;
     }
 
     public MembershipEffects ReviewShutdowns(ClockReading now)
@@ -332,6 +285,12 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         // The monotonic clock stops during a suspend. A clock that jumps forward looks the same, and its gap was not observed either.
         var suspendedMs = now.WallMs - _lastActivity.WallMs - elapsedMs;
+        if (Math.Max(suspendedMs, elapsedMs) > SeedOutageThresholdMs)
+        {
+            Corrector.Impairments.ObservingSinceMonotonicMs = now.MonotonicMs;
+            effects.AddVerdict(new SeedPaused(Math.Min(_lastActivity.WallMs, now.WallMs - elapsedMs), now.WallMs));
+        }
+
         if (suspendedMs > SeedOutageThresholdMs)
         {
             Corrector.Impairments.RecordPause(suspendedMs, now.WallMs - elapsedMs);
@@ -386,6 +345,13 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         if (step.Change is { } change)
         {
+            if (change.To == AvailabilityState.AvailabilityDown && !node.IsDevice && node.History.FindOutageBeforeGap() is { } outage)
+            {
+                change.Reason = outage.Reason;
+                node.Observations = node.Observations with { Reason = outage.Reason, EvaluatedReason = outage.Reason };
+            }
+
+            node.IsStale = false;
             change.Evidence.MemberStatus = _members.GetStatus(node.Address);
             RaiseEvent(change, effects);
             Corrector.OnStateChanged(node, change, now, effects);
@@ -400,14 +366,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                 // Evaluate again because the next timeout may already have expired.
                 ApplyInput(node, NodeInput.Tick.Instance, now, effects);
             }
-        }
-    }
-
-    private void RemoveMemberIfDead(Address address, NodeObservations? node, ClockReading now, MembershipEffects effects)
-    {
-        if (_members.ShouldRequestRemoval(address, node, now.MonotonicMs, stateMachine.Timing))
-        {
-            effects.AddMemberToDown(address);
         }
     }
 

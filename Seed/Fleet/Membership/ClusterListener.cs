@@ -8,6 +8,7 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 internal sealed class ClusterListener : ReceiveActor
 {
     private readonly AgentClusterManager _clusters = AgentClusterManager.Get(Context.System);
+    private readonly PeerLinkManager _links = PeerLinkManager.Get(Context.System);
     private readonly JoinQueue _joins;
     private bool _isCreatingCluster;
 
@@ -42,8 +43,12 @@ internal sealed class ClusterListener : ReceiveActor
             NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, e.End.Reason, isGraceful) { WillReconnect = e.End.IsRestarting });
             EndJoin(e.Address);
         });
-        Receive<QuarantinedEvent>(
-            e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost")));
+
+        // An agent that is still running reconnects with a new actor system.
+        Receive<QuarantinedEvent>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost")
+        {
+            WillReconnect = _links.GetIdleMs(e.Address) <= LinkFailureDetector.MaxIdleMs,
+        }));
         Receive<LogEvent>(Context.System.EventStream.Publish);
     }
 
@@ -55,7 +60,7 @@ internal sealed class ClusterListener : ReceiveActor
             Observe(cluster);
         }
 
-        PeerLinkManager.Get(Context.System).JoinHandler = Self;
+        _links.JoinHandler = Self;
         Context.System.EventStream.Subscribe(Self, typeof(LinkEstablished));
         Context.System.EventStream.Subscribe(Self, typeof(LinkTerminated));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
@@ -83,7 +88,8 @@ internal sealed class ClusterListener : ReceiveActor
 
     private void StartJoins()
     {
-        while (!_isCreatingCluster && _joins.Peek() is { } agent)
+        // A join would time out while the seed is behind. The agent repeats its request, and is monitored in the meantime.
+        while (!_isCreatingCluster && !_links.Backlog.Load.IsBehind && _joins.Peek() is { } agent)
         {
             if (_clusters.AssignCluster(agent.Path.Address) is { } cluster)
             {

@@ -28,7 +28,9 @@ internal sealed class DeviceTracker(AvailabilityTracker tracker)
         if (device.Correction is { } correction)
         {
             // The transitions of the node are slightly later than those of the check.
-            foreach (var part in node.History.GetDifferingParts(correction with { ToMs = now.WallMs }))
+            var isPast = correction.State == AvailabilityState.AvailabilityUnknown;
+            var nextChange = isPast ? node.History.Transitions.FirstOrDefault(change => change.TimeMs >= correction.ToMs) : null;
+            foreach (var part in node.History.GetDifferingParts(correction with { ToMs = nextChange?.TimeMs ?? now.WallMs }))
             {
                 new CorrectionRecorder(tracker.State, now, effects).Record(node, part);
             }

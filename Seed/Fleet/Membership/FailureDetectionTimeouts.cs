@@ -21,11 +21,8 @@ internal sealed record FailureDetectionTimeouts(
     long ReturnGraceMs,
     long DownRetryIntervalMs)
 {
-    /// <summary>The time an agent has to reconnect after a seed failure or leader change when multiple seeds share a database.</summary>
+    /// <summary>The time an agent has to reconnect after a failover, the loss of its tunnel, or a restart that it announced.</summary>
     public const long FailoverGraceMs = 10_000;
-
-    /// <summary>The time an agent has to reconnect after its tunnel closes. Some proxies close all tunnels when they reload.</summary>
-    public const long TunnelGraceMs = 10_000;
 
     /// <summary>The time to wait for the cluster to report a member as unreachable or down, after which the link decides.</summary>
     public const long MemberEventTimeoutMs = 400;

@@ -3,83 +3,79 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
-/// <summary>Removes the downtime that was recorded while the seed was impaired, once the agent shows that it kept running.</summary>
-internal sealed class ImpairmentReviewer(SeedImpairments impairments)
+/// <summary>The time of a live sample on the agent's clock, and the offset from that time to its arrival on the seed's clock.</summary>
+internal readonly record struct SampleArrival(long AgentMs, long OffsetMs);
+
+/// <summary>Removes the downtime that was recorded while the seed was impaired, for the time that the node's samples cover.</summary>
+internal static class ImpairmentReviewer
 {
-    /// <summary>The time that agents have to reconnect after the seed has recovered.</summary>
-    private const long ReconnectGraceMs = 60_000;
-
-    /// <summary>The first samples after a recovery may have been queued before the outage, so their counters are outdated.</summary>
-    private const long ReviewDelayMs = 1_500;
-
-    /// <summary>The time that a new agent process needs to connect, which is part of its outage.</summary>
+    /// <summary>The time that an agent needs to connect after it has started or resumed, which is part of its outage.</summary>
     private const long AgentStartupMs = 5_000;
 
     private static readonly AvailabilityState[] OutageStates = [AvailabilityUnreachable, AvailabilityDown, AvailabilityJoining];
 
-    private readonly List<Recovery> _pending = [];
-
-    /// <summary>Called when a node is up again, before its new sample is counted.</summary>
-    public void Enqueue(NodeRecord node, long nowMs)
+    /// <param name="sampled">The periods that the node's samples cover, on the agent's clock.</param>
+    /// <returns>The isolations that all lost agents have now confirmed.</returns>
+    public static List<SeedImpairment> Review(
+        NodeRecord node, IEnumerable<SampledPeriod> sampled, IEnumerable<SeedImpairment> impairments, CorrectionRecorder corrections)
     {
-        if (!node.IsDevice && node.History.GetLastSeenMs() is { } lostMs && impairments.Find(lostMs) is not null)
+        List<SeedImpairment> confirmed = [];
+        var covered = sampled.SelectMany(period => ToSeedClock(node, period)).ToList();
+        foreach (var impairment in impairments)
         {
-            _pending.Add(new Recovery(node, lostMs, nowMs, node.MissedSamples));
-        }
-    }
-
-    public void ReviewPending(CorrectionRecorder corrections)
-    {
-        foreach (var recovery in _pending.Where(recovery => recovery.IsReady))
-        {
-            Review(recovery, corrections);
-        }
-
-        _pending.RemoveAll(recovery => recovery.IsReady || Math.Abs(corrections.NowMs - recovery.TimeMs) > 10 * ReconnectGraceMs);
-    }
-
-    private void Review(Recovery recovery, CorrectionRecorder corrections)
-    {
-        var (node, lostMs, recoveredMs, missedBefore) = recovery;
-        if (impairments.Find(lostMs) is not { } impairment)
-        {
-            return;
-        }
-
-        // A queued sample can cause a brief recovery just after the impairment has started.
-        var upSinceMs = node.History.GetLastRecoveryMs(lostMs);
-        if (lostMs - impairment.FromMs <= SeedImpairments.MarginMs)
-        {
-            upSinceMs = Math.Min(upSinceMs, impairment.FromMs);
-        }
-
-        var excused = new StateInterval(
-            AvailabilityUnknown,
-            Math.Max(upSinceMs, lostMs - SeedImpairments.MarginMs),
-            recoveredMs - impairment.ToMs <= ReconnectGraceMs ? recoveredMs : impairment.ToMs,
-            $"no data: {impairment.Reason}");
-        var restart = node.LastRestart?.ReportedMs >= lostMs ? node.LastRestart : null;
-        var startedMs = node.Hello.StartedMs - node.ClockSkewMs;
-        if (restart is null && startedMs <= lostMs)
-        {
-            var wasFrozen = (node.MissedSamples - missedBefore) * TimeSpan.MillisecondsPerSecond > (excused.ToMs - lostMs) / 2;
-            if (!wasFrozen)
+            var fromMs = impairment.FromMs - SeedImpairments.MarginMs;
+            var overlapping = covered.FindAll(period => period.ToMs > fromMs
+                && (period.FromMs <= impairment.FromMs || period.FromMs < impairment.ToMs - AgentStartupMs));
+            foreach (var period in overlapping)
             {
-                corrections.Replace(node, OutageStates, excused with { FromMs = Math.Max(excused.FromMs, startedMs) });
+                var toMs = Math.Min(period.ToMs, GetEndMs(node, impairment));
+                var reason = $"no data: {impairment.Reason}";
+                var excused = new StateInterval(AvailabilityUnknown, Math.Max(period.FromMs, fromMs), toMs, reason);
+                corrections.Replace(node, OutageStates, excused);
             }
 
-            return;
+            if (overlapping.Count > 0 && impairment.UnprovenNodeIds is { } unproven
+                && !node.History.GetIntervals(impairment.FromMs, impairment.ToMs).Any(interval => OutageStates.Contains(interval.State))
+                && unproven.Remove(node.Hello.NodeId) && unproven.Count == 0)
+            {
+                confirmed.Add(impairment);
+            }
         }
 
-        corrections.Replace(node, OutageStates, excused with { ToMs = Math.Min(excused.ToMs, restart?.StoppedMs ?? 0) });
-        if (startedMs > lostMs && impairment.ToMs - startedMs > AgentStartupMs)
-        {
-            corrections.Replace(node, OutageStates, excused with { FromMs = startedMs });
-        }
+        return confirmed;
     }
 
-    private sealed record Recovery(NodeRecord Node, long LostMs, long TimeMs, long? MissedSamples)
+    /// <summary>Returns the time until which an impairment can explain the absence of a node.</summary>
+    private static long GetEndMs(NodeRecord node, SeedImpairment impairment)
     {
-        public bool IsReady => Node.Observations.LastSampleMs >= TimeMs + ReviewDelayMs;
+        var endMs = impairment.ToMs + SeedImpairments.MarginMs;
+        var recoveredMs = node.History.GetLastRecoveryMs(impairment.ToMs + SeedImpairments.ReconnectGraceMs);
+        var wasAbsent = !node.History.GetIntervals(endMs, recoveredMs).Any(interval => interval.State == AvailabilityUp);
+        return wasAbsent ? Math.Max(endMs, recoveredMs) : endMs;
+    }
+
+    /// <summary>
+    /// The clock of a paused virtual machine stops, so its samples have no gap. The gap appears when the samples before and after the loss
+    /// of contact are each converted with their own offset.
+    /// </summary>
+    private static IEnumerable<SampledPeriod> ToSeedClock(NodeRecord node, SampledPeriod period)
+    {
+        var after = node.LastArrival;
+        var before = node.LastArrivalBeforeLoss ?? after;
+        if (after.OffsetMs - before.OffsetMs <= LinkFailureDetector.MaxIdleMs)
+        {
+            yield return new SampledPeriod(period.FromMs + after.OffsetMs, period.ToMs + after.OffsetMs);
+            yield break;
+        }
+
+        if (period.FromMs < before.AgentMs)
+        {
+            yield return new SampledPeriod(period.FromMs + before.OffsetMs, Math.Min(period.ToMs, before.AgentMs) + before.OffsetMs);
+        }
+
+        if (period.ToMs > before.AgentMs)
+        {
+            yield return new SampledPeriod(Math.Max(period.FromMs, before.AgentMs) + after.OffsetMs, period.ToMs + after.OffsetMs);
+        }
     }
 }

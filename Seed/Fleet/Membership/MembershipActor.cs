@@ -13,7 +13,7 @@ internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation
     /// <summary>Returns the labels assigned on the seed. Must return the same instance until the labels change.</summary>
     public required Func<AssignedLabels> GetAssignedLabels { get; init; }
 
-    /// <summary>The interval between checks for overdue nodes. The interval is five times longer while all nodes are healthy.</summary>
+    /// <summary>The interval between checks for overdue nodes. Five times longer if all are healthy or the seed is behind.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
@@ -53,6 +53,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private AvailabilityTracker _tracker;
     private MembershipQueries _queries;
     private RetirementCoordinator _retirement = null!;
+    private ClockReading _started;
     private bool _isIdle;
 
     public MembershipActor(MembershipSettings settings, MembershipDependencies dependencies)
@@ -116,7 +117,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
         // Report healthy only after the seed outage has been persisted. A successful read is not sufficient, because a full disk is still
         // readable.
-        var effects = _tracker.Start(Now, _settings.SharedDatabaseSinceMs ?? _settings.ProcessStartMs);
+        _started = Now;
+        var effects = _tracker.Start(_started, _settings.SharedDatabaseSinceMs ?? _settings.ProcessStartMs);
         _dependencies.Nodes.Tell(new EnsureNodesStarted([.. State.Nodes.Values.Select(n => n.Hello)]), Self);
         ApplyEffects(effects);
         UpdateAssignedLabels();
@@ -137,15 +139,23 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private void OnTick()
     {
         _tracker.SetTiming(_settings.GetTiming());
+        var wasBehind = _tracker.Corrector.Impairments.Condition.IsBehind;
         ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now));
         UpdateAssignedLabels();
         PublishToPeers();
         _retirement.Tick(_peers);
         _dependencies.Problems.Replace("namesakes", _tracker.Namesakes.GetProblems(Now));
+        var condition = _tracker.Corrector.Impairments.Condition;
+        var warning = condition.IsBehind ? $"the seed is behind: {condition.DescribeBacklog()}" : "";
+        _dependencies.Problems.Set(SeedProblemKind.Interruption, "backlog", warning);
+        if (condition.IsBehind != wasBehind)
+        {
+            _log.Warning(wasBehind ? "The seed has caught up" : "The seed is behind; delaying new connections and thinning out samples");
+        }
 
         // Peer seeds with separate databases depend on the evidence sent with each tick, so keep the short interval while peers are
         // connected.
-        if (_isIdle != (_tracker.AreAllNodesHealthy && _peers.Count == 0))
+        if (_isIdle != ((_tracker.AreAllNodesHealthy && _peers.Count == 0) || condition.IsBehind))
         {
             StartTickTimer(!_isIdle);
         }
@@ -165,9 +175,10 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         Receive<NodeSampleReceived>(sample =>
         {
-            ApplyEffects(_tracker.HandleSample(sample, Now));
+            ApplyEffects(_tracker.HandleSample(sample, _dependencies.Evidence, Now));
             PublishClockSkew(sample);
         });
+        Receive<BackfillStored>(backfill => ApplyEffects(_tracker.HandleBackfill(backfill, Now)));
         Receive<AdmitAgent>(HandleAdmission);
         Receive<ShutdownToleranceChanged>(tolerance => _tracker.Corrector.Shutdowns.Tolerance = tolerance);
         Receive<DevicesConfigured>(devices => ApplyEffects(_tracker.Devices.HandleDevicesConfigured(devices, Now)));
@@ -199,9 +210,19 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
                     break;
                 default:
                     RefreshStatuses(Now.WallMs);
+                    ReportMissingNodes();
                     break;
             }
         });
+    }
+
+    private void ReportMissingNodes()
+    {
+        if (Now.MonotonicMs - _started.MonotonicMs >= _settings.GetTiming().ReturnGraceMs)
+        {
+            var problem = UnregisteredAgents.Describe(_dependencies.GetEnrolledAgents(), State, _started.WallMs);
+            _dependencies.Problems.SetAndLog(SeedProblemKind.General, "missing nodes", problem);
+        }
     }
 
     private void OnLinkStateChanged(LinkStateChanged change)
@@ -251,6 +272,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }));
         Receive<RepublishState>(_ =>
         {
+            _dependencies.VerdictSubscribers.Tell(_tracker.Corrector.Impairments.Condition, Self);
             foreach (var node in State.Nodes.Values)
             {
                 Publish(node, node.GetStatus(Now.WallMs), node.ToIdentity());
@@ -357,6 +379,11 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     private void Publish(MembershipEffects effects)
     {
+        foreach (var verdict in effects.Verdicts)
+        {
+            _dependencies.VerdictSubscribers.Tell(verdict, Self);
+        }
+
         var now = Now.WallMs;
         foreach (var id in effects.IdentityChangedNodeIds.Union(effects.StatusChangedNodeIds, StringComparer.Ordinal))
         {

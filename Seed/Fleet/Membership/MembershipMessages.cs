@@ -47,6 +47,11 @@ internal sealed record MembershipDependencies(
     /// <summary>The recipients of <see cref="JournalStatusChanged"/>.</summary>
     public required ICanTell JournalSubscribers { get; init; }
 
+    /// <summary>The recipients of <see cref="MembershipEffects.Verdicts"/>.</summary>
+    public ICanTell VerdictSubscribers { get; init; } = ActorRefs.Nobody;
+
+    public Func<IEnumerable<EnrolledAgent>> GetEnrolledAgents { get; init; } = () => [];
+
     public required SeedProblemRegistry Problems { get; init; }
 
     /// <summary>The unwritten events, which outlive the actor. If null, the actor has its own buffer.</summary>

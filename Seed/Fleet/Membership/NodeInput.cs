@@ -37,8 +37,9 @@ internal abstract record NodeInput
     /// </summary>
     internal sealed record MonitoringResumed(long PauseDurationMs) : NodeInput;
 
-    /// <summary>Indicates that no seed was running during the specified wall-clock interval.</summary>
-    internal sealed record SeedOffline(long FromMs, long ToMs) : NodeInput;
+    /// <summary>Indicates that no seed could observe the node during the specified wall-clock interval.</summary>
+    /// <param name="Reason">The reason, or null if no seed was running.</param>
+    internal sealed record SeedOffline(long FromMs, long ToMs, string? Reason = null) : NodeInput;
 
     /// <summary>Indicates that another seed took over evaluation of the node without a gap in monitoring.</summary>
     internal sealed record OwnershipTransferred : NodeInput;

@@ -100,11 +100,14 @@ internal sealed class NodeRecord
     /// <summary>The agent's clock minus the seed's clock in milliseconds, measured at the last sample.</summary>
     public long ClockSkewMs { get; set; }
 
-    /// <summary>The agent's count of missed samples at its last sample, or null if none has arrived since the seed started.</summary>
-    public long? MissedSamples { get; set; }
+    /// <summary>The last live sample, or the default value if none has arrived since the seed started.</summary>
+    public SampleArrival LastArrival { get; set; }
 
-    /// <summary>The most recent agent restart known to this seed process.</summary>
-    public AgentRestart? LastRestart { get; set; }
+    /// <summary>The last live sample before the node last stopped being up, or null if this seed process has not seen that.</summary>
+    public SampleArrival? LastArrivalBeforeLoss { get; set; }
+
+    /// <summary>Whether the node is up although its latest values are too old to be shown as current.</summary>
+    public bool IsStale { get; set; }
 
     /// <inheritdoc cref="NodeStatusChanged.SeedImpairment"/>
     public string SeedImpairment { get; set; } = "";
@@ -244,7 +247,8 @@ internal sealed class NodeRecord
     public NodeStanding GetStatus(long nowMs) => new(History.GetAvailability(FirstSeenMs, nowMs))
     {
         State = Observations.State,
-        SinceMs = Observations.StateSinceMs,
+        SinceMs = History.FindInterruptedOutage(Observations.StateSinceMs)?.TimeMs ?? Observations.StateSinceMs,
+        IsStale = IsStale,
         Reason = SeedImpairment.Length == 0 ? Observations.Reason : $"{Observations.Reason}; {SeedImpairment}",
         ClockSkewMs = ClockSkewMs,
         Ephemeral = IsEphemeral,
@@ -274,7 +278,7 @@ internal sealed class NodeRecord
             MaintenanceUntilMs = maintenance?.ToMs ?? 0,
             MaintenanceReason = maintenance?.Why ?? "",
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,
-            SinceMs = change?.TimeMs ?? FirstSeenMs,
+            SinceMs = (History.FindInterruptedOutage(timeMs) ?? change)?.TimeMs ?? FirstSeenMs,
             Reason = change?.Reason ?? "no data: outside the retention period",
         };
     }

@@ -12,12 +12,6 @@ internal readonly record struct NodeTransition(NodeObservations Observations, St
 /// <param name="seedName">The observer name recorded in evidence.</param>
 internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts timing)
 {
-    /// <summary>
-    /// The period after a disconnect during which samples do not count as contact. A sample may still be queued in a mailbox when its link
-    /// closes. A new link is reported by a separate event.
-    /// </summary>
-    private const long StaleSampleWindowMs = 500;
-
     public FailureDetectionTimeouts Timing { get; set; } = timing;
 
     public NodeTransition Apply(NodeObservations observations, NodeInput input, ClockReading now)
@@ -159,7 +153,8 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
     private NodeTransition ApplySeedOutage(NodeObservations observations, NodeInput.SeedOffline outage, ClockReading now)
     {
         var hasLeft = observations.EvaluatedState == AvailabilityState.AvailabilityLeft;
-        var reason = $"no data: seed offline from {TimestampFormat.Format(outage.FromMs)} to {TimestampFormat.Format(outage.ToMs)} UTC";
+        var reason = outage.Reason
+            ?? $"no data: seed offline from {TimestampFormat.Format(outage.FromMs)} to {TimestampFormat.Format(outage.ToMs)} UTC";
         var updated = ResetContact(observations, now);
         if (hasLeft)
         {
@@ -281,8 +276,8 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
 
     private static NodeObservations ApplySample(NodeObservations current, ClockReading now)
     {
-        if (current.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
-            && now.MonotonicMs - current.DisconnectedMonotonicMs < StaleSampleWindowMs)
+        // The sample was still queued when its link closed. A new link is reported by a separate event.
+        if (current.Link == LinkState.LinkBroken)
         {
             return current with { LastSampleMs = now.WallMs };
         }

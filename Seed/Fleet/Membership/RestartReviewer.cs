@@ -3,11 +3,6 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
-/// <summary>A period in which an agent was not running, in Unix milliseconds.</summary>
-/// <param name="StoppedMs">The last sample before the period, or 0 if it is unknown.</param>
-/// <param name="ReportedMs">The time of the new process's first handshake.</param>
-internal sealed record AgentRestart(long StoppedMs, long ReportedMs);
-
 /// <summary>Backfills outages that no seed observed, using the interruptions reported by an agent.</summary>
 /// <param name="localNodeName">The node whose agent stops with this seed, which is not an outage of its host.</param>
 internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNodeName)
@@ -28,7 +23,6 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
             interruptions.RemoveAt(0);
         }
 
-        node.LastRestart = new AgentRestart(interruptions.FirstOrDefault()?.LastSampleMs ?? 0, corrections.NowMs);
         var reboots = interruptions.FindAll(i => i.BootedMs != 0);
 
         // Otherwise, the outages on both sides of an unobserved period would be listed as one.

@@ -2,15 +2,28 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
-/// <summary>A period in which the seed could not tell whether its nodes were running, in Unix milliseconds.</summary>
-internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason);
+/// <summary>A period in which the seed could not have heard a node that was disconnected, in Unix milliseconds.</summary>
+internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason)
+{
+    /// <summary>Gets the lost agents that have not yet shown that they kept running, or null if this is not an isolation.</summary>
+    public HashSet<string>? UnprovenNodeIds { get; init; }
+}
 
-/// <summary>Detects the periods in which the seed was cut off from its agents, suspended or starved of CPU.</summary>
+/// <summary>
+/// Decides when the seed could not observe its nodes, because it was cut off, paused or behind. No other component makes this decision.
+/// </summary>
 /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
 internal sealed class SeedImpairments(string localNodeName)
 {
     /// <summary>Events that are at most this far apart are assumed to have the same cause.</summary>
     public const long MarginMs = 10_000;
+
+    /// <summary>The time that agents have to reconnect after an impairment.</summary>
+    public const long ReconnectGraceMs = 60_000;
+
+    public const string OverloadReason = "the seed was overloaded";
+
+    private const string PauseReason = "the seed was suspended or starved of CPU";
 
     /// <summary>The minimum total duration of consecutive pauses that can cause false outages.</summary>
     private const long MinPausedMs = 5_000;
@@ -24,33 +37,49 @@ internal sealed class SeedImpairments(string localNodeName)
     private long _pausedMs;
     private (long EndMs, long DurationMs)? _lastLongPause;
 
+    public IReadOnlyList<SeedImpairment> Periods => _periods;
+
+    public SeedCondition Condition { get; private set; } = SeedCondition.Normal;
+
+    /// <summary>Gets a value indicating whether no remote agent is reporting and the last two or more were lost together.</summary>
+    public bool HasLostAllAgents { get; private set; }
+
+    /// <summary>Gets the monotonic time since which the seed has been running and keeping up.</summary>
+    public long ObservingSinceMonotonicMs { get; set; }
+
     /// <summary>Returns a warning after long pauses, or an empty string. Pauses cause no state change for rules to alert on.</summary>
     public string GetWarning(long nowMs) => _lastLongPause is var (endMs, durationMs) && nowMs - endMs is >= 0 and < WarningLifetimeMs
         ? $"the seed lost contact with its agents for {Durations.Say(durationMs)} until {TimestampFormat.Format(endMs)} UTC, "
             + "because it was suspended or starved of CPU, or its clock jumped"
         : "";
 
-    /// <summary>Returns the period in which an outage started, or null if the seed was working at that time.</summary>
-    public SeedImpairment? Find(long timeMs) =>
-        _periods.FindLast(period => timeMs >= period.FromMs - MarginMs && timeMs <= period.ToMs + MarginMs);
-
     /// <summary>Returns the ongoing impairment that may explain the outage of a node, or an empty string.</summary>
     public string Describe(NodeRecord node, long nowMs)
     {
-        // A connection closed by the peer indicates that the seed was reachable.
-        return node is { IsDevice: false, Observations.State: AvailabilityUnreachable or AvailabilityDown }
-            && _periods is [.., var period] && Math.Abs(nowMs - period.ToMs) <= MarginMs
-            && node.History.FindLastDeparture() is { Evidence.Link: not LinkState.LinkBroken } departure
-            && departure.TimeMs >= period.FromMs - MarginMs
+        if (node is not { IsDevice: false, Observations.State: AvailabilityUnreachable or AvailabilityDown }
+            || node.History.FindLastDeparture() is not { } departure || WasClosedByPeer(departure))
+        {
+            return "";
+        }
+
+        // A seed that is only behind still hears every open link.
+        var period = _periods.FindLast(p => p.Reason != OverloadReason);
+        return period is not null && Math.Abs(nowMs - period.ToMs) <= MarginMs && departure.TimeMs >= period.FromMs - MarginMs
             ? period.Reason
             : "";
     }
 
     public void RecordPause(long durationMs, long nowMs)
     {
+        // Short pauses are part of a backlog, which has its own period and alert.
+        if (Condition.IsBehind && durationMs < MarginMs)
+        {
+            return;
+        }
+
         if (_pauses is null || Math.Abs(nowMs - durationMs - _pauses.ToMs) > MarginMs)
         {
-            _pauses = new SeedImpairment(nowMs - durationMs, nowMs, "the seed was suspended or starved of CPU");
+            _pauses = new SeedImpairment(nowMs - durationMs, nowMs, PauseReason);
             _pausedMs = 0;
         }
 
@@ -67,27 +96,70 @@ internal sealed class SeedImpairments(string localNodeName)
         }
     }
 
+    /// <summary>Updates <see cref="Condition"/>, and extends the periods that are ongoing.</summary>
+    public void Update(IEnumerable<NodeRecord> nodes, bool areAllNodesHealthy, SeedLoad load, ClockReading now)
+    {
+        if (load.IsBehind)
+        {
+            ObservingSinceMonotonicMs = now.MonotonicMs;
+        }
+
+        if (load.DelaysConnections)
+        {
+            Add(new SeedImpairment(now.WallMs - load.DelayMs, now.WallMs, OverloadReason));
+        }
+
+        var lost = areAllNodesHealthy ? [] : FindLostAgents(nodes);
+        HasLostAllAgents = lost.Count > 1;
+        long? isolatedSinceMs = null;
+        if (HasLostAllAgents)
+        {
+            var fromMs = lost.Min(agent => agent.Departure.TimeMs);
+            Add(new SeedImpairment(fromMs, now.WallMs, SeedCondition.IsolationReason)
+            {
+                UnprovenNodeIds = [.. lost.Select(agent => agent.Node.Hello.NodeId)],
+            });
+
+            // After a restart, the agents are unknown until they have had time to connect.
+            var silentCount = lost.Count(
+                agent => agent.Node.Observations.State != AvailabilityUnknown && !WasClosedByPeer(agent.Departure));
+            isolatedSinceMs = silentCount > 1 ? Condition.IsolatedSinceMs ?? fromMs : null;
+        }
+
+        Condition = new SeedCondition
+        {
+            IsolatedSinceMs = isolatedSinceMs,
+            BacklogMs = load.DelayMs,
+            UnobservedCount = load.IsBehind ? nodes.Count(node => node.IsStale || node.Observations.State == AvailabilityUnknown) : 0,
+        };
+    }
+
+    /// <summary>A connection closed by the peer indicates that the seed was reachable.</summary>
+    private static bool WasClosedByPeer(StateChanged departure) => departure.Evidence?.Link is null or LinkState.LinkBroken;
+
     /// <summary>
-    /// The seed is cut off if no remote agent is reporting and the last two or more were lost together. This is derived from the history,
+    /// Returns the remote agents that were lost last and together, or none if any is still reporting. This is derived from the history,
     /// because a seed is often restarted to repair its network.
     /// </summary>
-    public void DetectIsolation(IEnumerable<NodeRecord> nodes, long nowMs)
+    private List<(NodeRecord Node, StateChanged Departure)> FindLostAgents(IEnumerable<NodeRecord> nodes)
     {
         if (nodes.Any(node => node.Observations.State == AvailabilityUp && IsRemote(node)))
         {
-            return;
+            return [];
         }
 
-        var lostMs = nodes.Where(node => node.Observations.State != AvailabilityLeft && IsRemote(node))
-            .Select(node => node.History.GetLastSeenMs()).OfType<long>().ToList();
+        List<(NodeRecord Node, StateChanged Departure)> lost = [];
+        foreach (var node in nodes.Where(IsRemote))
+        {
+            if (node.History.FindLastDeparture() is { } departure)
+            {
+                lost.Add((node, departure));
+            }
+        }
 
         // An agent that was stopped cleanly after the others were lost proves that the seed was still reachable.
-        var latestMs = nodes.Where(IsRemote).Max(node => node.History.GetLastSeenMs()) ?? 0;
-        lostMs.RemoveAll(timeMs => latestMs - timeMs > MarginMs);
-        if (lostMs.Count > 1)
-        {
-            Add(new SeedImpairment(lostMs.Min(), nowMs, "the seed lost contact with all its agents"));
-        }
+        var latestMs = lost.Max(agent => (long?)agent.Departure.TimeMs) ?? 0;
+        return lost.FindAll(agent => agent.Node.Observations.State != AvailabilityLeft && latestMs - agent.Departure.TimeMs <= MarginMs);
     }
 
     private bool IsRemote(NodeRecord node) => !node.IsDevice && !node.HasLoopbackAddress && node.Hello.Name != localNodeName;
@@ -96,10 +168,10 @@ internal sealed class SeedImpairments(string localNodeName)
     {
         // Periods in the future were recorded while the clock was ahead.
         _periods.RemoveAll(other => other.ToMs > period.ToMs + MarginMs);
-        if (_periods is [.., var last] && period.FromMs <= last.ToMs)
+        if (_periods.FindLast(other => other.Reason == period.Reason) is { } last && period.FromMs <= last.ToMs)
         {
-            _periods[^1] = period with { FromMs = Math.Min(last.FromMs, period.FromMs) };
-            return;
+            _periods.Remove(last);
+            period = period with { FromMs = Math.Min(last.FromMs, period.FromMs) };
         }
 
         _periods.Add(period);

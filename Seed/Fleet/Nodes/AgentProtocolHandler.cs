@@ -23,12 +23,14 @@ internal sealed class AgentProtocolHandler(
     private const long ResyncIntervalMs = 500;
 
     private readonly DeltaDecoder _decoder = new();
+    private readonly BackfillTracker _backfill = new();
     private readonly LiveSampleBuffer _sampleBuffer = new(settings.TailBudget, settings.BlockSeconds);
     private readonly ILoggingAdapter _log = context.GetLogger();
     private AgentAdmitted? _admission;
     private bool _isAgentDisconnected;
     private bool _isAwaitingUpgrade;
     private bool _wasStoreFull;
+    private bool _hasExtendedBlocks;
     private (DecodedSample Sample, IActorRef From)? _delayedSample;
     private long? _lastHelloRequestMs;
     private long? _lastResyncMs;
@@ -106,8 +108,9 @@ internal sealed class AgentProtocolHandler(
             JoinAfterMs = (int)admission.JoinDelay.TotalMilliseconds,
             SupportsDeltas = true,
             SupportsSchemaDeltas = settings.SupportsSchemaDeltas(),
-            BlockSeconds = settings.BlockSeconds,
+            BlockSeconds = settings.IsSeedBehind() ? BlockLength.MaxSeconds : settings.BlockSeconds,
         };
+        _hasExtendedBlocks = accepted.BlockSeconds != settings.BlockSeconds;
         _wasStoreFull = store.IsFull;
         _isAwaitingUpgrade = !accepted.SupportsSchemaDeltas;
         accepted.Acked.Add(store.Watermarks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
@@ -258,6 +261,10 @@ internal sealed class AgentProtocolHandler(
                 if (!stored.SealedBySeed)
                 {
                     SendAck(block.Incarnation);
+                    if (_backfill.Add(block, liveCount) is { Count: > 0 } periods)
+                    {
+                        context.Parent.Tell(new BackfillStored(nodeId, periods), context.Self);
+                    }
                 }
 
                 break;
@@ -296,6 +303,8 @@ internal sealed class AgentProtocolHandler(
     /// </summary>
     public void SealTail(ulong incarnation)
     {
+        _backfill.OnContactLost();
+
         // While the agent sends a backlog, a live sample can outlast the registration of its schema.
         foreach (var schema in _sampleBuffer.Tail.Entries.Select(entry => entry.Schema).Distinct())
         {
@@ -329,7 +338,6 @@ internal sealed class AgentProtocolHandler(
             ClockSkewMs = GetClockSkewMs(sample, now),
             RoundTripMs = GetRoundTripMs(sample, now),
             CollectorErrors = CollectorErrorReader.Read(sample.CollectorErrors, sample.FailedCollectors, schema),
-            MissedSamples = sample.Counters?.MissedTicks ?? 0,
             DroppedSamples = DroppedCount,
             Sequence = ++_sampleSequence,
         };
@@ -372,7 +380,7 @@ internal sealed class AgentProtocolHandler(
 
     private void UpdateWindow()
     {
-        if (_wasStoreFull != store.IsFull)
+        if (_wasStoreFull != store.IsFull || (_hasExtendedBlocks && !settings.IsSeedBehind()))
         {
             SendHelloAccepted();
         }

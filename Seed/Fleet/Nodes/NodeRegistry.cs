@@ -110,6 +110,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             }
         });
         Receive<CheckAssignmentsChanged>(_agentConfig.Apply);
+        Receive<BackfillStored>(backfill => _dependencies.Membership.Tell(backfill, Self));
         Receive<AgentHandshakeCompleted>(completed => _handshakes.Complete(completed.Agent));
         Receive<AgentRejected>(refused =>
         {

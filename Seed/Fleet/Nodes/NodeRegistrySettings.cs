@@ -15,6 +15,9 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// <summary>The block length that agents are asked to use.</summary>
     public int BlockSeconds { get; init; } = BlockLength.DefaultSeconds;
 
+    /// <summary>Returns whether the seed is behind, in which case agents are asked for the longest blocks, which cost less.</summary>
+    public Func<bool> IsSeedBehind { get; init; } = () => false;
+
     /// <summary>The window that is announced to agents. It holds the same number of samples for every block length.</summary>
     public int SendWindow => Math.Max(1, MaxUnacknowledgedBlocks * BlockLength.DefaultSeconds / BlockSeconds);
 

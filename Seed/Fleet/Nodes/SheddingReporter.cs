@@ -11,12 +11,13 @@ internal sealed class SheddingReporter : ReceiveActor
     /// <summary>An overload drops samples intermittently, which must not make the problem flap.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
-    public SheddingReporter(SeedProblemRegistry problems)
+    public SheddingReporter(SeedProblemRegistry problems, Func<bool> isSeedBehind)
     {
         var log = Context.GetLogger();
         Receive<SamplesShed>(shed =>
         {
-            if (problems.Set(SeedProblemKind.General, Name, Text, Lifetime))
+            // A seed that is behind as a whole has its own alert.
+            if (!isSeedBehind() && problems.Set(SeedProblemKind.General, Name, Text, Lifetime))
             {
                 log.Warning(
                     "Dropping live samples or check results because {Actor} is not keeping up", shed.Consumer.ToStringWithoutAddress());

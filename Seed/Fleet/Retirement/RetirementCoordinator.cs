@@ -19,7 +19,7 @@ internal sealed class RetirementCoordinator(
     private const long RetryDelayMs = 10_000;
 
     private readonly IRetirementService _service = dependencies.Retirement.Service;
-    private readonly RetirementPolicy _policy = new(dependencies.Retirement.LocalNodeName);
+    private readonly RetirementPolicy _policy = new(tracker.Corrector.Impairments);
     private readonly Queue<RetirementOperation> _operations = [];
     private readonly ILoggingAdapter _log = context.GetLogger();
     private long _nextUpdateMs = long.MinValue;
@@ -47,14 +47,16 @@ internal sealed class RetirementCoordinator(
             Enqueue(new RetirementOperation.CleanUp());
         }
 
-        // An absent node may be reporting to a seed that is unreachable.
-        if (dependencies.Retirement.GetPeerNames().All(connectedPeers.Contains))
+        if (!dependencies.Retirement.GetPeerNames().All(connectedPeers.Contains))
         {
-            var due = _policy.Update(State, (long)dependencies.Retirement.GetRetireAfter().TotalMilliseconds, now.MonotonicMs);
-            if (canStart && due.Count > 0)
-            {
-                Retire(due, user: "", now.WallMs);
-            }
+            _policy.OnPeerMissing(now.MonotonicMs);
+            return;
+        }
+
+        var due = _policy.Update(State, (long)dependencies.Retirement.GetRetireAfter().TotalMilliseconds, now.MonotonicMs);
+        if (canStart && due.Count > 0)
+        {
+            Retire(due, user: "", now.WallMs);
         }
     }
 

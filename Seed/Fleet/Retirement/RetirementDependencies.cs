@@ -3,13 +3,11 @@ namespace ClusterMonitor.Seed.Fleet.Retirement;
 /// <param name="GetPool">Returns the pool recorded for a node's valid certificate, or null if there is none.</param>
 /// <param name="GetRetireAfter">Returns the value of <c>monitor.cluster.retire-after</c>.</param>
 /// <param name="GetPeerNames">Returns the other seeds that have their own database.</param>
-/// <param name="LocalNodeName">The node on the seed's host, which remains connected during a partition.</param>
 internal sealed record RetirementDependencies(
     IRetirementService Service,
     Func<string, string?> GetPool,
     Func<TimeSpan> GetRetireAfter,
-    Func<IEnumerable<string>> GetPeerNames,
-    string LocalNodeName);
+    Func<IEnumerable<string>> GetPeerNames);
 
 /// <summary>Performs the I/O for retired nodes. Calls must not overlap.</summary>
 internal interface IRetirementService

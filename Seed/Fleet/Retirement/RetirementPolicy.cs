@@ -5,14 +5,8 @@ using static ClusterMonitor.Messages.AvailabilityState;
 namespace ClusterMonitor.Seed.Fleet.Retirement;
 
 /// <summary>Decides which nodes retire automatically. Only monotonic time during which the seed could have seen a node counts.</summary>
-internal sealed class RetirementPolicy(string localNodeName)
+internal sealed class RetirementPolicy(SeedImpairments impairments)
 {
-    /// <summary>A longer interval between updates means that the seed was stalled, suspended or separated from its peers.</summary>
-    private const long MaxUpdateIntervalMs = 10_000;
-
-    /// <summary>The time that agents have to reconnect after an interruption.</summary>
-    private const long ReconnectGraceMs = 120_000;
-
     /// <summary>The time within which the seed notices all nodes behind one partition.</summary>
     private const long PartitionWindowMs = 5_000;
 
@@ -20,21 +14,18 @@ internal sealed class RetirementPolicy(string localNodeName)
     private const long MaxPartitionMs = TimeSpan.MillisecondsPerDay;
 
     private long _lastUpdateMs = NodeObservations.UnsetTimestamp;
-    private long _observingSinceMs;
+    private long _observingSinceMs = NodeObservations.UnsetTimestamp;
+
+    /// <summary>Skips the time since the last call, because an absent node may be reporting to a seed that is unreachable.</summary>
+    public void OnPeerMissing(long monotonicMs) => _observingSinceMs = monotonicMs;
 
     /// <summary>Adds the time since the last call to the absence of ephemeral nodes, and returns the nodes that are due.</summary>
     public List<NodeRecord> Update(MembershipState state, long retireAfterMs, long monotonicMs)
     {
-        var elapsedMs = monotonicMs - _lastUpdateMs;
+        _observingSinceMs = Math.Max(_observingSinceMs, impairments.ObservingSinceMonotonicMs);
+        var elapsedMs = monotonicMs - Math.Max(_lastUpdateMs, _observingSinceMs);
         _lastUpdateMs = monotonicMs;
-        if (elapsedMs > MaxUpdateIntervalMs)
-        {
-            elapsedMs = 0;
-            _observingSinceMs = monotonicMs;
-        }
-
-        var isInGracePeriod = monotonicMs - _observingSinceMs < Math.Min(retireAfterMs, ReconnectGraceMs);
-        var isIsolated = !state.Nodes.Values.Any(IsReportingRemoteAgent);
+        var isInGracePeriod = monotonicMs - _observingSinceMs < Math.Min(retireAfterMs, SeedImpairments.ReconnectGraceMs);
         HashSet<string>? lostPools = null;
         HashSet<NodeRecord>? partitionedNodes = null;
         var due = new List<NodeRecord>();
@@ -54,7 +45,7 @@ internal sealed class RetirementPolicy(string localNodeName)
 
             // Retiring the nodes of a lost pool would resolve its alert.
             lostPools ??= FindLostPools(state);
-            if (lostPools.Contains(node.Pool) || (isIsolated && current == AvailabilityDown))
+            if (lostPools.Contains(node.Pool) || (impairments.HasLostAllAgents && current == AvailabilityDown))
             {
                 continue;
             }
@@ -108,7 +99,4 @@ internal sealed class RetirementPolicy(string localNodeName)
         .Where(pool => NodeLifecycle.CountLost(pool) > 0)
         .Select(pool => pool.Key)
         .ToHashSet(StringComparer.Ordinal);
-
-    private bool IsReportingRemoteAgent(NodeRecord node) =>
-        node is { IsDevice: false, Observations.State: AvailabilityUp or AvailabilitySuspect } && node.Hello.Name != localNodeName;
 }

@@ -51,6 +51,7 @@ internal static class SeedRunCommand
         using var log = showDashboard || BackgroundSeed.IsCurrentProcess(context)
             ? ProgramLog.CreateForFile(context, settings, folder.SeedLogFile)
             : ProgramLog.CreateForStandardError(context, settings);
+        log.WriteInBackground();
         var options = SeedOptions.Load(context, settings, folder);
         RecordLocations(context, settings, folder, log);
         using var memoryLimit = new MemoryLimitWatcher(log, context.Time);
@@ -77,7 +78,7 @@ internal static class SeedRunCommand
         var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(context, dashboard, host, log, stopRequested);
         BackgroundSeed.NotifyReady(context);
 
-        systemd.IsHealthy = () => host.Health.IsAlive;
+        systemd.IsHealthy = () => host.Watchdog.IsAlive;
         if (await Task.WhenAny(stopRequested.Task, host.Health.Failed).ConfigureAwait(false) != stopRequested.Task)
         {
             stopRequested.TrySetResult(await host.Health.Failed.ConfigureAwait(false));
@@ -99,7 +100,9 @@ internal static class SeedRunCommand
         await dashboardTask.ConfigureAwait(false);
         if (hasFailed)
         {
-            throw await host.StopAfterFailureAsync().ConfigureAwait(false);
+            // If stderr is blocked, printing the error would prevent the exit.
+            var error = await host.StopAfterFailureAsync().ConfigureAwait(false);
+            return log.Flush() ? throw error : error.ExitCode;
         }
 
         if (dashboard is { IsBackgroundRequested: true })

@@ -119,11 +119,14 @@ internal sealed class ActorSystemService(
         {
             // Creating this service installs link authorization, which must precede all application actors.
             services.GetRequiredService<SeedTrustManager>();
-            system.ActorOf(Props.Create<FailureReporter>(services.GetRequiredService<SeedProblemRegistry>()), "failures");
+            var problems = services.GetRequiredService<SeedProblemRegistry>();
+            system.ActorOf(Props.Create<FailureReporter>(problems), "failures");
             var watchdog = services.GetRequiredService<MonitoringWatchdog>();
-            watchdog.Start();
+            var backlog = PeerLinkManager.Get(system).Backlog;
+            watchdog.Start(() => backlog.IsCatchingUp);
             system.RegisterOnTermination(watchdog.Dispose);
-            system.ActorOf(Props.Create<SheddingReporter>(services.GetRequiredService<SeedProblemRegistry>()), SheddingReporter.Name);
+            Func<bool> isBehind = () => backlog.Load.IsBehind;
+            system.ActorOf(Props.Create<SheddingReporter>(problems, isBehind), SheddingReporter.Name);
             var self = Cluster.Get(system).SelfAddress;
             var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
             _startupResult = (address, await topology.StartAsync(system, address).ConfigureAwait(false));

@@ -31,11 +31,12 @@ internal static class ConfigServiceCollectionExtensions
             .AddSingleton(provider => new ConfigFileCache<Dictionary<string, HoconObject>>(
                 options.Folder.ChecksFile,
                 provider.GetRequiredService<IConfigSource>(),
-                () => ChecksFile.Parse(options.Folder.ChecksFile, environment).Entries,
+                () => ChecksFile.Parse(options.Folder.ChecksFile, environment, GuardedFile.ReadHocon()).Entries,
                 new FileFallbackReader<Dictionary<string, HoconObject>>(
                     SharedFile.ChecksName,
                     options.Folder.ChecksFile,
-                    (overrides, filter) => ChecksFile.Parse(options.Folder.ChecksFile, environment, overrides, filter).Entries,
+                    (overrides, filter) =>
+                        ChecksFile.Parse(options.Folder.ChecksFile, environment, GuardedFile.ReadHocon(overrides), filter).Entries,
                     ChecksFile.MergeEntries),
                 () => []))
             .AddSingleton(provider => new RoutesKind(GetRulesFile(provider), CreateChannels()))

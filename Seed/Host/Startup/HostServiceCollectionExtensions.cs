@@ -124,8 +124,9 @@ internal static class HostServiceCollectionExtensions
         {
             var logger = provider.GetLogger<MonitoringWatchdog>();
             var notifier = new OutageNotifier(OutageKind.Failure, options, provider.GetRequiredService<IConfigSource>(), logger);
-            return new MonitoringWatchdog(
-                health, provider.GetRequiredService<SeedProblemRegistry>(), notifier, reportsSlowLoading: !isShared, options.Time, logger);
+            var problems = provider.GetRequiredService<SeedProblemRegistry>();
+            var log = provider.GetRequiredService<ProgramLog>();
+            return new MonitoringWatchdog(health, problems, notifier, log, reportsSlowLoading: !isShared, options.Time, logger);
         });
     }
 

@@ -9,5 +9,8 @@ internal sealed class LinkActivityProvider(ActorSystem system) : IPeerActivityPr
     private readonly PeerLinkManager _links = PeerLinkManager.Get(system);
 
     /// <inheritdoc/>
+    public SeedLoad Load => _links.Backlog.Load;
+
+    /// <inheritdoc/>
     public long? GetIdleMs(Address address) => address.Equals(_selfAddress) ? 0 : _links.GetIdleMs(address);
 }

@@ -7,6 +7,7 @@ using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.Alerting.Outputs;
 using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Expiry;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
@@ -110,7 +111,6 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 RequiresLeaderElection = context.RequiresLeaderElection,
                 IsActorRestart = provider.GetRequiredService<MonitoringHealth>().HasCrashed,
-                LocalNodeName = options.LocalNodeName,
                 GetExternalUrl = provider.WatchSetting(s => s.ExternalUrl),
             };
             var pendingEvents = context.Retained.GetPendingEvents(SeedPaths.Alerts, settings.Persistence);
@@ -160,6 +160,7 @@ internal static class MonitoringServiceCollectionExtensions
             GetRawRetention = provider.WatchSetting(s => s.GetRetention(SettingDefinition.KeepRaw)),
             MaxArchiveLag = TimeSpan.FromHours(6),
             BlockSeconds = options.BlockSeconds,
+            IsSeedBehind = () => context.PeerActivity.Load.IsBehind,
             LateSamples = provider.GetRequiredService<LateSampleSignal>(),
             GetScrapeTargets = provider.WatchScrapeTargets(),
         })
@@ -201,9 +202,9 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 ProcessStartMs = provider.GetRequiredService<MonitoringHealth>().HasCrashed ? context.Identity.StartedAtMs : null,
             };
-            var statusSubscribers = new BroadcastTarget(
-                provider.GetActor(SeedPaths.Fleet),
-                new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.SelectActor(SeedPaths.Checks)));
+            var trust = provider.GetService<SeedTrustManager>();
+            var alertsAndChecks = new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.SelectActor(SeedPaths.Checks));
+            var statusSubscribers = new BroadcastTarget(provider.GetActor(SeedPaths.Fleet), alertsAndChecks);
             var dependencies = new MembershipDependencies(
                 provider.GetActor(SeedPaths.Nodes),
                 provider.WithOutputForwarding(statusSubscribers),
@@ -216,10 +217,18 @@ internal static class MonitoringServiceCollectionExtensions
                 Retirement = provider.GetRequiredService<RetirementDependencies>(),
                 Problems = context.Problems,
                 Peers = context.Peers,
+                VerdictSubscribers = alertsAndChecks,
+                GetEnrolledAgents = () => GetEnrolledAgents(trust, options.Time.GetUtcNow()),
                 JournalSubscribers = new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.JournalSubscriber),
             };
             return Props.Create(() => new MembershipActor(settings, dependencies));
         });
+
+    private static IEnumerable<EnrolledAgent> GetEnrolledAgents(SeedTrustManager? trust, DateTimeOffset now) =>
+        from certificate in trust?.Certificates ?? []
+        where certificate is { Role: PeerRoles.Agent, NodeId.Length: > 0, Revoked: null, Fleet: not { Pool.Length: > 0 } }
+            && certificate.Expires > now
+        select new EnrolledAgent(certificate.NodeId, certificate.Name, certificate.Issued.ToUnixTimeMilliseconds());
 
     private static IServiceCollection AddChecks(this IServiceCollection services) => services
         .AddScoped((provider, options, context) => new ChecksSettings(options.Name, context.Identity.Incarnation, options.LocalNodeName)

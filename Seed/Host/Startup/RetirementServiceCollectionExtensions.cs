@@ -28,8 +28,7 @@ internal static class RetirementServiceCollectionExtensions
             new RetirementService(provider.GetRequiredService<RetiredNodeStore>(), settings, InvalidateCertificatesAsync, options.Time),
             trust.GetEphemeralPool,
             provider.WatchSetting(s => s.GetDuration(SettingDefinition.RetireAfter)),
-            () => context.Peers is null ? [] : options.Seeds.Current.Seeds.Select(seed => seed.Name).Where(name => name != options.Name),
-            options.LocalNodeName);
+            () => context.Peers is null ? [] : options.Seeds.Current.Seeds.Select(seed => seed.Name).Where(name => name != options.Name));
 
         async Task InvalidateCertificatesAsync(IReadOnlyList<RetiredNode> nodes)
         {

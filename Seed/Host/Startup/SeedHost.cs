@@ -31,12 +31,15 @@ internal sealed class SeedHost : IAsyncDisposable
         _firstAdmin = host.Services.GetService<FirstAdminService>();
         System = host.Services.GetRequiredService<ActorSystem>();
         Health = host.Services.GetRequiredService<MonitoringHealth>();
+        Watchdog = host.Services.GetRequiredService<MonitoringWatchdog>();
         Trust = host.Services.GetRequiredService<SeedTrustManager>();
     }
 
     public ActorSystem System { get; }
 
     public MonitoringHealth Health { get; }
+
+    public MonitoringWatchdog Watchdog { get; }
 
     /// <summary>Controls which peers may connect.</summary>
     public SeedTrustManager Trust { get; }
@@ -114,7 +117,7 @@ internal sealed class SeedHost : IAsyncDisposable
     /// <exception cref="UserError">The database was deleted and could not be saved.</exception>
     public async Task<string?> StopAsync()
     {
-        _host.Services.GetRequiredService<MonitoringWatchdog>().Dispose();
+        Watchdog.Dispose();
         await _host.StopAsync().ConfigureAwait(false);
         return _actorSystem.EmergencyBackupPath;
     }
@@ -123,7 +126,7 @@ internal sealed class SeedHost : IAsyncDisposable
     /// <returns>The error with which to exit.</returns>
     public async Task<UserError> StopAfterFailureAsync()
     {
-        var report = _host.Services.GetRequiredService<MonitoringWatchdog>().ReportFailureAsync();
+        var report = Watchdog.ReportFailureAsync();
         try
         {
             await Task.Run(StopAsync).WaitAsync(FailedStopTimeout).ConfigureAwait(false);

@@ -92,6 +92,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
                 ClusterSingletonManagerSettings.Create(system)),
             SingletonPath[6..]);
 
+        // An agent fails over to another seed if it receives nothing for 5 s, which would only add load.
+        PeerLinkManager.Get(system).Backlog.HeartbeatInterval = TimeSpan.FromSeconds(3);
         var listenerProps = Props.Create(() => new ClusterListener(options.Time));
         var localName = options.Name;
         var (links, downAgent) = (new LinkActivityProvider(system), new Func<Address, bool>(AgentClusterManager.Get(system).TryMarkDown));
@@ -212,11 +214,13 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random, isUpgraded)), "samples");
         system.ActorOf(
             Props.Create(() => new Compactor(archiveSettings, localRegistry, statusTarget, database, clock, Problems)), SeedPaths.Archive);
+        var backlog = PeerLinkManager.Get(system).Backlog;
         var settings = new NodeRegistrySettings(options.Name, incarnation)
         {
             GetRawRetention = () => shared.Current.GetRetention(SettingDefinition.KeepRaw),
             MaxArchiveLag = TimeSpan.FromHours(6),
             BlockSeconds = options.BlockSeconds,
+            IsSeedBehind = () => backlog.Load.IsBehind,
             SupportsSchemaDeltas = isUpgraded,
             LateSamples = services.GetRequiredService<LateSampleSignal>(),
         };

@@ -183,6 +183,7 @@ internal sealed class ColumnarFleetSerializer
         new Column<double>("cores", r => r.Identity.Cores, WriteNumber),
         new Column<double>("memory_bytes", r => r.Identity.MemoryBytes, WriteNumber),
         new Column<double>("maintenance_until", r => r.Status.MaintenanceUntilMs, WriteNumber),
+        new Column<double>("stale_since", r => r.Status.IsStale ? Math.Max(r.Metrics.TimeMs, r.Status.SinceMs) : 0, WriteNumber),
         new Column<double>("booted", r => r.Identity.BootedMs, WriteNumber),
         .. DiskResource.All.Select(CreateDiskResourceColumn),
         .. SummaryColumn.All.Where(IsInTable).Select(CreateNumericColumn),

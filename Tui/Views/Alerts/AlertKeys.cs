@@ -53,7 +53,7 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
         ];
 
         bool IsAvailable(AppState state) =>
-            state.LiveFleet.Find(state.View.GetSelectedNodeId(state)) is { HasCurrentMetrics: true, Identity.IsDevice: false }
+            state.LiveFleet.Find(state.View.GetSelectedNodeId(state)) is { IsReporting: true, Identity.IsDevice: false }
             && getTarget(state) is not null;
 
         ActionTarget? GetTargetOrExplain(AppState state)

@@ -57,7 +57,7 @@ internal sealed class LogsView : IView
         new('L', "logs", position)
         {
             RequiresOperator = true,
-            IsVisible = static state => GetUnavailableReason(state) is null && GetSelection(state).Node is not { HasCurrentMetrics: false },
+            IsVisible = static state => GetUnavailableReason(state) is null && GetSelection(state).Node is not { IsReporting: false },
         };
 
     /// <summary>Returns the reason that log search is unavailable for the selected alert or open node, or null.</summary>

@@ -72,7 +72,7 @@ internal static class NodeHeaderRenderer
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var identity = row.Identity;
-        var uptimeMs = identity.BootedMs > 0 && row.HasCurrentMetrics ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
+        var uptimeMs = identity.BootedMs > 0 && row.IsReporting ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
         string[] parts =
         [
             row.Status.Ephemeral ? $"ephemeral (pool {row.Status.Pool})" : "",

@@ -111,7 +111,7 @@ internal sealed class NodesView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var list = state.Nodes;
-        _isStoppedNodeSelected = list.Selected is { HasCurrentMetrics: false };
+        _isStoppedNodeSelected = list.Selected is { IsReporting: false };
         area = _problems.Draw(screen, area, state, theme);
 
         // Add three lines for the borders and the heading row.

@@ -73,7 +73,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
                 CommonKeys.Processes with
                 {
                     Position = 6,
-                    IsVisible = state => state.Fleet.Find(panel.Selected?.NodeId) is { HasCurrentMetrics: true }
+                    IsVisible = state => state.Fleet.Find(panel.Selected?.NodeId) is { IsReporting: true }
                         && CommonKeys.Processes.IsVisible(state),
                 }
             },

@@ -29,7 +29,7 @@ internal static class NodeKeys
 
     public static readonly KeyboardShortcut Remove = Create('D', "remove", static (state, node) => state.Form = CreateRemoveForm(node)) with
     {
-        IsVisible = static state => GetNode(state) is { HasCurrentMetrics: false },
+        IsVisible = static state => GetNode(state) is { IsReporting: false },
     };
 
     public static readonly KeyboardShortcut Retire = Create('R', "retire", static (state, node) =>

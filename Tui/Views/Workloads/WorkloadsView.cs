@@ -183,7 +183,7 @@ internal abstract class WorkloadsView : IView
     }
 
     private bool IsNodeReporting(AppState state) =>
-        Rows.Selected is { } workload && state.LiveFleet.FindByName(workload.Node) is { HasCurrentMetrics: true };
+        Rows.Selected is { } workload && state.LiveFleet.FindByName(workload.Node) is { IsReporting: true };
 
     private ActionTarget? GetSelectedTarget(AppState state) => Rows.Selected is { } workload ? ActionTarget.From(workload, state) : null;
 

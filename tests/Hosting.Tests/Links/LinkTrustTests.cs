@@ -165,7 +165,9 @@ public abstract class LinkTrustTests(LinkCryptoProvider clientSecurity) : IDispo
     /// <summary>Starts a listener that responds to hello frames.</summary>
     private HostPort Listen(CertificateFiles files, string host = "127.0.0.1")
     {
-        var listener = new LinkListener(CreateSettings(files, host), () => DateTimeOffset.UtcNow, reason => _rejected.TrySetResult(reason));
+        var handshakes = new HandshakeQueue(new SeedBacklog(new Hosting.AkkaInternals.WorkQueue(TimeProvider.System)));
+        var listener = new LinkListener(
+            CreateSettings(files, host), handshakes, () => DateTimeOffset.UtcNow, reason => _rejected.TrySetResult(reason));
         _listeners.Add(listener);
         var tls = LinkTlsAuthenticator.Load(files);
         _ = listener.AcceptAsync(() => tls, AllowAllEnrollmentHandler.Authorizer, async (stream, peer, hello, reader) =>

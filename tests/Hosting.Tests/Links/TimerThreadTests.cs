@@ -36,7 +36,6 @@ public sealed class TimerThreadTests
     public async Task Blocking_continuation_does_not_delay_the_next_timer()
     {
         var timerThread = new TimerThread(TimeProvider.System);
-        timerThread.DisableInlining();
         var signal = new TaskCompletionSource();
         using var next = new ManualResetEventSlim();
         var work = WorkAsync();

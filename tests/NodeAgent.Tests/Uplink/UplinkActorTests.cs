@@ -281,7 +281,7 @@ public sealed class UplinkActorTests : AkkaTestKit
     }
 
     [Theory]
-    [InlineData(true, 100L, UplinkReport.HandshakeUnanswered)]
+    [InlineData(false, 30_000L, UplinkReport.HandshakeUnanswered)]
     [InlineData(true, null, UplinkReport.SeedUnresponsive)]
     [InlineData(false, null, UplinkReport.HandshakeUnanswered)]
     internal void Unanswered_hello_triggers_failover_only_without_a_link_and_with_other_seeds(
@@ -296,6 +296,22 @@ public sealed class UplinkActorTests : AkkaTestKit
 
         _registry.ExpectMsg<NodeHello>();
         Assert.Equal([report], _reports);
+    }
+
+    [Fact]
+    public void Backs_off_without_a_failover_while_the_seed_is_only_busy()
+    {
+        StartUplink(Samples.CreateAgentState(), s => s with { HasPeerSeeds = true, PingSeed = () => 100 });
+        _registry.ExpectMsg<NodeHello>();
+        for (var attempt = 2; attempt <= 16; attempt++)
+        {
+            AdvanceTime(TimeSpan.FromSeconds(1.3));
+        }
+
+        AdvanceTime(TimeSpan.Zero);
+        _registry.ReceiveN(4);
+        Assert.False(_registry.HasMessages);
+        Assert.Equal([UplinkReport.HandshakeDelayed, UplinkReport.HandshakeDelayed], _reports);
     }
 
     [Fact]
@@ -354,6 +370,22 @@ public sealed class UplinkActorTests : AkkaTestKit
         _clock.Advance(TimeSpan.FromSeconds(11));
         uplink.Tell(state.LatestSample!);
         AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
+    }
+
+    [Theory]
+    [InlineData(9_000L, false)]
+    [InlineData(21_000L, true)]
+    public void Waits_for_an_acknowledgment_while_a_live_seed_has_not_read_the_block(long silentMs, bool expectLost)
+    {
+        var state = CreateStateWithSamples(10);
+        var uplink = StartUplink(state, s => s with { ProbeReadDelay = () => 5_000, PingSeed = () => silentMs });
+        _registry.ExpectMsg<NodeHello>();
+        Accept(uplink);
+        AdvanceTime(TimeSpan.Zero);
+        _clock.Advance(TimeSpan.FromSeconds(11));
+        uplink.Tell(state.LatestSample!);
+        AdvanceTime(TimeSpan.Zero);
+        Assert.Equal(expectLost, _reports.Contains(UplinkReport.ConnectionLost));
     }
 
     [Theory]

@@ -31,20 +31,6 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
     }
 
     [Fact]
-    public async Task The_timer_thread_does_not_run_actors_once_a_peer_is_known()
-    {
-        using var system = await StartSystemAsync();
-        var alerts = new TestProbe(system, new Akka.TestKit.Xunit2.XunitAssertions());
-        StartPeers(system, alerts, TimeProvider.System);
-        await alerts.FishForMessageAsync(message => message is PeerConnected, Timeout);
-        var context = new TaskCompletionSource<SynchronizationContext?>(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => context.SetResult(SynchronizationContext.Current));
-
-        Assert.IsType<NonInliningSynchronizationContext>(await context.Task.WaitAsync(Timeout));
-    }
-
-    [Fact]
     public async Task A_standby_that_was_paused_waits_for_the_leader()
     {
         var time = new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_797_900_000));

@@ -8,7 +8,7 @@ public sealed class FleetDataScriptTests : IDisposable
     private const string TestModule = """
         import { applyFrame, createFleet, getCpuHistory } from './fleet.js';
         const fleet = createFleet();
-        const list = names => ({ name: names, state: names.map(() => 'up'), cpu: names.map(() => 7), cores: [3, 1] });
+        const list = names => ({ name: names, state: ['up', 'up'], stale_since: [0, 0], cpu: [7, 7], cores: [3, 1] });
         applyFrame(fleet, { time: 1000, ...list(['job-1', 'web']) });
         applyFrame(fleet, { time: 2000, cpu: [9, -1] });
         export const cpu = fleet.cpu.join(' ');
@@ -17,6 +17,8 @@ public sealed class FleetDataScriptTests : IDisposable
         applyFrame(fleet, { time: 5000, ...list(['job-2', 'web']) });
         export const isReleased = !fleet.cpuHistory.has('job-1');
         export const missed = JSON.stringify(getCpuHistory(fleet, [1]).slice(-5));
+        applyFrame(fleet, { time: 6000, stale_since: [0, 5000] });
+        export const stale = JSON.stringify(getCpuHistory(fleet, [1]).slice(-2));
         """;
 
     private readonly Engine _engine = new();
@@ -37,5 +39,6 @@ public sealed class FleetDataScriptTests : IDisposable
         Assert.Equal(8.5, exports.Get("weighted").AsNumber());
         Assert.True(exports.Get("isReleased").AsBoolean());
         Assert.Equal("[7,7,null,null,7]", exports.Get("missed").AsString());
+        Assert.Equal("[7,null]", exports.Get("stale").AsString());
     }
 }

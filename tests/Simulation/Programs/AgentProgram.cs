@@ -80,7 +80,7 @@ internal sealed class AgentProgram
         Check = task.Check,
         Revision = task.Revision,
         TimeMs = Process.GetUtcNow().ToUnixTimeMilliseconds(),
-        Outcome = _fleet.IsSiteUp ? CheckOutcome.Good : CheckOutcome.Bad,
+        Outcome = _fleet.IsSiteUp && !(Host == Fleet.LocalAgent && _fleet.IsSeedCutOff) ? CheckOutcome.Good : CheckOutcome.Bad,
         Phases = new CheckPhases { AllUs = 1_000 },
     });
 
@@ -154,7 +154,7 @@ internal sealed class AgentSystem : ILinkEndpoint
         _isTerminated = true;
         _fleet.Trace.Log(Host, $"rejoining: {reason}");
         _fleet.System.Actors.Stop(_uplink);
-        _link?.Close("peer is restarting");
+        _link?.Close(World.Link.RestartReason);
         _program.ScheduleRestart(_reconnectPolicy.IsClusterTerminated);
     });
 

@@ -112,7 +112,10 @@ internal sealed class SeedProgram : ILinkEndpoint
             return;
         }
 
-        var change = new LinkStateChanged(address, isOpen, reason, IsGraceful: reason == Link.GoodbyeReason);
+        var change = new LinkStateChanged(address, isOpen, reason, IsGraceful: reason == Link.GoodbyeReason)
+        {
+            WillReconnect = reason == Link.RestartReason,
+        };
         SelectActor(SeedPaths.Membership).Tell(change, ActorRefs.NoSender);
     }
 
@@ -172,10 +175,11 @@ internal sealed class SeedProgram : ILinkEndpoint
             .AddSingleton(new MembershipSettings(Host, incarnation, () => timing)
             {
                 GetAssignedLabels = () => AssignedLabels.Empty,
+                LocalNodeName = Fleet.LocalAgent,
                 Persistence = new() { EventsPerSnapshot = 20 },
             })
-            .AddSingleton(new RetirementDependencies(_fleet.Retirement, _fleet.GetPool, () => Fleet.RetireAfter, () => [], ""))
-            .AddSingleton(new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } })
+            .AddSingleton(new RetirementDependencies(_fleet.Retirement, _fleet.GetPool, () => Fleet.RetireAfter, () => []))
+            .AddSingleton(new ChecksSettings(Host, incarnation, Fleet.LocalAgent) { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksFile(
                 Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable, StaticConfigSource.Empty))
             .AddSingleton<IRulesFile>(new FakeRulesFile(_fleet.NotificationChannel))
@@ -196,7 +200,7 @@ internal sealed class SeedProgram : ILinkEndpoint
             StartTopologyActors = _ => { },
             IsLeader = () => true,
             History = null,
-            PeerActivity = new LinkEvidence(_links),
+            PeerActivity = new LinkEvidence(_fleet, _links),
             DownAgent = cluster.Down,
             ClusterListenerProps = Props.Create(() => new FakeClusterListener(cluster)),
             GetClusterMembers = null,
@@ -214,8 +218,10 @@ internal sealed class SeedProgram : ILinkEndpoint
 
     private ActorSelection SelectActor(string name) => new(_monitoring, $"{SeedPaths.Supervisor}/{name}");
 
-    private sealed class LinkEvidence(Dictionary<Address, Link> links) : IPeerActivityProvider
+    private sealed class LinkEvidence(Fleet fleet, Dictionary<Address, Link> links) : IPeerActivityProvider
     {
+        public Hosting.Links.SeedLoad Load => fleet.SeedLoad;
+
         public long? GetIdleMs(Address address) => links.TryGetValue(address, out var link) ? (long)link.IdleTime.TotalMilliseconds : null;
     }
 

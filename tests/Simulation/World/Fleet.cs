@@ -1,4 +1,5 @@
 using ClusterMonitor.Simulation.Programs;
+using SeedLoad = ClusterMonitor.Hosting.Links.SeedLoad;
 
 namespace ClusterMonitor.Simulation.World;
 
@@ -6,6 +7,10 @@ namespace ClusterMonitor.Simulation.World;
 internal sealed class Fleet
 {
     public const string SeedHost = "s";
+
+    /// <summary>The name of the optional agent that shares the seed's host and network.</summary>
+    public const string LocalAgent = "local";
+
     public static readonly TimeSpan RetireAfter = TimeSpan.FromSeconds(90);
     private readonly Dictionary<string, WallClock> _wallClocks = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SimulatedMachine> _machines = new(StringComparer.Ordinal);
@@ -61,6 +66,12 @@ internal sealed class Fleet
     /// <summary>Whether the target of the check responds.</summary>
     public bool IsSiteUp { get; set; } = true;
 
+    /// <summary>Whether the probes of <see cref="LocalAgent"/> fail because the seed's host has no network.</summary>
+    public bool IsSeedCutOff { get; set; }
+
+    /// <summary>How far the seed is behind. While it delays connections, agents cannot connect at all.</summary>
+    public SeedLoad SeedLoad { get; set; }
+
     /// <summary>The number of faults that are still active.</summary>
     public int PendingFaults { get; set; }
 
@@ -80,7 +91,7 @@ internal sealed class Fleet
 
     public AgentProgram GetAgent(string host) => _currentAgents[host];
 
-    public string? GetPool(string nodeId) => AgentHosts.Contains(GetHost(nodeId)) ? null : "e*";
+    public string? GetPool(string nodeId) => AgentHosts.Append(LocalAgent).Contains(GetHost(nodeId)) ? null : "e*";
 
     /// <summary>Starts an ephemeral node on a new host, and returns the name of the host.</summary>
     public string StartEphemeral()
@@ -89,6 +100,12 @@ internal sealed class Fleet
         _hostsByNodeId.Add(GetNodeId(host), host);
         Start(host);
         return host;
+    }
+
+    public void StartLocalAgent()
+    {
+        _hostsByNodeId.Add(GetNodeId(LocalAgent), LocalAgent);
+        Start(LocalAgent);
     }
 
     public void Start(string host)

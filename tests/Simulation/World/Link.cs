@@ -22,6 +22,7 @@ internal interface ILinkEndpoint
 internal sealed class Link
 {
     public const string GoodbyeReason = "peer shut down";
+    public const string RestartReason = "peer is restarting";
 
     /// <summary>Matches TCP_USER_TIMEOUT on production links.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(7);
@@ -128,7 +129,7 @@ internal sealed class Link
 
     private void Connect()
     {
-        if (!IsReachable)
+        if (!IsReachable || _fleet.SeedLoad.DelaysConnections)
         {
             return;
         }

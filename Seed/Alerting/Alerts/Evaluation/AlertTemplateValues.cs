@@ -39,6 +39,7 @@ internal static class AlertTemplateValues
         "reason" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             node.SeedProblems?.GetReason(instance.Target),
         "reason" when instance is not null && FaultReason.Describe(instance.Target, node.AgentMetricsEvaluator) is { } reason => reason,
+        "reason" when state.Rule.Metric == SeedMetrics.LagMetric => node.Backlog,
         "reason" => ReasonFormatter.FormatCurrent(node.Reason),
         "source" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             SeedProblemSeries.GetSource(instance.Target),

@@ -46,6 +46,9 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <inheritdoc cref="NodeStatusChanged.SeedImpairment"/>
     public string SeedImpairment { get; set; } = "";
 
+    /// <summary>The effect of the seed's backlog. Set only for the seed itself.</summary>
+    public string Backlog { get; set; } = "";
+
     /// <inheritdoc cref="NodeStatusChanged.UncleanReboot"/>
     public AvailabilityCorrection? UncleanReboot { get; set; }
 

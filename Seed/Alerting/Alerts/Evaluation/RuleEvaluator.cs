@@ -14,8 +14,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 /// <param name="getOpenAlertState">
 /// Looks up the open alert for a key. Returns true if its state is known, false if unknown, and null if no alert is open.
 /// </param>
-/// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
-internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, string localNodeName, FailureLog failureLog)
+internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, FailureLog failureLog)
 {
     /// <summary>How long a series must be missing before its instance is considered removed.</summary>
     public const long StaleTimeoutMs = 60_000;
@@ -27,7 +26,6 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     public const long ReconnectGraceMs = 60_000;
 
     private readonly Dictionary<string, NodeEvaluationState> _nodes = new(StringComparer.Ordinal);
-    private readonly SeedIsolationDetector _isolation = new();
     private List<AlertSubject> _pausedChecks = [];
 
     private TransitionLog Transitions => field ??= new TransitionLog(_nodes, Health);
@@ -43,6 +41,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     public RuleHealth Health => field ??= new RuleHealth(failureLog);
 
     public PoolLossSeries Pools { get; } = new();
+
+    public SeedCondition SeedCondition { get; set; } = SeedCondition.Normal;
 
     public RuleSet Rules => Compiler.Rules;
 
@@ -199,11 +199,6 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         node.ConnectedSinceMs = status.State is AvailabilityJoining or AvailabilityUp or AvailabilitySuspect
             ? node.ConnectedSinceMs ?? node.StateSinceMs
             : null;
-        if (!node.Subject.IsCheck && !DeviceNode.IsDeviceId(nodeId) && node.Subject.Name != localNodeName)
-        {
-            _isolation.Update(nodeId, status.State);
-        }
-
         EvaluateStateRules(node, now);
         if (status.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft or AvailabilityExpectedOff
             or AvailabilityUnknown)
@@ -258,6 +253,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         node.Subject = AlertSubject.Seed;
         node.HasIdentity = true;
         node.QueryRules = QueryRules;
+        node.Backlog = SeedCondition.DescribeBacklog();
         var hasNewText = (node.SeedProblems ??= new SeedProblemSeries()).Update(problems, openAlerts);
         var (schema, extended) = node.SeedProblems.Extend(QueryRules.SeedSchema, QueryRules.AddHealth(sample));
         (schema, extended) = Pools.Extend(schema, extended, openAlerts);
@@ -283,7 +279,6 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         if (_nodes.Remove(nodeId, out var node))
         {
             Revision++;
-            _isolation.Remove(nodeId);
             QueryRules.RemoveNode(nodeId);
             foreach (var conditionState in node.RuleInstances.Select(s => s.State).Concat(node.StateConditions))
             {
@@ -390,7 +385,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             sinceMs = Math.Max(sinceMs, firstStatusAtMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
         }
 
-        var isExpected = node.IsInMaintenance(now) || _isolation.IsIsolated;
+        var isExpected = node.IsInMaintenance(now) || SeedCondition.IsolatedSinceMs is not null;
         return conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected);
     }
 

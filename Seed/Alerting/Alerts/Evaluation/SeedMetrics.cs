@@ -4,6 +4,8 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 
 internal static class SeedMetrics
 {
+    public const string LagMetric = "monitor.seed.lag";
+
     private const long RebootReportMs = 600_000;
 
     /// <summary>The per-node metrics computed by the seed.</summary>
@@ -18,7 +20,7 @@ internal static class SeedMetrics
     public static MetricSchema SeedSchema { get; } = new(
     [
         MetricDescriptor.Of("monitor.seed.disk.utilization", "1", MetricKind.Gauge, -4),
-        MetricDescriptor.Of("monitor.seed.lag", "s", MetricKind.Gauge, -3),
+        MetricDescriptor.Of(LagMetric, "s", MetricKind.Gauge, -3),
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
     ]);
 

@@ -133,7 +133,7 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         return new ConditionResult(
             state, step, node.Subject, instance?.Target.Attributes ?? [], instance?.Target.Unit ?? "", text, sinceMs, reason)
         {
-            SeedImpairment = node.SeedImpairment,
+            SeedImpairment = node.Check?.SeedImpairment ?? node.SeedImpairment,
             CheckTitle = renderer.Check?.Title ?? "",
             FailingSinceMs = step == ConditionTransition.Fired && state.Rule.Condition is StateCondition
                 ? node.Check?.FailingSinceMs

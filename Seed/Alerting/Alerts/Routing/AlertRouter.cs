@@ -71,8 +71,12 @@ internal static class AlertRouter
         return [.. names.Where(n => n != failedReceiver).Distinct(StringComparer.Ordinal)];
     }
 
-    private static string GetGroupKey(AlertInfo alert, GroupingConfig grouping, ImmutableArray<string> receivers) =>
-        string.Join(
-            '\n', grouping.GroupBy.Select(key => key == "node" ? alert.NodeId : AlertFields.GetValue(alert, key))
-                .Prepend(string.Join(',', receivers)));
+    /// <summary>Failures that the seed itself may have caused form one group, regardless of the configured grouping.</summary>
+    private static string GetGroupKey(AlertInfo alert, GroupingConfig grouping, ImmutableArray<string> receivers)
+    {
+        var values = alert.SeedImpairment.Length > 0
+            ? [alert.SeedImpairment]
+            : grouping.GroupBy.Select(key => key == "node" ? alert.NodeId : AlertFields.GetValue(alert, key));
+        return string.Join('\n', values.Prepend(string.Join(',', receivers)));
+    }
 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Alerting.Outbound;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
@@ -93,13 +94,13 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
 
     /// <summary>Reads and validates the user's file, which must exist, and returns its syntax tree.</summary>
     /// <exception cref="HoconException">The file is invalid.</exception>
-    public RulesDocument ReadDocument() => ReadFile(config.Current).Document;
+    public RulesDocument ReadDocument() => ReadFile(config.Current, GuardedFile.ReadHocon()).Document;
 
     /// <summary>Creates a reader for the syntax tree that is used in place of an invalid file.</summary>
     public FileFallbackReader<RulesDocument> CreateDocumentFallbackReader() => new(
         SharedFile.RulesName,
         path,
-        (getOverride, filter) => ReadFile(config.Current, getOverride, filter).Document,
+        (getOverride, filter) => ReadFile(config.Current, GuardedFile.ReadHocon(getOverride), filter).Document,
         (lastValid, current) => lastValid.AddRulesOf(current));
 
     /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>
@@ -142,15 +143,15 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     private bool HasFileChanged()
     {
         var hasChanged = _changeDetector.HasChanged();
-        return !_changeDetector.HasPendingChange && (hasChanged || _secretFileStamps.Any(s => FileStamp.FromPath(s.Key) != s.Value));
+        return !_changeDetector.HasPendingChange && (hasChanged || _secretFileStamps.Any(s => GuardedFile.GetStamp(s.Key) != s.Value));
     }
 
     private void LoadFile(ConfigSnapshot snapshot, bool shouldThrow)
     {
-        _secretFileStamps = _secretFileStamps.Keys.ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
+        _secretFileStamps = _secretFileStamps.Keys.ToDictionary(f => f, GuardedFile.GetStamp, StringComparer.Ordinal);
         try
         {
-            _file = _changeDetector.Exists ? ReadFile(snapshot) : null;
+            _file = _changeDetector.Exists ? ReadFile(snapshot, GuardedFile.ReadHocon()) : null;
             _fallback = null;
             _fileError = "";
         }
@@ -169,12 +170,16 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         _secretFileStamps = Content.Rules.Channels.ByName.Values
             .SelectMany(r => r.SecretFiles)
             .Distinct(StringComparer.Ordinal)
-            .ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
+            .ToDictionary(f => f, GuardedFile.GetStamp, StringComparer.Ordinal);
+        foreach (var secretFile in _secretFileStamps.Keys)
+        {
+            SecretFileCache.Preload(secretFile);
+        }
     }
 
     private FileFallback<FileContent>? FindFallback(ConfigSnapshot snapshot) =>
         new FileFallbackReader<FileContent>(
-            SharedFile.RulesName, path, (getOverride, filter) => ReadFile(snapshot, getOverride, filter), MergeRules)
+            SharedFile.RulesName, path, (getOverride, filter) => ReadFile(snapshot, GuardedFile.ReadHocon(getOverride), filter), MergeRules)
             .Find(snapshot, _file, _fallback);
 
     /// <summary>Adds only rules. Receivers and routes depend on each other, so a partial change could misroute alerts.</summary>

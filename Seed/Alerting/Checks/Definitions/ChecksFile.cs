@@ -57,14 +57,14 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         {
             try
             {
-                _file = _changeDetector.Exists ? ReadFile() : FileContent.Empty;
+                _file = _changeDetector.Exists ? ReadGuarded() : FileContent.Empty;
                 _fallback = null;
                 Error = "";
             }
             catch (HoconException e)
             {
                 Error = e.Message;
-                _fallback = new FileFallbackReader<FileContent>(SharedFile.ChecksName, path, ReadFile, MergeContent)
+                _fallback = new FileFallbackReader<FileContent>(SharedFile.ChecksName, path, ReadGuarded, MergeContent)
                     .Find(snapshot, ReferenceEquals(_file, FileContent.Empty) ? null : _file, _fallback);
                 _hasUnappliedFile = _fallback is not null;
                 throw;
@@ -196,6 +196,9 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
     private static HoconObject ExpandAddress(HoconScalar address) =>
         new([new((CheckTarget.ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).Word(), address)], address.Origin);
+
+    private FileContent ReadGuarded(Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null) =>
+        ReadFile(GuardedFile.ReadHocon(getOverride), filter);
 
     private FileContent ReadFile(Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null)
     {

@@ -4,8 +4,7 @@ using ClusterMonitor.Seed.Fleet;
 namespace ClusterMonitor.Seed.Alerting.Checks.Placement;
 
 /// <summary>Tracks the known nodes and the checks that each node cannot run.</summary>
-/// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
-internal sealed class ProbeLocationRegistry(string localNodeName)
+internal sealed class ProbeLocationRegistry
 {
     public const string AgentsOfflineReason = "none of the selected agents is up";
 
@@ -20,17 +19,6 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
 
     /// <summary>All nodes that have an agent.</summary>
     public IEnumerable<ProbeLocation> All => _locations.Values.Where(p => !p.IsDevice);
-
-    /// <summary>
-    /// The number of remote agents if all of them are unavailable; otherwise, 0. At least two agents are required, because the loss of a
-    /// single agent does not indicate that the seed is isolated.
-    /// </summary>
-    public int AgentCountIfAllUnavailable { get; private set; }
-
-    /// <summary>The last time at which the seed is known to have had a remote agent, in Unix milliseconds.</summary>
-    public long LastRemoteContactMs { get; set; }
-
-    public bool HasRemoteAgent { get; private set; }
 
     /// <summary>Returns whether an agent that could run the check has not had time to reconnect after a seed restart.</summary>
     public bool IsAwaitingAgent(Check check) =>
@@ -101,15 +89,6 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
                 _byHost[hostGroup.Key] = singleNode;
             }
         }
-
-        var remoteNodes = All
-            .Where(p => p.Name != localNodeName
-                && p.Status.State is not (AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff))
-            .ToList();
-        HasRemoteAgent = remoteNodes.Exists(p => p.CanProbe);
-        var isIsolated = remoteNodes.Count > 1 && remoteNodes.TrueForAll(p => p.IsUnavailable)
-            && !HasAgentLeftAfter(remoteNodes.Max(p => p.Status.SinceMs));
-        AgentCountIfAllUnavailable = isIsolated ? remoteNodes.Count : 0;
     }
 
     /// <summary>
@@ -177,10 +156,6 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
             ? $"the selected agents do not support {CheckCatalog.Get(check.Task.Kind).Label} checks; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? AgentsOfflineReason
         : "no node matches \"Run from\" (the \"from\" setting)";
-
-    /// <summary>An agent announces a clean shutdown, which proves that the seed was reachable at that time.</summary>
-    private bool HasAgentLeftAfter(long timeMs) =>
-        All.Any(p => p.Name != localNodeName && p.Status.State == AvailabilityState.AvailabilityLeft && p.Status.SinceMs > timeMs);
 
     private IEnumerable<ProbeLocation> GetLocationsWithRejection(Check check) =>
         _rejectionsByCheck.GetValueOrDefault(check.Name)?.Keys.Select(Find).OfType<ProbeLocation>()

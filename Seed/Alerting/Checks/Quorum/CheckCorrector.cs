@@ -1,21 +1,18 @@
 using ClusterMonitor.Seed.Alerting.Checks.Placement;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.History;
 using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 
 /// <summary>Raises the events that correct the availability history of checks. States and alerts are not affected.</summary>
-internal sealed class CheckCorrector(ChecksState state, ProbeLocationRegistry locations, Action<IMessage, ClockReading> raiseEvent)
+internal sealed class CheckCorrector(
+    ChecksState state, ProbeLocationRegistry locations, IsolationReviewer isolation, Action<IMessage, ClockReading> raiseEvent)
 {
-    /// <summary>The longest time between two updates that still counts as observed.</summary>
-    private const long MaxPauseMs = 10_000;
-
     /// <summary>Prevents corrections caused only by delivery latency when a result confirms an outage without retries.</summary>
     private const long MinBackdatingMs = 1_000;
 
     private const string PauseReason = "no data: seed suspended or stalled, or clock set forward";
-
-    private long? _lastUpdateMs;
 
     /// <summary>Must be called before the transition to the state of <paramref name="result"/> is recorded.</summary>
     /// <returns>True if the history was corrected.</returns>
@@ -28,7 +25,7 @@ internal sealed class CheckCorrector(ChecksState state, ProbeLocationRegistry lo
 
         // Agents keep probing while no seed is running, so a failure can have started during that time.
         var reviewer = service.Reviewer ??= new OutageReviewer(
-            service.History.Transitions is [.., { To: AvailabilityUnknown } last] ? last.TimeMs : now.WallMs);
+            service.History.Transitions is [.., { To: AvailabilityUnknown } last] ? last.TimeMs : now.WallMs, isolation);
         var name = service.Check.Name;
         reviewer.FailingSinceMs = state.GetFailingSinceMs(name);
         var correction = reviewer.Review(service, result, locations, now);
@@ -46,27 +43,27 @@ internal sealed class CheckCorrector(ChecksState state, ProbeLocationRegistry lo
         return true;
     }
 
-    /// <summary>Excludes the time since the previous call if the seed was not running. Membership does the same for devices.</summary>
-    /// <returns>True if there was a pause.</returns>
-    public bool ExcludePause(IEnumerable<MonitoredService> services, ClockReading now)
+    /// <summary>Excludes a period in which the seed was not running. Membership does the same for devices.</summary>
+    public void ExcludePause(MonitoredService service, SeedPaused pause, ClockReading now)
     {
-        var fromMs = _lastUpdateMs ?? now.WallMs;
-        _lastUpdateMs = now.WallMs;
-        if (now.WallMs - fromMs <= MaxPauseMs)
+        service.Reviewer?.DiscardProbes(now);
+        if (service.History.GetTransitionAt(pause.FromMs)?.To is AvailabilityUp or AvailabilityDown)
+        {
+            Record(service, new StateInterval(AvailabilityUnknown, pause.FromMs, pause.ToMs, PauseReason), now);
+        }
+    }
+
+    /// <summary>Removes the downtime of a failure that the seed's own network has caused.</summary>
+    /// <returns>True if the history was corrected.</returns>
+    public bool Excuse(MonitoredService service, StateInterval failure, ClockReading now)
+    {
+        if (!service.History.GetIntervals(failure.FromMs, failure.ToMs).Any(interval => interval.State == AvailabilityDown))
         {
             return false;
         }
 
-        foreach (var service in services)
-        {
-            service.Reviewer?.DiscardProbes(now);
-            if (service.History.State is AvailabilityUp or AvailabilityDown)
-            {
-                Record(service, new StateInterval(AvailabilityUnknown, fromMs, now.WallMs, PauseReason), now);
-            }
-        }
-
-        return true;
+        service.PendingCorrection = failure;
+        return Record(service, failure, now);
     }
 
     private bool Record(MonitoredService service, StateInterval interval, ClockReading now)

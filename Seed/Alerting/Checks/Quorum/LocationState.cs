@@ -32,6 +32,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>The start times of the first and latest of the consecutive failed probes, or null if the latest did not fail.</summary>
     public (long FirstMonotonicMs, long LastMonotonicMs)? FailedProbes { get; private set; }
 
+    /// <summary>Gets a value indicating whether a result is overdue, and may still be waiting in the seed's backlog.</summary>
+    public bool IsOverdue { get; private set; }
+
     public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
 
     /// <summary>Gets a value indicating whether the location has no result yet or has an unconfirmed failure.</summary>
@@ -41,6 +44,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool RecordResult(CheckResult result, Check check, ClockReading currentTime)
     {
         _lastReportMonotonicMs = currentTime.MonotonicMs;
+        IsOverdue = false;
         result = Interpret(result, check);
         if (LastResult is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
         {
@@ -79,6 +83,13 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         }
 
         return true;
+    }
+
+    /// <summary>Gives the location more time to report, because the seed is behind.</summary>
+    public void MarkOverdue(ClockReading currentTime)
+    {
+        IsOverdue = true;
+        _lastReportMonotonicMs = currentTime.MonotonicMs;
     }
 
     /// <summary>Adds the latest result to <see cref="RecentProbes"/>.</summary>

@@ -10,25 +10,14 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 /// Determines the actual downtime of a check. The check state understates outages, because retries delay it and seed restarts reset it.
 /// </summary>
 /// <param name="earliestStartMs">The earliest time to which a new failure can be backdated.</param>
-internal sealed class OutageReviewer(long earliestStartMs)
+internal sealed class OutageReviewer(long earliestStartMs, IsolationReviewer isolation)
 {
-    private const string IsolatedReason = "no data: the seed lost contact with all its agents";
-
     /// <summary>Results are sent with the next sample.</summary>
     private const long DeliveryDelayMs = 1_000;
 
     private long _resumedMonotonicMs = long.MinValue;
-    private Phase _phase;
-
-    private enum Phase
-    {
-        NotFailing,
-        Failing,
-        Isolated,
-
-        /// <summary>The seed has reconnected, but the failures that it caused have not been replaced by new results.</summary>
-        Reconnected,
-    }
+    private long _lastFailedProbeMs;
+    private bool _isFailing;
 
     /// <summary>The time from which a quorum of locations has been failing, including retries, or null.</summary>
     public long? FailingSinceMs { get; set; }
@@ -38,23 +27,23 @@ internal sealed class OutageReviewer(long earliestStartMs)
     {
         _resumedMonotonicMs = now.MonotonicMs;
         earliestStartMs = now.WallMs;
-        _phase = _phase is Phase.Isolated or Phase.Reconnected ? Phase.Reconnected : Phase.NotFailing;
+        _isFailing = false;
     }
 
     /// <summary>Returns a period ending now and its corrected state, or null if no correction is needed.</summary>
     public StateInterval? Review(MonitoredService service, QuorumResult result, ProbeLocationRegistry locations, ClockReading now)
     {
         var reporting = service.LocationStates.FindAll(v => v.Status != PlaceSays.NotDone);
-        if (locations.AgentCountIfAllUnavailable > 0 && !reporting.Exists(v => v.Status == PlaceSays.Good))
-        {
-            return _phase == Phase.Isolated ? null : BeginIsolation(service.History, locations.LastRemoteContactMs, now);
-        }
-
-        if (_phase == Phase.Isolated || service.IsInMaintenance(now.WallMs))
+        if (service.IsInMaintenance(now.WallMs))
         {
             FailingSinceMs = null;
             DiscardProbes(now);
             return null;
+        }
+
+        if (reporting.Max(v => v.FailedProbes?.LastMonotonicMs) is { } lastFailedMs)
+        {
+            _lastFailedProbeMs = now.ToWallMs(lastFailedMs);
         }
 
         var check = service.Check;
@@ -71,23 +60,19 @@ internal sealed class OutageReviewer(long earliestStartMs)
 
         // The first agent to reconnect is a quorum on its own, although it may be the only one that cannot reach the target.
         if (quorum == 0 || startsMs.Count < quorum
-            || (_phase != Phase.Failing && quorum < Math.Min(check.Quorum, check.LocationCount) && locations.IsAwaitingAgent(check)))
+            || (!_isFailing && quorum < Math.Min(check.Quorum, check.LocationCount) && locations.IsAwaitingAgent(check)))
         {
-            if (_phase == Phase.Failing && quorum == 0)
-            {
-                _phase = Phase.NotFailing;
-            }
-
+            _isFailing &= quorum > 0;
             return null;
         }
 
-        if (FailingSinceMs is not { } sinceMs || (_phase != Phase.Failing && HasLongGap(service.History, sinceMs, now)))
+        if (FailingSinceMs is not { } sinceMs || (!_isFailing && HasLongGap(service.History, sinceMs, now)))
         {
             sinceMs = Math.Min(now.WallMs, Math.Max(earliestStartMs, startsMs[quorum - 1]));
         }
 
         FailingSinceMs = sinceMs;
-        _phase = Phase.Failing;
+        _isFailing = true;
         return result.State == AvailabilityDown ? new StateInterval(AvailabilityDown, sinceMs, now.WallMs, result.Reason) : null;
     }
 
@@ -97,36 +82,23 @@ internal sealed class OutageReviewer(long earliestStartMs)
     private static Outage? FindOutage(AvailabilityHistory history, long sinceMs, ClockReading now) =>
         history.GetOutages(now.WallMs - sinceMs, now.WallMs) is [var first, ..] ? first : null;
 
-    private static StateInterval? ExcludeOutage(AvailabilityHistory history, long sinceMs, ClockReading now) =>
-        FindOutage(history, sinceMs, now) is { } outage
-            ? new StateInterval(AvailabilityUnknown, outage.FromMs, now.WallMs, IsolatedReason)
-            : null;
-
-    /// <summary>Probes from the seed's host can fail before the loss of the agents is detected.</summary>
-    private StateInterval? BeginIsolation(AvailabilityHistory history, long lastContactMs, ClockReading now)
-    {
-        var sinceMs = FailingSinceMs ?? lastContactMs;
-        FailingSinceMs = null;
-        _phase = Phase.Isolated;
-        return sinceMs >= lastContactMs - SeedImpairments.MarginMs ? ExcludeOutage(history, sinceMs, now) : null;
-    }
-
     private StateInterval? EndFailure(MonitoredService service, ClockReading now)
     {
         StateInterval? correction = null;
-        if (_phase == Phase.Reconnected)
-        {
-            correction = ExcludeOutage(service.History, earliestStartMs, now);
-        }
-        else if (_phase == Phase.Failing && service.History.State == AvailabilityUnknown
+        if (_isFailing && service.History.State == AvailabilityUnknown
             && FailingSinceMs is { } sinceMs && FindOutage(service.History, sinceMs, now) is { } outage)
         {
             // The outage was confirmed before a restart, and ended before the retries could confirm it again.
             correction = new StateInterval(AvailabilityDown, sinceMs, now.WallMs, outage.Reason);
         }
 
+        if (FailingSinceMs is { } fromMs)
+        {
+            isolation.Add(service, new EndedFailure(fromMs, _lastFailedProbeMs, now.WallMs));
+        }
+
         FailingSinceMs = null;
-        _phase = Phase.NotFailing;
+        _isFailing = false;
 
         // A probe that is already running may still fail.
         earliestStartMs = now.WallMs - service.Check.Task.TimeoutMs - DeliveryDelayMs;

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Checks.Placement;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Fleet.Membership;
 using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
@@ -22,7 +23,7 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     /// together are below the quorum. Otherwise, the state is unchanged, so that adding or removing a location does not start or end an
     /// outage.
     /// </summary>
-    /// <param name="locations">All nodes, used to explain missing locations and to detect that the seed is isolated.</param>
+    /// <param name="locations">All nodes, used to explain missing locations.</param>
     public static QuorumResult Evaluate(MonitoredService service, ProbeLocationRegistry locations, long nowMs)
     {
         if (service.Check.Push is not null)
@@ -46,16 +47,16 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
             return new(AvailabilityUnknown, reason);
         }
 
+        if (reporting.TrueForAll(v => v.IsOverdue))
+        {
+            return new(AvailabilityUnknown, $"no data: {SeedImpairments.OverloadReason}");
+        }
+
         List<LocationState> failing = [.. reporting.Where(v => v.IsFailing)];
         var quorum = Math.Min(service.Check.Quorum, reporting.Count);
         if (failing.Count >= quorum)
         {
-            return locations.AgentCountIfAllUnavailable > 0 && !reporting.Any(v => v.Status == PlaceSays.Good)
-                ? new(
-                    AvailabilityUnknown,
-                    $"the seed appears to be isolated: "
-                        + $"all {locations.AgentCountIfAllUnavailable} remote agents are unreachable and the local probe failed")
-                : CreateDownResult(service, failing, nowMs);
+            return CreateDownResult(service, failing, nowMs);
         }
 
         if (failing.Count + reporting.Count(v => v.IsUndecided) < quorum)

@@ -27,6 +27,8 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
         fields.GetOptionalString("title") ?? "ClusterMonitor",
         fields.GetInt32("entries", 100, 1, 10_000));
 
+    public string LocalPath => File;
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         await WriteLock.WaitAsync(cancellationToken).ConfigureAwait(false);

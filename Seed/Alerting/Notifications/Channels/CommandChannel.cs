@@ -24,6 +24,8 @@ internal sealed record CommandChannel(
 
     public string Destination => $"command {Command[0]}";
 
+    public string LocalPath => Command[0];
+
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var command = fields.GetRequiredStrings("command");

@@ -341,7 +341,7 @@ internal sealed class AlertScenario
 
     private AlertEngine CreateEngine(AlertsState alertsState)
     {
-        var engine = new AlertEngine(alertsState, localNodeName: "local", Now, _failureLog);
+        var engine = new AlertEngine(alertsState, Now, _failureLog);
         engine.Evaluator.SetRules(Rules, Now);
         return engine;
     }

@@ -81,7 +81,7 @@ public sealed class AverageHistoryTests : ArchiveTestBase
 
     private static RuleEvaluator CreateEvaluator(string window)
     {
-        var evaluator = new RuleEvaluator(_ => null, localNodeName: "", TestFailureLog.Strict);
+        var evaluator = new RuleEvaluator(_ => null, TestFailureLog.Strict);
         evaluator.SetRules(AlertScenario.ParseRules($"rules.x {{ {Series}, above = 900, average = {window} }}"), default);
         evaluator.UpdateIdentity("n1", new NodeIdentity { Name = "n1" }, default);
         return evaluator;

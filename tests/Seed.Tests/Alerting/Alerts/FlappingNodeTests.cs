@@ -54,19 +54,11 @@ public sealed class FlappingNodeTests
     [Fact]
     public void Outages_of_the_seeds_network_are_not_counted()
     {
+        _scenario.Evaluator.SeedCondition = new SeedCondition { IsolatedSinceMs = _scenario.WallMs };
+
         Interrupt(10, AvailabilityUnreachable, "a", "b");
 
         Assert.Empty(_scenario.EngineState.OpenAlerts);
-    }
-
-    [Fact]
-    public void A_node_that_has_long_been_down_does_not_make_the_seed_appear_isolated()
-    {
-        _scenario.SetNodeState("b", AvailabilityDown);
-
-        Interrupt(5, AvailabilityUnreachable, "a");
-
-        Assert.Contains(_scenario.EngineState.OpenAlerts.Values, alert => alert is { Rule: "node-flapping", Node: "a" });
     }
 
     [Fact]

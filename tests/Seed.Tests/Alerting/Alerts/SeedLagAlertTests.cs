@@ -17,6 +17,21 @@ public sealed class SeedLagAlertTests
         Assert.Equal("seed-lag", Assert.Single(scenario.Advance(40).EngineState.OpenAlerts.Values).Rule);
     }
 
+    [Fact]
+    public void A_backlog_raises_one_critical_alert_with_its_effect_and_the_remedy()
+    {
+        var scenario = new AlertScenario(DefaultRules.RuleSet).AddNodes("a");
+        scenario.Evaluator.SeedCondition = new SeedCondition { BacklogMs = 4_000, UnobservedCount = 12 };
+
+        var alert = Assert.Single(scenario.Advance(40).EngineState.OpenAlerts.Values);
+
+        Assert.Equal(Severity.Critical, alert.Severity);
+        Assert.EndsWith(
+            "behind: it cannot observe 12 nodes; give it more CPU time, or add a seed that shares its database",
+            alert.Text,
+            StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(3, 5_000)]
     [InlineData(2, 1)]

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 public sealed class UnmatchedNameTests
 {
     private readonly List<string> _warnings = [];
-    private readonly RuleEvaluator _evaluator = new(_ => null, localNodeName: "", TestFailureLog.Strict);
+    private readonly RuleEvaluator _evaluator = new(_ => null, TestFailureLog.Strict);
     private readonly UnmatchedNameMonitor _monitor;
     private long _nowMs;
 

@@ -70,26 +70,68 @@ public sealed class CheckCorrectionTests
         Assert.Equal((8 * HourMs, expectedMs), (totals.UnobservedMs, totals.UnavailableMs));
     }
 
-    [Fact]
-    public void A_seed_that_is_cut_off_records_no_downtime()
+    [Theory]
+    [InlineData("https://shop.example/", "timed out", 0, true, 0)]
+    [InlineData("https://shop.example/", "timed out", 0, false, 60_000)]
+    [InlineData("https://shop.example/", "timed out", 1, true, 70_000)]
+    [InlineData("https://shop.example/", "HTTP 502", 0, true, 60_000)]
+    [InlineData("http://127.0.0.1/", "timed out", 0, true, 60_000)]
+    public void A_failure_is_excused_only_if_it_fits_a_confirmed_isolation(
+        string url, string reason, int laterFailures, bool isConfirmed, long expectedMs)
     {
-        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", from = seed, retries = 0 }", "seed", "a", "b");
-        scenario.ProbeSuccessfully(2).Fail(1).Advance(3_000);
-        scenario.SetNodeState("a", AvailabilityUnreachable).SetNodeState("b", AvailabilityUnreachable).Fail(5).Advance(1_000);
-        scenario.SetNodeState("a", AvailabilityUp).SetNodeState("b", AvailabilityUp).ProbeSuccessfully(2);
+        var scenario = new ChecksScenario($"shop {{ http = \"{url}\", retries = 0 }}", "seed").ProbeSuccessfully(2);
+        var fromMs = scenario.Now.WallMs;
+        scenario.SetCondition(new SeedCondition { IsolatedSinceMs = fromMs });
+        for (var i = 0; i < 6; i++)
+        {
+            scenario.Probe(_ => reason);
+        }
 
-        Assert.Equal(new UptimeTotals(30_000, 0, 64_000), GetTotals(scenario));
+        Assert.Equal(AvailabilityDown, scenario.State);
+        scenario.SetCondition(SeedCondition.Normal).Fail(laterFailures).ProbeSuccessfully();
+        if (isConfirmed)
+        {
+            scenario.Engine.Apply(new SeedIsolationConfirmed(fromMs, fromMs + 60_000));
+        }
+
+        Assert.Equal(expectedMs, GetTotals(scenario.Advance()).UnavailableMs);
+    }
+
+    [Theory]
+    [InlineData("other.example", 50_000)]
+    [InlineData("localhost", 0)]
+    public void Reaching_another_host_disproves_an_isolation(string otherHost, long expectedMs)
+    {
+        var checks = $"shop {{ tcp = \"shop.example:80\", retries = 0 }}, other {{ tcp = \"{otherHost}:80\", every = 5m }}";
+        var scenario = new ChecksScenario(checks, "seed").ProbeSuccessfully(2);
+        var fromMs = scenario.Now.WallMs;
+        scenario.SetCondition(new SeedCondition { IsolatedSinceMs = fromMs }).Fail(2);
+        Assert.Equal(SeedCondition.IsolationReason, scenario.Shop.ToStatusChange(scenario.Now.WallMs).SeedImpairment);
+
+        var task = scenario.Engine.Services["other"].Check.Task;
+        scenario.Engine.Apply(ChecksScenario.CreateReport("id-seed", task, scenario.Now.WallMs, CheckOutcome.Good, "", 1, 0), scenario.Now);
+        scenario.Fail(3).SetCondition(SeedCondition.Normal).ProbeSuccessfully();
+        scenario.Engine.Apply(new SeedIsolationConfirmed(fromMs, scenario.Now.WallMs));
+
+        Assert.Equal(expectedMs, GetTotals(scenario.Advance()).UnavailableMs);
     }
 
     [Fact]
-    public void The_clean_shutdown_of_the_last_remote_agent_does_not_isolate_the_seed()
+    public void Nodes_and_checks_that_fail_while_the_seed_may_be_cut_off_share_one_notification()
     {
-        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", from = seed, retries = 0 }", "seed", "a", "b", "c");
-        scenario.SetNodeState("a", AvailabilityDown).SetNodeState("b", AvailabilityDown).ProbeSuccessfully(2).Fail(1).Advance(3_000);
-        scenario.SetNodeState("c", AvailabilityLeft).Fail(5);
+        var alerts = AlertScenario.WithOpsRoute("rules.n { state = down }, rules.c { service = down }, grouping.by = [rule, node]\n")
+            .AddNodes("a", "b");
+        var down = new NodeStanding { State = AvailabilityDown, SinceMs = alerts.Now.WallMs };
+        var check = new ChecksScenario(Shop, "seed").Shop.ToStatusChange(alerts.Now.WallMs);
 
-        Assert.Equal(AvailabilityDown, scenario.Shop.History.State);
-        Assert.Equal(0, GetTotals(scenario).UnobservedMs);
+        alerts.Apply(check with { Status = down, SeedImpairment = SeedCondition.IsolationReason });
+        foreach (var node in alerts.Evaluator.Subjects.Where(subject => !subject.IsCheck).ToList())
+        {
+            alerts.Apply(new NodeStatusChanged(node.Id, null, down) { SeedImpairment = SeedCondition.IsolationReason });
+        }
+
+        var notification = Assert.Single(alerts.Advance(10).Notifications);
+        Assert.Contains($"{SeedCondition.IsolationReason}: 3 alerts", notification.Title, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -145,18 +145,15 @@ public sealed class ChecksEngineTests
     }
 
     [Fact]
-    public void Check_is_unknown_instead_of_down_when_the_seed_is_isolated()
+    public void Overdue_results_make_a_check_unknown_while_the_seed_is_behind_without_excluding_its_agents()
     {
-        var scenario = new ChecksScenario(ShopConfig, "seed", "paris", "oslo").ProbeSuccessfully();
-        scenario.SetNodeState("paris", AvailabilityUnreachable).SetNodeState("oslo", AvailabilityDown);
-        scenario.Probe(_ => "connect timed out").Probe(_ => "connect timed out");
-        Assert.Equal(AvailabilityUnknown, scenario.State);
-        Assert.StartsWith("the seed appears to be isolated: all 2 remote agents", scenario.Shop.Reason, StringComparison.Ordinal);
-        Assert.Empty(scenario.Shop.History.GetOutages(3_600_000, scenario.Now.WallMs));
+        var scenario = new ChecksScenario(ShopConfig, "paris", "oslo").ProbeSuccessfully();
 
-        // A successful probe from the seed proves that its network connection works.
-        scenario.ProbeSuccessfully();
-        Assert.Equal(AvailabilityUp, scenario.State);
+        scenario.SetCondition(new SeedCondition { BacklogMs = 5_000 }).Advance(scenario.Shop.Check.MaxResultAgeMs + 1);
+        Assert.Equal((AvailabilityUnknown, "no data: the seed was overloaded"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal(["oslo", "paris"], scenario.Locations);
+
+        Assert.Equal(AvailabilityUp, scenario.SetCondition(SeedCondition.Normal).ProbeSuccessfully().State);
     }
 
     [Theory]

@@ -105,9 +105,14 @@ internal sealed class ChecksScenario
 
     public ChecksScenario Suspend(long ms)
     {
-        Engine.BeginUpdate(Now);
         Now = new ClockReading(Now.WallMs + ms, Now.MonotonicMs + 1);
-        Engine.BeginUpdate(Now);
+        Engine.Apply(new SeedPaused(Now.WallMs - ms, Now.WallMs), Now);
+        return Advance();
+    }
+
+    public ChecksScenario SetCondition(SeedCondition condition)
+    {
+        Engine.Apply(condition, Now);
         return Advance();
     }
 

@@ -156,7 +156,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
 
             foreach (var sample in _running.Values)
             {
-                _tracker.HandleSample(sample, _now);
+                _tracker.HandleSample(sample, new Fleet.Membership.NullPeerEvidence(), _now);
             }
 
             _tracker.Tick(evidence, _now);

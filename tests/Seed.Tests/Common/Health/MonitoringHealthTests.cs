@@ -84,6 +84,20 @@ public sealed class MonitoringHealthTests
         Assert.Null(_health.GetProblem());
     }
 
+    [Theory]
+    [InlineData(590, false)]
+    [InlineData(610, true)]
+    public void A_seed_that_is_catching_up_has_ten_times_as_long_before_it_gives_up(int seconds, bool hasFailed)
+    {
+        Start();
+        for (var i = 0; i < seconds; i++)
+        {
+            _health.Tick(_wallMs += 1000, isCatchingUp: true);
+        }
+
+        Assert.Equal(hasFailed, _health.Failed.IsCompleted);
+    }
+
     [Fact]
     public void A_stalled_leader_stops_sending_and_ranks_below_its_standby_even_after_it_recovers()
     {

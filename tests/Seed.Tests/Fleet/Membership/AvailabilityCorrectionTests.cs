@@ -157,7 +157,7 @@ public sealed class AvailabilityCorrectionTests
         ShutDown();
         Run(3);
 
-        Assert.Null(_tracker.Corrector.Impairments.Find(StartMs + 30_000));
+        Assert.Empty(_tracker.Corrector.Impairments.Periods);
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public sealed class AvailabilityCorrectionTests
     {
         foreach (var name in _running)
         {
-            _tracker.HandleSample(NodeSampledFactory.Create(name, 1, _now.WallMs, 0), _now);
+            _tracker.HandleSample(NodeSampledFactory.Create(name, 1, _now.WallMs, 0), new NullPeerEvidence(), _now);
         }
     }
 

@@ -51,7 +51,7 @@ public sealed class AvailabilityTrackerTests
     }
 
     private void SendSample(string id, ulong incarnation = 1, long skewMs = 0) =>
-        RecordEffects(_tracker.HandleSample(NodeSampledFactory.Create(id, incarnation, _now.WallMs, skewMs), _now));
+        RecordEffects(_tracker.HandleSample(NodeSampledFactory.Create(id, incarnation, _now.WallMs, skewMs), _evidence, _now));
 
     private void Advance(long ms, Action? onTick = null)
     {
@@ -172,7 +172,7 @@ public sealed class AvailabilityTrackerTests
 
         // Simulate a GC pause on the seed by advancing the clock without a tick.
         _now = new ClockReading(_now.WallMs + 2_000, _now.MonotonicMs + 2_000);
-        Advance(1_000);
+        Advance(10_000);
         Assert.Equal(AvailabilitySuspect, GetState("id-b"));
 
         _evidence = new NullPeerEvidence();
@@ -297,7 +297,7 @@ public sealed class AvailabilityTrackerTests
     [Fact]
     public void A_node_retires_when_a_rebuilt_host_takes_its_name_with_a_new_id()
     {
-        var policy = new RetirementPolicy("seed-1");
+        var policy = new RetirementPolicy(_tracker.Corrector.Impairments);
         Admit(CreateHello("id-b", "b"), AddressB);
         Advance(60_000);
         Assert.Empty(policy.Update(_tracker.State, long.MaxValue, _now.MonotonicMs));

@@ -67,13 +67,14 @@ public sealed class MemberEventTests
     public void Leaving_member_has_left_when_its_link_closes_without_a_goodbye()
     {
         Assert.Equal(AvailabilityLeft, _node.Apply(Leaving, LinkClosed, Removed).Advance(60_000).State);
-        Assert.Equal(AvailabilityUp, _node.Apply(_node.CreateSample()).State);
+        Assert.Equal(AvailabilityUp, _node.Apply(new NodeInput.LinkOpened(), _node.CreateSample()).State);
     }
 
     [Fact]
     public void Agent_that_leaves_to_restart_and_does_not_return_is_unreachable()
     {
         _node.Apply(Leaving, new NodeInput.LinkClosed("peer is restarting", WillReconnect: true));
+        Assert.Equal(AvailabilitySuspect, _node.Advance(9_000).State);
         Assert.Equal(AvailabilityUnreachable, _node.Advance(1_000).State);
     }
 

@@ -26,7 +26,7 @@ internal sealed class MembershipHarness : AkkaTestKit
             Peers = null,
             JournalSubscribers = Startup,
             Problems = Problems,
-            Retirement = new(new InMemoryRetirementService(() => true), _ => null, () => TimeSpan.FromHours(1), () => [], ""),
+            Retirement = new(new InMemoryRetirementService(() => true), _ => null, () => TimeSpan.FromHours(1), () => []),
         };
         var settings = new MembershipSettings("seed-1", 9, () => FailureDetectionTimeouts.Create(overdueMs, 1_000))
         {

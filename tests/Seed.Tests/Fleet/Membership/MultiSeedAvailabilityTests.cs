@@ -40,7 +40,8 @@ public sealed class MultiSeedAvailabilityTests
         Advance(1_000, _seedA, _seedB);
     }
 
-    private void SendSample(AvailabilityTracker seed) => seed.HandleSample(NodeSampledFactory.Create("id-n", 1, _now.WallMs, 0), _now);
+    private void SendSample(AvailabilityTracker seed) =>
+        seed.HandleSample(NodeSampledFactory.Create("id-n", 1, _now.WallMs, 0), new NullPeerEvidence(), _now);
 
     /// <summary>
     /// Advances the clock. On each tick, the agent sends a sample to the given seeds and the seeds exchange their changes.
@@ -154,6 +155,7 @@ public sealed class MultiSeedAvailabilityTests
         Assert.Equal(AvailabilityLeft, GetState(_seedB));
 
         // The agent left only seed "a", and its samples reach seed "b" again.
+        _seedB.HandleLinkOpened(AgentAddress, _now, isAgent: true);
         Advance(600, _seedB);
         Assert.Equal(AvailabilityUp, GetState(_seedB));
     }
@@ -164,7 +166,7 @@ public sealed class MultiSeedAvailabilityTests
         var restarted = CreateHello();
         restarted.Incarnation = 2;
         _seedB.HandleHello(restarted, AgentAddress, _now, out _);
-        _seedB.HandleSample(NodeSampledFactory.Create("id-n", 2, _now.WallMs, 0), _now);
+        _seedB.HandleSample(NodeSampledFactory.Create("id-n", 2, _now.WallMs, 0), new NullPeerEvidence(), _now);
         _seedB.HandleLinkClosed(AgentAddress, "connection closed", _now);
         Advance(500);
         Connect(_seedA);

@@ -151,7 +151,7 @@ public sealed class SheddingMailboxTests() : AkkaTestKit(SheddingMailbox.Default
     {
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
         var problems = new SeedProblemRegistry(clock, NullLogger.Instance);
-        var reporter = Sys.ActorOf(Props.Create<SheddingReporter>(problems));
+        var reporter = Sys.ActorOf(Props.Create<SheddingReporter>(problems, new Func<bool>(() => false)));
         await reporter.Ask<ActorIdentity>(new Identify("subscribed"));
         for (var i = 0; i < 3; i++)
         {

@@ -32,6 +32,7 @@ import { isReporting } from '../lib/states.js';
  * @property {number[]} since
  * @property {number[]} booted
  * @property {number[]} maintenance_until
+ * @property {number[]} stale_since The time of the last sample if the node is up but its values are stale, and 0 otherwise.
  * @property {number[]} cores
  * @property {number[]} memory_bytes
  * @property {number[]} disk_shows_inodes 1 if `disk` is the share of inodes in use, and 0 otherwise.
@@ -53,6 +54,14 @@ const NO_SAMPLE = 255;
 /** @returns {Fleet} */
 export function createFleet() {
   return /** @type {any} */ ({ frame: 0, time: 0, name: [], indexByName: new Map(), cpuHistory: new Map() });
+}
+
+/**
+ * @param {Fleet} fleet
+ * @param {number} index
+ */
+export function hasCurrentValues(fleet, index) {
+  return isReporting(fleet.state[index]) && !fleet.stale_since[index];
 }
 
 /**
@@ -81,7 +90,7 @@ export function applyFrame(fleet, frame) {
         history[second] = bytes.charCodeAt(second);
       }
     } else {
-      const cpu = isReporting(fleet.state[index]) ? fleet.cpu[index] : null;
+      const cpu = hasCurrentValues(fleet, index) ? fleet.cpu[index] : null;
       history.copyWithin(0, elapsed).fill(NO_SAMPLE, HISTORY_SECONDS - elapsed);
       history[HISTORY_SECONDS - 1] = cpu === null ? NO_SAMPLE : cpu * 2;
     }

@@ -3,7 +3,7 @@ import { h, setText } from '../lib/dom.js';
 import { formatPercent } from '../lib/format.js';
 import { SEVERITIES, STATES, getUsageTone, isReporting } from '../lib/states.js';
 import { getPageUrl, getPinnedTime } from '../lib/url.js';
-import { getDiskResource } from './fleet.js';
+import { getDiskResource, hasCurrentValues } from './fleet.js';
 
 const MAX_NAMED_TILES = 300;
 
@@ -49,7 +49,7 @@ export function createNodeMap(container, fleet) {
     }
     const state = fleet.state[index];
     const { label, tone } = STATES[state];
-    const percent = isReporting(state) ? fleet[metric][index] : null;
+    const percent = hasCurrentValues(fleet, index) ? fleet[metric][index] : null;
     const alert = fleet.alert[index]?.status === 'firing' ? fleet.alert[index] : null;
     const isInMaintenance = state === 'up' && fleet.maintenance_until[index] > fleet.time;
     const resource = metric === 'disk' ? getDiskResource(fleet, index) : null;

@@ -1,11 +1,11 @@
 // A row of the node table. Cells are updated in place, so that live updates do not interrupt clicks or reset focus.
 import { h, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatRate } from '../lib/format.js';
-import { SEVERITIES, STATES, formatCurrentReason, getUsageTone, isReporting, renderStatus } from '../lib/states.js';
+import { SEVERITIES, STATES, formatCurrentReason, getUsageTone, renderStatus } from '../lib/states.js';
 import { formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { getLabelTerm } from './filter.js';
-import { getCpuHistory, getDiskResource } from './fleet.js';
+import { getCpuHistory, getDiskResource, hasCurrentValues } from './fleet.js';
 import { createSparkline } from './sparkline.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -102,7 +102,7 @@ export function createNodeRow(name, marked) {
    */
   function update(fleet, index) {
     const state = fleet.state[index];
-    const hasValues = isReporting(state);
+    const hasValues = hasCurrentValues(fleet, index);
     const href = getPageUrl('node', { name });
     if (link.getAttribute('href') !== href) {
       link.href = href;
@@ -122,7 +122,9 @@ export function createNodeRow(name, marked) {
     cpu.element.hidden = memory.element.hidden = disk.element.hidden = !hasValues;
     if (!hasValues) {
       const details = fleet.reason[index] && `: ${formatCurrentReason(fleet.reason[index])}`;
-      reason.title = `${STATES[state].label} since ${formatDateTime(fleet.since[index])}${details}`;
+      reason.title = fleet.stale_since[index]
+        ? `No data since ${formatDateTime(fleet.stale_since[index])}`
+        : `${STATES[state].label} since ${formatDateTime(fleet.since[index])}${details}`;
       setText(reason, reason.title);
       numbers.forEach(cell => setText(cell, ''));
       return;

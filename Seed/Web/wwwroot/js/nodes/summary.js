@@ -1,11 +1,11 @@
 // The heading, the problems and the statistics above the node list.
 import { find, h, renderMessage, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatSize, pluralize } from '../lib/format.js';
-import { SEVERITIES, STATES, isReporting } from '../lib/states.js';
+import { SEVERITIES, STATES } from '../lib/states.js';
 import { formatDateTime } from '../lib/time.js';
 import { getPageUrl, getPinnedTime } from '../lib/url.js';
 import { STATE_PREFIX } from './filter.js';
-import { countStates, getCpuHistory } from './fleet.js';
+import { countStates, getCpuHistory, hasCurrentValues } from './fleet.js';
 import { createSparkline } from './sparkline.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -67,7 +67,7 @@ function renderStat(id, value, unit, details) {
 
 /** @param {Fleet} fleet */
 function renderUsage(fleet) {
-  const reporting = [...fleet.name.keys()].filter(index => isReporting(fleet.state[index]));
+  const reporting = [...fleet.name.keys()].filter(index => hasCurrentValues(fleet, index));
   const getUsage = (/** @type {(number | null)[]} */ values, /** @type {number[]} */ capacities) => {
     const known = reporting.filter(index => values[index] !== null);
     const capacity = known.reduce((sum, index) => sum + capacities[index], 0);

@@ -1,6 +1,6 @@
-namespace ClusterMonitor.Seed.Alerting.Alerts;
+namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Limits work that visits every alert to about 10% of wall-clock time. All times are monotonic.</summary>
+/// <summary>Limits periodic work to about 10% of wall-clock time. All times are monotonic.</summary>
 internal sealed class RefreshThrottle
 {
     private const int IdleFactor = 8;

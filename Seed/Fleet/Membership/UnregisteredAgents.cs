@@ -1,0 +1,35 @@
+namespace ClusterMonitor.Seed.Fleet.Membership;
+
+/// <summary>An agent that has a valid certificate and is not ephemeral.</summary>
+/// <param name="IssuedMs">The time at which the certificate was issued, in Unix milliseconds.</param>
+internal sealed record EnrolledAgent(string NodeId, string Name, long IssuedMs);
+
+/// <summary>
+/// Finds the agents that membership does not know. A restore loses the nodes that joined after the backup, and one that has died since
+/// would otherwise never be missed.
+/// </summary>
+internal static class UnregisteredAgents
+{
+    private const int MaxListedNames = 5;
+
+    /// <summary>Returns the problem, or an empty string if there is none.</summary>
+    /// <param name="startedMs">The time at which membership started. An agent that enrolled later may not have been started yet.</param>
+    public static string Describe(IEnumerable<EnrolledAgent> agents, MembershipState state, long startedMs)
+    {
+        var removedIds = state.RemovedNodes.Select(removal => removal.NodeId).ToHashSet(StringComparer.Ordinal);
+        var names = agents
+            .Where(agent => agent.IssuedMs < startedMs && state.Find(agent.NodeId) is null && !removedIds.Contains(agent.NodeId))
+            .Select(agent => agent.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
+        if (names is [var name])
+        {
+            return $"{name} has a valid certificate but is not a node, for example after a restore; "
+                + $"start its agent, or run `clustermonitor cert revoke {name}`";
+        }
+
+        var others = names.Count > MaxListedNames ? $" and {names.Count - MaxListedNames} more" : "";
+        return names.Count == 0
+            ? ""
+            : $"{string.Join(", ", names.Take(MaxListedNames))}{others} have valid certificates but are not nodes, for example after a "
+                + "restore; start their agents, or revoke them (see `clustermonitor cert list`)";
+    }
+}

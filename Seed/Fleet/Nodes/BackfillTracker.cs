@@ -1,0 +1,60 @@
+namespace ClusterMonitor.Seed.Fleet.Nodes;
+
+/// <summary>Collects the periods that an agent's blocks cover after a loss of contact. They prove that its host kept running.</summary>
+internal sealed class BackfillTracker
+{
+    private const long SampleIntervalMs = 1_000;
+    private const long AverageIntervalMs = 10_000;
+
+    /// <summary>Above this limit, the oldest periods are dropped, so their downtime stays.</summary>
+    private const int MaxPeriods = 100;
+
+    private readonly List<SampledPeriod> _periods = [];
+    private bool _isCollecting;
+
+    public void OnContactLost() => _isCollecting = true;
+
+    /// <param name="liveCount">The number of the block's samples that have also arrived live since contact was lost.</param>
+    /// <returns>The collected periods once the blocks have caught up with the live samples; otherwise, none.</returns>
+    public IReadOnlyList<SampledPeriod> Add(BlockOffered block, int liveCount)
+    {
+        var isLive = liveCount >= block.Samples;
+        if (isLive && !_isCollecting)
+        {
+            return [];
+        }
+
+        _isCollecting = !isLive;
+        var samples = SampleBlock.Open(block.Block.Memory);
+        for (var i = 0; i < samples.Count; i++)
+        {
+            Add(samples.Times[i], isAverage: samples.Flags[i].HasFlag(SampleFlags.Thinned));
+        }
+
+        if (liveCount == 0)
+        {
+            return [];
+        }
+
+        // The last period stays, because the next block continues it.
+        SampledPeriod[] collected = [.. _periods];
+        _periods.RemoveRange(0, _isCollecting ? _periods.Count - 1 : _periods.Count);
+        return collected;
+    }
+
+    /// <summary>An average stands for all samples since the previous one. A gap that is too short to be an outage is ignored.</summary>
+    private void Add(long timeMs, bool isAverage)
+    {
+        if (_periods is [.., var last] && timeMs >= last.FromMs && (isAverage || timeMs - last.ToMs < LinkFailureDetector.MaxIdleMs))
+        {
+            _periods[^1] = last with { ToMs = Math.Max(last.ToMs, timeMs + SampleIntervalMs) };
+            return;
+        }
+
+        _periods.Add(new SampledPeriod(isAverage ? timeMs - AverageIntervalMs : timeMs, timeMs + SampleIntervalMs));
+        if (_periods.Count > MaxPeriods)
+        {
+            _periods.RemoveAt(0);
+        }
+    }
+}
