@@ -13,7 +13,7 @@ internal sealed class WorkQueue(TimeProvider time, int maxWorkers = 0)
     /// <summary>The delay after which another thread is added.</summary>
     private const long AddWorkerAfterMs = 50;
 
-    /// <summary>The actor delay above which input waits. Also the longest interval between two inputs, so that none is starved.</summary>
+    /// <summary>The actor delay above which input waits.</summary>
     private const long BusyAfterMs = 250;
 
     private static readonly TimeSpan WorkerIdleTimeout = TimeSpan.FromSeconds(30);
@@ -39,7 +39,8 @@ internal sealed class WorkQueue(TimeProvider time, int maxWorkers = 0)
     /// <summary>Gets the time since any work was last completed. It grows only if the queue is idle or all threads are blocked.</summary>
     public long SinceProgressMs => NowMs - Volatile.Read(ref _lastCompletedMs);
 
-    private long ActorDelayMs => _actors.TryPeek(out var next) ? NowMs - next.QueuedMs : 0;
+    /// <summary>Gets how long the oldest actor has been waiting.</summary>
+    public long ActorDelayMs => _actors.TryPeek(out var next) ? NowMs - next.QueuedMs : 0;
 
     public void EnqueueActor(IRunnable mailbox)
     {
@@ -81,7 +82,9 @@ internal sealed class WorkQueue(TimeProvider time, int maxWorkers = 0)
         {
             var nowMs = NowMs;
             Volatile.Write(ref _lastCompletedMs, nowMs);
-            var isInputDue = !_inputs.IsEmpty && nowMs - Volatile.Read(ref _lastInputMs) > BusyAfterMs;
+
+            // Input is never starved, but gets only one turn in each round of the actors.
+            var isInputDue = !_inputs.IsEmpty && nowMs - Volatile.Read(ref _lastInputMs) > Math.Max(BusyAfterMs, ActorDelayMs);
             if (!isInputDue && _actors.TryDequeue(out var actor))
             {
                 actor.Mailbox.Run();

@@ -9,7 +9,7 @@ public readonly record struct LinkCloseInfo(string Reason, bool HasLeft)
     /// <summary>The reason for a tunnel that ends without a goodbye. Seeds match this text, so it must not change.</summary>
     public const string TunnelLostReason = "connection through the proxy lost";
 
-    /// <summary>Gets a value indicating whether the peer announced that it will reconnect with a new actor system.</summary>
+    /// <summary>Gets a value indicating whether the peer is expected to reconnect, usually because it announced a restart.</summary>
     public bool IsRestarting { get; init; }
 
     /// <summary>
@@ -79,6 +79,7 @@ internal sealed class Link
     private int _lastChannelId;
     private long _lastReceivedMs;
     private long _lastSentMs;
+    private long _bytesInBeforeTurn;
     private long _roundTripUs;
     private long? _lastRoundTripProbeMs;
     private long _echoPendingSinceMs = NoPendingEcho;
@@ -116,6 +117,9 @@ internal sealed class Link
 
     /// <summary>Gets the last measured round-trip time in microseconds, or 0 if it is unknown. Inbound links are not measured.</summary>
     public long RoundTripUs => Volatile.Read(ref _roundTripUs);
+
+    /// <summary>Gets the milliseconds for which the peer has left an echo request unanswered. One is sent at least every 10 s.</summary>
+    public long ReadDelayMs => Math.Max(0, _owner.NowMs - Volatile.Read(ref _echoPendingSinceMs));
 
     public LinkTraffic Traffic => new(1, FramesIn, _writer.FramesSent, BytesIn, _writer.BytesSent);
 
@@ -157,7 +161,7 @@ internal sealed class Link
     /// <param name="reader">The frame reader, which may already contain buffered frames.</param>
     public async Task RunAsync(FrameReader reader)
     {
-        var end = DescribeLoss("connection closed by peer");
+        LinkCloseInfo? end = null;
         try
         {
             while (true)
@@ -195,6 +199,7 @@ internal sealed class Link
 
                 if (hasTurnEnded && Throttle is not null)
                 {
+                    _bytesInBeforeTurn = BytesIn;
                     Volatile.Write(ref _lastReceivedMs, _owner.NowMs);
                     await Throttle.WaitForTurnAsync().ConfigureAwait(false);
                 }
@@ -213,7 +218,7 @@ internal sealed class Link
         finally
         {
             reader.Dispose();
-            Terminate(end);
+            Terminate(end ?? DescribeLoss("connection closed by peer"));
         }
     }
 
@@ -262,13 +267,7 @@ internal sealed class Link
     }
 
     /// <summary>Requests an echo from the peer with the next heartbeat, unless the peer has yet to answer an earlier request.</summary>
-    /// <returns>The milliseconds for which that earlier request has been unanswered, or 0 if there is none.</returns>
-    public long RequestEcho()
-    {
-        var pendingSinceMs = Volatile.Read(ref _echoPendingSinceMs);
-        _isEchoRequested = pendingSinceMs == NoPendingEcho;
-        return _isEchoRequested ? 0 : _owner.NowMs - pendingSinceMs;
-    }
+    public void RequestEcho() => _isEchoRequested = Volatile.Read(ref _echoPendingSinceMs) == NoPendingEcho;
 
     public void SendHeartbeat()
     {
@@ -341,7 +340,10 @@ internal sealed class Link
         Terminate(DescribeLoss("connection lost: " + reason));
     }
 
-    private LinkCloseInfo DescribeLoss(string reason) => new(_stream.IsTunnel ? LinkCloseInfo.TunnelLostReason : reason, HasLeft: false);
+    private LinkCloseInfo DescribeLoss(string reason) => new(_stream.IsTunnel ? LinkCloseInfo.TunnelLostReason : reason, HasLeft: false)
+    {
+        IsRestarting = Throttle?.MayHaveBlockedPeer(BytesIn - _bytesInBeforeTurn + _stream.UnreadBytes) ?? false,
+    };
 
     private void DispatchFrame(LinkFrame frame)
     {

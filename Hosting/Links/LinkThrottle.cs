@@ -9,7 +9,15 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
     /// <summary>Covers the round trips of an Akka association and of the agent's handshake, which have short timeouts.</summary>
     internal const long ExemptionMs = 10_000;
 
+    /// <summary>Half of the default receive window on Linux.</summary>
+    internal const int FullWindowBytes = 32 << 10;
+
+    /// <summary>An agent closes a link whose window has been full for 7 s, and it takes two checks to notice a full window.</summary>
+    internal const long MaxCheckIntervalMs = 3_000;
+
     private volatile TaskCompletionSource? _turn;
+    private long _lastCheckMs = backlog.Queue.NowMs;
+    private volatile bool _wasCheckLate;
     private volatile int _lastUnreadBytes;
     private long _exemptUntilMs = backlog.Queue.NowMs + ExemptionMs;
 
@@ -19,6 +27,8 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
 
     public Task WaitForTurnAsync()
     {
+        Volatile.Write(ref _lastCheckMs, backlog.Queue.NowMs);
+        _wasCheckLate = false;
         if (!backlog.Queue.IsBusy || backlog.Queue.NowMs < Volatile.Read(ref _exemptUntilMs))
         {
             return Task.CompletedTask;
@@ -41,6 +51,8 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
     /// </summary>
     public void ReleaseIfQuiet(int unreadBytes)
     {
+        var nowMs = backlog.Queue.NowMs;
+        _wasCheckLate |= nowMs - Interlocked.Exchange(ref _lastCheckMs, nowMs) > MaxCheckIntervalMs;
         if (unreadBytes == _lastUnreadBytes)
         {
             Release();
@@ -48,6 +60,11 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
 
         _lastUnreadBytes = unreadBytes;
     }
+
+    /// <summary>Returns whether the seed's own delay may have ended the link, in which case that is no evidence of an outage.</summary>
+    /// <param name="backlogBytes">The amount of data that had built up during the last wait.</param>
+    public bool MayHaveBlockedPeer(long backlogBytes) => backlogBytes >= FullWindowBytes && backlog.Load.IsBehind
+        && (_wasCheckLate || backlog.Queue.NowMs - Volatile.Read(ref _lastCheckMs) > MaxCheckIntervalMs);
 
     private void Release()
     {

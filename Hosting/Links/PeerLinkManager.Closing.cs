@@ -21,8 +21,8 @@ public sealed partial class PeerLinkManager
         return idleMs;
     }
 
-    /// <summary>Returns how long a seed has left this host's data unread, in milliseconds. The first call starts the measurement.</summary>
-    public long ProbeReadDelay(Address seed) => Find(seed)?.RequestEcho() ?? 0;
+    /// <summary>Returns a lower bound of the milliseconds for which a seed has left this host's data unread.</summary>
+    public long GetReadDelayMs(Address seed) => Find(seed)?.ReadDelayMs ?? 0;
 
     /// <summary>
     /// Stops listening and closes all links except those to other seeds. Called when this seed shuts down while other seeds keep running.

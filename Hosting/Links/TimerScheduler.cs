@@ -37,8 +37,20 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         Schedule(() => receiver.Tell(message, sender), delay, null, cancelable);
 
     protected override void InternalScheduleTellRepeatedly(
-        TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(() => receiver.Tell(message, sender), initialDelay, interval, cancelable);
+        TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable)
+    {
+        TimeSpan? lastSent = null;
+        Schedule(Tell, initialDelay, interval, cancelable);
+
+        void Tell()
+        {
+            if (lastSent is null || !IsStillQueued(receiver, MonotonicClock - lastSent.Value))
+            {
+                lastSent = MonotonicClock;
+                receiver.Tell(message, sender);
+            }
+        }
+    }
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
         Schedule(action, delay, null, cancelable);
@@ -52,6 +64,11 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
     protected override void InternalScheduleRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         Schedule(action.Run, initialDelay, interval, cancelable);
+
+    /// <summary>If ticks piled up on an overloaded seed, each round of its actors would take longer than the previous one.</summary>
+    private static bool IsStillQueued(ICanTell receiver, TimeSpan messageAge) =>
+        receiver is ActorRefWithCell { Underlying: { HasMessages: true } cell }
+        && LinkFailureDetector.FindLinks(cell.System)?.Backlog.Queue.ActorDelayMs > messageAge.TotalMilliseconds;
 
     private void Schedule(Action action, TimeSpan delay, TimeSpan? interval, ICancelable? cancelable) => TimerThread.Schedule(
         new TimerEntry(() => Run(action), interval, () => _disposed || cancelable?.IsCancellationRequested == true),

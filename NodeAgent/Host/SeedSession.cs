@@ -111,7 +111,7 @@ internal sealed class SeedSession
                 DialedAddress = _connector.LastAddress,
                 HasPeerSeeds = _connector.HasPeerSeeds,
                 PingSeed = () => PeerLinkManager.Get(system).ProbeIfIdle(seed),
-                ProbeReadDelay = () => PeerLinkManager.Get(system).ProbeReadDelay(seed),
+                GetReadDelayMs = () => PeerLinkManager.Get(system).GetReadDelayMs(seed),
                 OnRedirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),
                 JoinCluster = () => cluster.JoinSeedNodes([seed]),
                 GetRoundTripUs = () => PeerLinkManager.Get(system).RoundTripTimes.FirstOrDefault().Microseconds,

@@ -15,6 +15,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     /// <summary>A seed that keeps up answers an echo request within this time, even on a slow network.</summary>
     private const long MaxReadDelayMs = 1_000;
 
+    /// <summary>A seed that is further behind drops live samples anyway, and they would fill its receive window.</summary>
+    private const long MaxLiveSampleDelayMs = 10_000;
+
     private readonly AgentState _state;
     private readonly UplinkSession _session;
     private readonly OutboxCursor _outboxCursor;
@@ -362,8 +365,12 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             SendHello(); // Send the updated host info.
         }
 
-        _schemaAnnouncer.AnnounceLive(sample.Schema);
-        _seed.Tell(EncodeLiveSample(sample), Self);
+        if (_settings.GetReadDelayMs() <= MaxLiveSampleDelayMs)
+        {
+            _schemaAnnouncer.AnnounceLive(sample.Schema);
+            _seed.Tell(EncodeLiveSample(sample), Self);
+        }
+
         foreach (var checkResults in _checkResultSender.GetNextBatches())
         {
             _seed.Tell(checkResults, Self);
@@ -379,8 +386,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         var elapsed = _time.GetElapsedTime(_lastAckTimestamp);
         if (elapsed > _settings.AckTimeout / 2
-            && _settings.ProbeReadDelay() > MaxReadDelayMs
-            && _settings.PingSeed() < _settings.BusySeedTimeout.TotalMilliseconds)
+            && _settings.PingSeed() < _settings.BusySeedTimeout.TotalMilliseconds
+            && _settings.GetReadDelayMs() > MaxReadDelayMs)
         {
             // The seed is alive but has not read the block yet. A new handshake would only add to its backlog.
             _lastAckTimestamp = _time.GetTimestamp();

@@ -20,8 +20,8 @@ internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, strin
     /// </summary>
     public Func<long?> PingSeed { get; init; } = () => null;
 
-    /// <summary>Returns the milliseconds for which the seed has not read the link. The first call starts the measurement.</summary>
-    public Func<long> ProbeReadDelay { get; init; } = () => 0;
+    /// <summary>Returns the milliseconds for which the seed has left a request for a heartbeat unanswered.</summary>
+    public Func<long> GetReadDelayMs { get; init; } = () => 0;
 
     /// <summary>Whether a previous connection reported other seeds that share the same database.</summary>
     public bool HasPeerSeeds { get; init; }

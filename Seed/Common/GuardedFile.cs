@@ -24,11 +24,11 @@ internal static class GuardedFile
     /// <summary>A path stays stuck for two more polls, so that a file whose read timed out is always read again.</summary>
     private static readonly TimeSpan RecoveryDelay = TimeSpan.FromSeconds(3);
 
-    /// <summary>Differs from the stamp of any file, so that both the start and the end of a hang count as a change.</summary>
-    private static readonly FileStamp UnknownStamp = new(-1, -1);
-
     private static readonly ConcurrentDictionary<string, Task> StuckCalls = new(StringComparer.Ordinal);
     private static readonly ConcurrentBag<BlockingCollection<Action>> IdleThreads = [];
+
+    /// <summary>Differs from the stamp of any file, so that both the start and the end of a hang count as a change.</summary>
+    public static FileStamp UnknownStamp { get; } = new(-1, -1);
 
     public static FileStamp GetStamp(string path) => TryRun(path, () => FileStamp.FromPath(path), out var stamp) ? stamp : UnknownStamp;
 

@@ -11,8 +11,7 @@ internal static class DatabaseErrors
     public const string DiskFullMessage = "the database disk is full; writes will resume automatically when space is available";
     public const string OutOfMemoryMessage = "the seed is out of memory; raise its memory limit";
     public const string ConcurrentWriterMessage = "another seed is writing to the same database";
-
-    private const string TimeoutMessage = "the database did not respond in time";
+    public const string TimeoutMessage = "the database did not respond in time";
 
     public static string Describe(Exception e) => FindCause(e) switch
     {

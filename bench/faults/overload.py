@@ -86,6 +86,12 @@ class Seed:
 
     def start(self) -> None:
         environment = [f"MONITOR_SEED_WEB_PORT={self.web_port}", f"MONITOR_SEED_STORE={self.store}", "MONITOR_SEED_MESH=off"]
+        if TOPOLOGY == "tunnel":
+            certificate, key = self.data / "web.pem", self.data / "web.key"
+            create = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=seed"]
+            subprocess.run([*create, "-out", certificate, "-keyout", key], check=True, capture_output=True)
+            environment += [f"MONITOR_SEED_WEB_CERTIFICATE={certificate}", f"MONITOR_SEED_WEB_KEY={key}"]
+
         self.process = self.cluster.start(
             *SEED_ENVIRONMENT, *environment, program("Seed"), "--headless", "--no-agent", *self.options,
             prefix=self.group.prefix, log=f"{self.name}.log")
@@ -98,6 +104,7 @@ class Scenario:
         self.violations: list[str] = []
         self.victim_count = 0
         self.seeds = [Seed(cluster, name, groups[name], store, self.mailbox.address) for name in groups if name != "agents"]
+        cluster.prefix = self.agent_group.prefix
         cluster.data, cluster.port = str(self.seeds[0].data), self.seeds[0].port
         for seed in self.seeds:
             if seed is not self.seeds[0]:
@@ -115,10 +122,10 @@ class Scenario:
 
     def start_agents(self, prefix: str, count: int, *options: str) -> subprocess.Popen[bytes]:
         first = self.seeds[0]
-        address = f"http://{self.cluster.host}:{first.web_port}" if TOPOLOGY == "tunnel" else f"{self.cluster.host}:{first.port}"
+        address = f"https://{self.cluster.host}:{first.web_port}" if TOPOLOGY == "tunnel" else f"{self.cluster.host}:{first.port}"
         process: subprocess.Popen[bytes] = self.cluster.start(
-            option("--agents", "") or program("Load"), "--seed", address, "--data", self.cluster.data, "--nodes", str(count),
-            "--prefix", prefix, *options, prefix=self.agent_group.prefix, log=f"{prefix}.log")
+            "env", f"MONITOR_AGENT_SEEDS={address}", option("--agents", "") or program("Load"), "--data", self.cluster.data,
+            "--nodes", str(count), "--prefix", prefix, *options, prefix=self.agent_group.prefix, log=f"{prefix}.log")
         return process
 
     def start_victim(self, name: str) -> subprocess.Popen[bytes]:
@@ -268,6 +275,10 @@ def main() -> int:
     with create_groups() as groups, Cluster() as cluster:
         postgres = Postgres(os.path.join(cluster.dir, "postgres")) if TOPOLOGY == "shared" else None
         try:
+            if postgres:
+                postmaster = Path(postgres.folder, "data", "postmaster.pid").read_text().split()[0]
+                (groups["agents"].path / "cgroup.procs").write_text(postmaster)
+
             scenario = Scenario(cluster, groups, postgres.address if postgres else "")
             scenario.measure_need()
             for phase in PHASES:

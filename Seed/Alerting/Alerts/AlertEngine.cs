@@ -172,7 +172,8 @@ internal sealed class AlertEngine
     }
 
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
-    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, IReadOnlyList<SeedProblem>? problems = null)
+    public void RecordSeedMetrics(
+        double diskUsed, ClockReading now, bool? isDatabaseUp = true, IReadOnlyList<SeedProblem>? problems = null)
     {
         var lagMs = Math.Max(_lag.TakeLagMs(), Evaluator.SeedCondition.BacklogMs);
         Evaluator.EvaluateSeedSample(

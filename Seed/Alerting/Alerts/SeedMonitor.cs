@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
@@ -18,9 +19,14 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
 
     private long _outageEndMs = long.MinValue;
     private bool _hadJournalError;
+    private bool _hasDatabaseTimedOut;
     private bool _isDatabaseUp = !dependencies.WasJournalFailing;
 
-    public void Apply(JournalStatusChanged status) => _isDatabaseUp = !status.IsFailing;
+    public void Apply(JournalStatusChanged status)
+    {
+        _isDatabaseUp = !status.IsFailing;
+        _hasDatabaseTimedOut = status.Error == DatabaseErrors.TimeoutMessage;
+    }
 
     /// <summary>Updates the problems that have to be polled. Followers do so too, because they display them.</summary>
     public void PollProblems(ClockReading now)
@@ -57,7 +63,9 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
             ];
         }
 
-        engine.RecordSeedMetrics(dependencies.GetDiskUsage(), now, _isDatabaseUp, problems);
+        // On a seed that is behind, a timeout is no evidence that the database has failed.
+        var isUnknown = _hasDatabaseTimedOut && engine.Evaluator.SeedCondition.IsBehind;
+        engine.RecordSeedMetrics(dependencies.GetDiskUsage(), now, isUnknown ? null : _isDatabaseUp, problems);
     }
 
     /// <param name="error">The error of the alert journal, or null if it is writable.</param>

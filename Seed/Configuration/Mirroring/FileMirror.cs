@@ -53,7 +53,7 @@ internal sealed class FileMirror(
     {
         // Editors may truncate or rename a file before writing it, so wait until two consecutive polls see the same state.
         var stamps = GetStamps();
-        var isStable = _lastStamps?.SequenceEqual(stamps) ?? true;
+        var isStable = (_lastStamps?.SequenceEqual(stamps) ?? true) && !stamps.Contains(GuardedFile.UnknownStamp);
         _lastStamps = stamps;
         var snapshot = store.Current;
         var entry = snapshot.Find(Kind, file.Name);
@@ -192,7 +192,7 @@ internal sealed class FileMirror(
         }
     }
 
-    private List<FileStamp> GetStamps() => [.. _paths.Select(FileStamp.FromPath)];
+    private List<FileStamp> GetStamps() => [.. _paths.Select(GuardedFile.GetStamp)];
 
     private string? GetSecretError(Secret secret)
     {

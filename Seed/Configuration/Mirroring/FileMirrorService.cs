@@ -12,6 +12,8 @@ internal sealed class FileMirrorService(
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+
     private string _loggedProblems = "";
 
     /// <summary>Polls once. Also called before monitoring starts, so that a seed that was offline does not load outdated files.</summary>
@@ -30,6 +32,13 @@ internal sealed class FileMirrorService(
 
         var problems = seed.HasPeers ? mirrors.SelectMany(m => m.GetProblems()) : mirrors.Select(m => m.ValidationError).OfType<string>();
         ReportProblems(seed, string.Join("; ", problems));
+    }
+
+    /// <summary>A poll that is stuck on a hung mount must not prevent the shutdown.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(StopTimeout, time);
+        await base.StopAsync(timeout.Token).ConfigureAwait(false);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -105,7 +105,7 @@ internal static class AvailabilityEvaluator
         {
             return elapsedMs < timing.ReturnGraceMs
                 ? (AvailabilityUnknown, node.EvaluatedReason)
-                : (AvailabilityDown, "not seen since the seed started");
+                : (AvailabilityDown, "not seen since monitoring resumed");
         }
 
         return elapsedMs < FailureDetectionTimeouts.FailoverGraceMs

@@ -22,14 +22,14 @@ internal static class UnregisteredAgents
             .Select(agent => agent.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
         if (names is [var name])
         {
-            return $"{name} has a valid certificate but is not a node, for example after a restore; "
+            return $"{name} has a valid certificate but is not a node, because it has never connected or a restore lost it; "
                 + $"start its agent, or run `clustermonitor cert revoke {name}`";
         }
 
         var others = names.Count > MaxListedNames ? $" and {names.Count - MaxListedNames} more" : "";
         return names.Count == 0
             ? ""
-            : $"{string.Join(", ", names.Take(MaxListedNames))}{others} have valid certificates but are not nodes, for example after a "
-                + "restore; start their agents, or revoke them (see `clustermonitor cert list`)";
+            : $"{string.Join(", ", names.Take(MaxListedNames))}{others} have valid certificates but are not nodes, because they have "
+                + "never connected or a restore lost them; start their agents, or revoke them (see `clustermonitor cert list`)";
     }
 }

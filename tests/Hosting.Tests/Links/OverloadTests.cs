@@ -125,6 +125,22 @@ public sealed class OverloadTests : IDisposable
     }
 
     [Fact]
+    public async Task A_closed_link_is_excused_only_if_its_window_was_left_full()
+    {
+        var throttle = new LinkThrottle(_backlog);
+        await FallBehindAsync(LinkThrottle.ExemptionMs);
+        _ = throttle.WaitForTurnAsync();
+        _clock.Advance(LinkThrottle.MaxCheckIntervalMs);
+        throttle.ReleaseIfQuiet(100);
+        Assert.False(throttle.MayHaveBlockedPeer(LinkThrottle.FullWindowBytes));
+
+        _clock.Advance(LinkThrottle.MaxCheckIntervalMs + 1);
+        throttle.ReleaseIfQuiet(200);
+        Assert.True(throttle.MayHaveBlockedPeer(LinkThrottle.FullWindowBytes));
+        Assert.False(throttle.MayHaveBlockedPeer(LinkThrottle.FullWindowBytes - 1));
+    }
+
+    [Fact]
     public async Task Live_samples_are_dropped_in_gaps_with_a_full_sample_between_them()
     {
         var thinner = new MessageThinner(_backlog, jitter: 0);

@@ -378,7 +378,7 @@ public sealed class UplinkActorTests : AkkaTestKit
     public void Waits_for_an_acknowledgment_while_a_live_seed_has_not_read_the_block(long silentMs, bool expectLost)
     {
         var state = CreateStateWithSamples(10);
-        var uplink = StartUplink(state, s => s with { ProbeReadDelay = () => 5_000, PingSeed = () => silentMs });
+        var uplink = StartUplink(state, s => s with { GetReadDelayMs = () => 5_000, PingSeed = () => silentMs });
         _registry.ExpectMsg<NodeHello>();
         Accept(uplink);
         AdvanceTime(TimeSpan.Zero);
@@ -386,6 +386,26 @@ public sealed class UplinkActorTests : AkkaTestKit
         uplink.Tell(state.LatestSample!);
         AdvanceTime(TimeSpan.Zero);
         Assert.Equal(expectLost, _reports.Contains(UplinkReport.ConnectionLost));
+    }
+
+    [Fact]
+    public void Pauses_live_samples_while_the_seed_is_far_behind()
+    {
+        long[] readDelayMs = [0];
+        var uplink = StartUplink(Samples.CreateAgentState(), s => s with { GetReadDelayMs = () => Volatile.Read(ref readDelayMs[0]) });
+        _registry.ExpectMsg<NodeHello>();
+        Accept(uplink);
+        var schema = Samples.CreateSchema(3, "new");
+        var (skipped, sent) = (Samples.CreateSample(1, 1, 2, 3), Samples.CreateSample(2, 1, 2, 3));
+
+        Volatile.Write(ref readDelayMs[0], 11_000);
+        uplink.Tell(new CollectedSample(schema, skipped));
+        AdvanceTime(TimeSpan.Zero);
+        Volatile.Write(ref readDelayMs[0], 0);
+        uplink.Tell(new CollectedSample(schema, sent));
+
+        _aggregate.ExpectMsg<SchemaAnnounced>();
+        Assert.Equal(sent.TimeMs, _aggregate.ExpectMsg<LiveSample>().TimeMs);
     }
 
     [Theory]

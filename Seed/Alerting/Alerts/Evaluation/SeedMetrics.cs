@@ -33,12 +33,12 @@ internal static class SeedMetrics
     }
 
     /// <param name="diskUsage">The used fraction of the disk, from 0 to 1, or NaN if unknown.</param>
-    public static Sample CreateSeedSample(long timeMs, double diskUsage, long lagMs, bool isDatabaseUp) => new(
+    public static Sample CreateSeedSample(long timeMs, double diskUsage, long lagMs, bool? isDatabaseUp) => new(
         timeMs,
         [
             double.IsNaN(diskUsage) ? MetricValue.Missing : (long)Math.Round(diskUsage * 10_000),
             lagMs,
-            isDatabaseUp ? 1 : 0,
+            isDatabaseUp is { } isUp ? (isUp ? 1 : 0) : MetricValue.Missing,
         ],
         []);
 }

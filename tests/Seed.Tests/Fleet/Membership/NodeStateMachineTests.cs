@@ -245,7 +245,7 @@ public sealed class NodeStateMachineTests
         Assert.Equal(AvailabilityUnknown, node.State);
         node.Advance(400);
         Assert.Equal(AvailabilityDown, node.State);
-        Assert.Equal("not seen since the seed started", node.LastChange.Reason);
+        Assert.Equal("not seen since monitoring resumed", node.LastChange.Reason);
         node.Advance(60_000);
         Assert.Equal(AvailabilityDown, node.State);
     }
