@@ -6,7 +6,8 @@ usage: sudo bench/faults/overload.py [--nodes 200] [--seconds 600] [--topology s
 
 A number is a percentage of the CPU time that the seed used at the start. In such a phase, one agent is killed and one is suspended. In
 "restart" and "freeze", the seed has 200% and is killed or suspended for 20 s. --agents is the Load program of another release. --quick runs
-a short phase at 50%. The exit code is 1 if a running node has an outage, a sample is lost, a seed exits, or a goal is missed.
+a short phase at 30% without time limits. The exit code is 1 if a running node has an outage, a sample is lost, a seed exits, or a goal
+is missed.
 """
 import contextlib
 import json
@@ -28,9 +29,9 @@ from truth import METRIC, Truth, history
 
 IS_QUICK = "--quick" in sys.argv
 NODES: int = option("--nodes", 100 if IS_QUICK else 200)
-SECONDS: int = option("--seconds", 50 if IS_QUICK else 600)
+SECONDS: int = option("--seconds", 30 if IS_QUICK else 600)
 TOPOLOGY: str = option("--topology", "single")
-PHASES: list[str] = option("--phases", "50" if IS_QUICK else "100,75,50,20,restart,freeze").split(",")
+PHASES: list[str] = option("--phases", "30" if IS_QUICK else "100,75,50,20,restart,freeze").split(",")
 
 # The JIT compiler needs about a minute to optimize the busiest code.
 WARM_UP_SECONDS = 25 if IS_QUICK else 60
@@ -169,7 +170,7 @@ class Scenario:
         until("all nodes to be up", lambda: self.count_up("load") == NODES, 600, 10)
         self.limit(None)
         seconds = max((at for at, _ in self.get_event_times("load", ("up",), since)), default=0.0)
-        self.expect(seconds <= max_seconds, f"{phase}: the nodes were up after {seconds:.0f} s")
+        self.expect(IS_QUICK or seconds <= max_seconds, f"{phase}: the nodes were up after {seconds:.0f} s")
         return round(seconds, 1)
 
     def starve(self, percent: int) -> None:
@@ -178,7 +179,7 @@ class Scenario:
         victims = {killed: self.start_victim(killed), hung: self.start_victim(hung)}
         self.mailbox.got.clear()
         self.limit(percent if percent < 100 else None)
-        seconds = SECONDS if MIN_DETECTION_PERCENT <= percent < 100 else 180 if percent < 100 else 30
+        seconds = SECONDS if IS_QUICK or MIN_DETECTION_PERCENT <= percent < 100 else 300 if percent < 100 else 60
         end = time.time() + seconds
         time.sleep(seconds / 2)
 
@@ -186,7 +187,7 @@ class Scenario:
         victims[hung].send_signal(signal.SIGSTOP)
         stopped = time.time()
         notified: dict[str, float] = {}
-        while time.time() < end or (len(notified) < len(victims) and time.time() < stopped + MAX_NOTIFICATION_SECONDS):
+        while time.time() < end:
             time.sleep(0.2)
             for name in victims.keys() - notified.keys():
                 if self.find_titles(name):
@@ -196,9 +197,12 @@ class Scenario:
         titles = [notification["title"] for notification in self.mailbox.got]
         self.limit(None)
         recovered = self.wait_until_up(phase, time.time(), MAX_RECOVERY_SECONDS)
+        until("the notifications", lambda: all(self.find_titles(name) for name in victims), 120, 0.5)
         victims[hung].kill()
         detected = {name: round(at, 1) for name in victims for at, _ in self.get_event_times(name, ("unreachable",), stopped)[:1]}
-        if percent >= MIN_DETECTION_PERCENT:
+        if IS_QUICK:
+            self.expect("The seed is behind" in Path(self.cluster.dir, "a.log").read_text(), f"{phase}: the seed never fell behind")
+        elif percent >= MIN_DETECTION_PERCENT:
             late = [name for name in victims if notified.get(name, float("inf")) > MAX_NOTIFICATION_SECONDS]
             self.expect(not late, f"{phase}: no notification in time for {late}")
         else:
