@@ -12,6 +12,7 @@ is missed.
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -114,6 +115,7 @@ class Scenario:
             seed.start()
             until("the seed to answer", cluster.status, 60, 0.5)
 
+        self.agent_options = self.create_fleet() if TOPOLOGY == "tunnel" else ["--data", cluster.data]
         samples = Path(cluster.dir, "samples")
         samples.touch()
         self.load = self.start_agents("load", NODES, "--samples", str(samples))
@@ -121,11 +123,17 @@ class Scenario:
         until("all nodes to be up", lambda: self.count_up("load") == NODES, 240, 2)
         self.started = time.time()
 
+    def create_fleet(self) -> list[str]:
+        """Returns the options with which agents enroll. The certificate for the seed's own host is not valid in a tunnel."""
+        command = [program("Seed"), "--unified-cli", "node", "add", "--fleet", "--data", self.cluster.data]
+        token = re.findall(r"cm1\.\S+", subprocess.check_output(command, text=True))[0]
+        return ["--data", os.path.join(self.cluster.dir, "hosts"), "--token", token]
+
     def start_agents(self, prefix: str, count: int, *options: str) -> subprocess.Popen[bytes]:
         first = self.seeds[0]
         address = f"https://{self.cluster.host}:{first.web_port}" if TOPOLOGY == "tunnel" else f"{self.cluster.host}:{first.port}"
         process: subprocess.Popen[bytes] = self.cluster.start(
-            "env", f"MONITOR_AGENT_SEEDS={address}", option("--agents", "") or program("Load"), "--data", self.cluster.data,
+            "env", f"MONITOR_AGENT_SEEDS={address}", option("--agents", "") or program("Load"), *self.agent_options,
             "--nodes", str(count), "--prefix", prefix, *options, prefix=self.agent_group.prefix, log=f"{prefix}.log")
         return process
 

@@ -82,13 +82,20 @@ public sealed class ConnectionFaultTests : TrustTestBase
         await Seed.SendHelloAsync(agent, "web-1", "id-1");
 
         var clients = Enumerable.Range(0, 300).Select(RunUnauthenticatedClientAsync).ToList();
-        await Seed.SendHelloAsync(agent, "web-1", "id-1");
+        await RepeatHelloAsync();
         await Task.WhenAll(clients).WaitAsync(Timeout);
-        await Seed.SendHelloAsync(agent, "web-1", "id-1");
+        await RepeatHelloAsync();
         Assert.Empty(disconnects);
         var lateAgent = await Seed.JoinAndStartPeerAsync("web-2", "id-2", PeerRoles.Agent);
         await Seed.SendHelloAsync(lateAgent, "web-2", "id-2");
         await Seed.WaitForLogAsync("too many");
+
+        // The flood can put the seed behind, and it then drops a repeated hello unless a sample precedes it.
+        Task RepeatHelloAsync()
+        {
+            agent.ActorSelection(Seed.GetActorPath("nodes/id-1")).Tell(new LiveSample { NodeId = "id-1", TimeMs = 1 }, ActorRefs.NoSender);
+            return Seed.SendHelloAsync(agent, "web-1", "id-1");
+        }
     }
 
     /// <summary>Completes when the seed closes the connection.</summary>
