@@ -56,6 +56,7 @@ public sealed class AvailabilityTests
             if (recorded.RemoveAll(r => Math.Abs(r.FromMs - fromMs) <= ToleranceMs && Math.Abs(r.ToMs - toMs) <= ToleranceMs) != 1)
             {
                 yield return $"{scenario}: {name} was down from {fromMs} to {toMs}";
+                yield return string.Join('\n', timeline.Spans.Where(s => s.ToMs > fromMs && s.FromMs < toMs));
             }
         }
 

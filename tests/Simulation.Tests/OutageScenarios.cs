@@ -186,7 +186,12 @@ internal sealed class OutageScenarios(Fleet fleet)
         WaitAWhile();
         fleet.Kill(AllAgents[0]);
         fleet.GetProcess(AllAgents[1]).Pause();
-        Record(AllAgents[..2], WaitAWhile);
+        Record([AllAgents[0]], () =>
+        {
+            // The backlog is simulated as latency, so the last heartbeats of the hung agent are still on their way.
+            fleet.Run(TimeSpan.FromMilliseconds(BacklogMs));
+            Record([AllAgents[1]], WaitAWhile);
+        });
         SetSeedLoad(default);
         fleet.Start(AllAgents[0]);
         fleet.GetProcess(AllAgents[1]).Resume();

@@ -32,11 +32,14 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
     public void OnStateChanged(NodeRecord node, StateChanged change, ClockReading now, MembershipEffects effects)
     {
         node.SeedImpairment = Impairments.Describe(node, now.WallMs);
-        if (change.From == AvailabilityUp)
+
+        // An agent often reconnects once more before it sends its backlog, which makes it suspect for a moment.
+        if (change is { From: AvailabilityUp or AvailabilitySuspect, To: not (AvailabilityUp or AvailabilitySuspect) })
         {
             node.LastArrivalBeforeLoss = node.LastArrival == default ? null : node.LastArrival;
         }
-        else if (change is { From: AvailabilitySuspect, To: AvailabilityUnreachable } && !node.IsDevice)
+
+        if (change is { From: AvailabilitySuspect, To: AvailabilityUnreachable } && !node.IsDevice)
         {
             BackdateLateDetection(node, change, now, effects);
         }

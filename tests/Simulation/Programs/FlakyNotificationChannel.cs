@@ -28,14 +28,17 @@ internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : ICh
         {
             if (outcome != AttemptOutcome.Refused && !IsLost(notification))
             {
-                var alert = notification.Alerts.Single();
-                fleet.Trace.Add(new NotificationDelivered(
-                    fleet.Time.Elapsed,
-                    alert.Node,
-                    notification.Key,
-                    alert.Id,
-                    notification.Kind == NotificationKind.Resolved,
-                    outcome != AttemptOutcome.Unanswered));
+                // Failures that the seed may have caused share one notification.
+                foreach (var alert in notification.Alerts)
+                {
+                    fleet.Trace.Add(new NotificationDelivered(
+                        fleet.Time.Elapsed,
+                        alert.Node,
+                        notification.Key,
+                        alert.Id,
+                        notification.Kind == NotificationKind.Resolved,
+                        outcome != AttemptOutcome.Unanswered));
+                }
             }
 
             completion.SetResult(outcome is AttemptOutcome.Refused or AttemptOutcome.Unanswered

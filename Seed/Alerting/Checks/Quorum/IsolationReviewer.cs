@@ -62,7 +62,8 @@ internal sealed class IsolationReviewer(string localNodeName)
 
     public void Confirm(SeedIsolationConfirmed confirmed)
     {
-        foreach (var isolation in _isolations.Where(candidate => candidate.FromMs <= confirmed.ToMs && candidate.ToMs >= confirmed.FromMs))
+        // Agents that reconnect together after an outage look like a second, brief isolation, which says nothing about the first.
+        foreach (var isolation in _isolations.Where(other => other.FromMs >= confirmed.FromMs && other.FromMs <= confirmed.ToMs))
         {
             isolation.IsConfirmed = true;
         }
