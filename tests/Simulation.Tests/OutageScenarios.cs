@@ -79,20 +79,32 @@ internal sealed class OutageScenarios(Fleet fleet)
     private void AllHostsArePaused()
     {
         var start = fleet.Time.Elapsed;
-        Freeze(() => Array.ForEach(AllAgents, host => fleet.GetProcess(host).SuspendedTime += fleet.Time.Elapsed - start));
+        Freeze(() =>
+        {
+            foreach (var host in AllAgents)
+            {
+                fleet.GetProcess(host).SuspendedTime += fleet.Time.Elapsed - start;
+            }
+        });
     }
 
     /// <summary>The wall clocks stop too, so the samples have no gap until the clocks are set.</summary>
     private void AllHostsArePausedWithTheirClocks()
     {
         var start = fleet.Time.Elapsed;
-        Freeze(() => Array.ForEach(AllAgents, host =>
+        Freeze(() =>
         {
-            fleet.GetProcess(host).SuspendedTime += fleet.Time.Elapsed - start;
-            fleet.GetWallClock(host).Offset -= fleet.Time.Elapsed - start;
-        }));
+            foreach (var host in AllAgents)
+            {
+                fleet.GetProcess(host).SuspendedTime += fleet.Time.Elapsed - start;
+                fleet.GetWallClock(host).Offset -= fleet.Time.Elapsed - start;
+            }
+        });
         Wait(40, 60);
-        Array.ForEach(AllAgents, host => fleet.GetWallClock(host).Offset = TimeSpan.Zero);
+        foreach (var host in AllAgents)
+        {
+            fleet.GetWallClock(host).Offset = TimeSpan.Zero;
+        }
     }
 
     private void RackIsCutOff() => Record(AllAgents[1..], () => WithoutNetwork(AllAgents[1..], WaitAWhile));
@@ -214,7 +226,10 @@ internal sealed class OutageScenarios(Fleet fleet)
     private void SetSeedLoad(SeedLoad load)
     {
         fleet.SeedLoad = load;
-        Array.ForEach(AllAgents, host => fleet.Network.SetExtraLatency(host, Fleet.SeedHost, load.DelayMs));
+        foreach (var host in AllAgents)
+        {
+            fleet.Network.SetExtraLatency(host, Fleet.SeedHost, load.DelayMs);
+        }
     }
 
     private void SiteLosesPowerWithItsHosts() => WithoutSite(AllHostsLosePower);

@@ -181,9 +181,12 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
         lock (_lock)
         {
             _now += TickInterval;
-            foreach (var activity in isCatchingUp ? _lastProgress.Keys.ToList() : [])
+            if (isCatchingUp)
             {
-                _lastProgress[activity] += TickInterval - (TickInterval / OverloadFactor);
+                foreach (var activity in _lastProgress.Keys.ToList())
+                {
+                    _lastProgress[activity] += TickInterval - (TickInterval / OverloadFactor);
+                }
             }
 
             if (_loading.Count == 0)
