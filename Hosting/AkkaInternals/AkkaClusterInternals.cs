@@ -16,6 +16,9 @@ public static class AkkaClusterInternals
         cluster.System.ActorSelection("/system/cluster/core/daemon").Tell(initJoin, agent);
     }
 
+    /// <summary>Returns whether a message is the periodic trigger of the cluster's gossip.</summary>
+    internal static bool IsGossipTick(object message) => message.GetType().FullName == "Akka.Cluster.InternalClusterAction+GossipTick";
+
     /// <summary>Quarantines a downed member. The member must start a new actor system to reconnect.</summary>
     public static void Quarantine(ActorSystem system, UniqueAddress member)
     {

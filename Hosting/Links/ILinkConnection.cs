@@ -9,7 +9,7 @@ internal interface ILinkConnection : IDisposable
     IPAddress? RemoteAddress { get; }
 
     /// <summary>Gets the number of received bytes that are waiting to be read, or 0 if unknown.</summary>
-    int UnreadBytes => 0;
+    int UnreadBytes { get; }
 
     /// <summary>Connects to a seed directly or through a tunnel, depending on the address.</summary>
     static async Task<ILinkConnection> OpenAsync(HostPort seed, CancellationToken cancellationToken) => seed.IsTunnel

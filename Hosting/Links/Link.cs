@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>Describes why a link ended.</summary>
@@ -57,19 +55,14 @@ internal sealed class Link
     /// </summary>
     public const int MaxChannels = 16_384;
 
-    /// <summary>Echoed timestamps older than this are not valid round-trip measurements.</summary>
-    private const long MaxRoundTripUs = 60_000_000;
-
-    /// <summary>The interval between heartbeats that measure the round-trip time.</summary>
-    private const int RoundTripIntervalMs = 10_000;
-
     /// <summary>The maximum number of bytes queued for a slow peer before backpressure is applied.</summary>
     private const int MaxPendingBytes = 8 << 20;
 
     /// <summary>Frames are sent every 500 ms. A shorter idle time is not worth a system call.</summary>
     private const long MaxExpectedIdleMs = 1_000;
 
-    private const long NoPendingEcho = long.MaxValue;
+    /// <summary>Replaces <see cref="SeedBacklog.PingTimeoutMs"/> while the seed is behind, because a reconnect would add load.</summary>
+    private const long BusyTunnelTimeoutMs = 120_000;
 
     private readonly ILinkOwner _owner;
     private readonly LinkStream _stream;
@@ -78,12 +71,7 @@ internal sealed class Link
     private readonly FrameRateLimiter? _rateLimiter;
     private int _lastChannelId;
     private long _lastReceivedMs;
-    private long _lastSentMs;
     private long _bytesInBeforeTurn;
-    private long _roundTripUs;
-    private long? _lastRoundTripProbeMs;
-    private long _echoPendingSinceMs = NoPendingEcho;
-    private volatile bool _isEchoRequested;
     private bool _isTerminated;
 
     /// <summary>Creates a link after the hello frames have been exchanged.</summary>
@@ -96,6 +84,7 @@ internal sealed class Link
         CreatedMs = _lastReceivedMs = owner.NowMs;
         _rateLimiter = peer.Role == PeerRoles.Seed ? null : new FrameRateLimiter(owner.NowMs);
         _writer = new FrameWriter(stream.Stream, reason => _ = HandleWriteFailureAsync(reason));
+        Heartbeat = new LinkHeartbeat(owner, _writer, isOutbound);
         Peer = peer;
         Address = address;
     }
@@ -112,14 +101,7 @@ internal sealed class Link
     /// <summary>Gets the creation time, in milliseconds on the owner's clock.</summary>
     public long CreatedMs { get; }
 
-    /// <summary>Gets the time at which data or a heartbeat was last sent, in milliseconds on the owner's clock.</summary>
-    public long LastSentMs => Volatile.Read(ref _lastSentMs);
-
-    /// <summary>Gets the last measured round-trip time in microseconds, or 0 if it is unknown. Inbound links are not measured.</summary>
-    public long RoundTripUs => Volatile.Read(ref _roundTripUs);
-
-    /// <summary>Gets the milliseconds for which the peer has left an echo request unanswered. One is sent at least every 10 s.</summary>
-    public long ReadDelayMs => Math.Max(0, _owner.NowMs - Volatile.Read(ref _echoPendingSinceMs));
+    public LinkHeartbeat Heartbeat { get; }
 
     public LinkTraffic Traffic => new(1, FramesIn, _writer.FramesSent, BytesIn, _writer.BytesSent);
 
@@ -139,23 +121,34 @@ internal sealed class Link
             return Math.Max(0, nowMs - Volatile.Read(ref _lastReceivedMs));
         }
 
-        var unreadBytes = _stream.UnreadBytes;
-        if (Throttle is { IsWaiting: true })
+        // After its window was left full, a peer may have given up on the link, or may be waiting to retransmit.
+        if (Throttle is { IsWaiting: true } || _stream.UnreadBytes > 0 || Throttle?.MayHaveBlockedPeer(0) == true)
         {
-            Throttle.ReleaseIfQuiet(unreadBytes);
-            if (nowMs - LastSentMs >= Throttle.Backlog.HeartbeatInterval.TotalMilliseconds)
-            {
-                SendEmptyHeartbeat();
-            }
-        }
-        else if (unreadBytes == 0)
-        {
-            var tunnelDelayMs = _stream.IsTunnel && Throttle is not null ? Throttle.Backlog.MeasureTunnelDelayMs() : 0;
-            return Math.Max(0, nowMs - Volatile.Read(ref _lastReceivedMs) - tunnelDelayMs);
+            Volatile.Write(ref _lastReceivedMs, nowMs);
+            return 0;
         }
 
-        Volatile.Write(ref _lastReceivedMs, nowMs);
-        return 0;
+        var tunnelDelayMs = _stream.IsTunnel && Throttle is not null ? Throttle.Backlog.MeasureTunnelDelayMs() : 0;
+        return Math.Max(0, nowMs - Volatile.Read(ref _lastReceivedMs) - tunnelDelayMs);
+    }
+
+    /// <inheritdoc cref="LinkThrottle.ReleaseIfQuiet"/>
+    public void CheckWaitingInput()
+    {
+        if (Throttle is { IsWaiting: true })
+        {
+            Throttle.ReleaseIfQuiet(_stream.UnreadBytes);
+        }
+    }
+
+    /// <summary>Ends an outbound tunnel whose seed has stopped answering. TCP detects only a failure of the first hop.</summary>
+    public void CheckTunnel()
+    {
+        if (_stream.IsTunnel && Math.Min(Heartbeat.ReadDelayMs, GetIdleMs()) > SeedBacklog.PingTimeoutMs
+            && Heartbeat.SincePeerBehindMs > BusyTunnelTimeoutMs)
+        {
+            Terminate(DescribeLoss(LinkCloseInfo.TunnelLostReason));
+        }
     }
 
     /// <param name="reader">The frame reader, which may already contain buffered frames.</param>
@@ -192,6 +185,12 @@ internal sealed class Link
                 // A turn lasts until the link has read everything that has arrived.
                 var read = reader.FillAsync();
                 var hasTurnEnded = !read.IsCompleted;
+                if (hasTurnEnded)
+                {
+                    Throttle?.EndTurn(BytesIn - _bytesInBeforeTurn);
+                    _bytesInBeforeTurn = BytesIn;
+                }
+
                 if (!await read.ConfigureAwait(false))
                 {
                     return;
@@ -199,7 +198,6 @@ internal sealed class Link
 
                 if (hasTurnEnded && Throttle is not null)
                 {
-                    _bytesInBeforeTurn = BytesIn;
                     Volatile.Write(ref _lastReceivedMs, _owner.NowMs);
                     await Throttle.WaitForTurnAsync().ConfigureAwait(false);
                 }
@@ -261,34 +259,9 @@ internal sealed class Link
             return false;
         }
 
-        Volatile.Write(ref _lastSentMs, _owner.NowMs);
+        Heartbeat.RecordSend();
         _writer.Send(kind, channel, content);
         return true;
-    }
-
-    /// <summary>Requests an echo from the peer with the next heartbeat, unless the peer has yet to answer an earlier request.</summary>
-    public void RequestEcho() => _isEchoRequested = Volatile.Read(ref _echoPendingSinceMs) == NoPendingEcho;
-
-    public void SendHeartbeat()
-    {
-        var now = _owner.NowMs;
-        Volatile.Write(ref _lastSentMs, now);
-        if (_lastRoundTripProbeMs is null || now - _lastRoundTripProbeMs >= RoundTripIntervalMs)
-        {
-            _lastRoundTripProbeMs = now;
-            SendEchoRequest(_owner.NowUs);
-        }
-        else if (_isEchoRequested)
-        {
-            // Backdate the timestamp so that the echo is not recorded as a round-trip measurement.
-            SendEchoRequest(_owner.NowUs - MaxRoundTripUs);
-        }
-        else
-        {
-            SendEmptyHeartbeat();
-        }
-
-        _isEchoRequested = false;
     }
 
     /// <param name="kind">Either <see cref="FrameKind.Close"/> or <see cref="FrameKind.Reject"/>.</param>
@@ -330,19 +303,22 @@ internal sealed class Link
     }
 
     /// <summary>
-    /// Ends the link after a write failure. Waits briefly first so that the reader can process a goodbye frame that may already have
-    /// arrived.
+    /// Ends the link after a write failure. Waits first so that the reader can process a goodbye frame that may already have arrived,
+    /// which takes longer on a busy seed.
     /// </summary>
     private async Task HandleWriteFailureAsync(string reason)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        Throttle?.Exempt();
+        var delayMs = Throttle is { Backlog.IsBusy: true } ? SeedBacklog.MaxSilenceMs : 200;
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(delayMs));
         await timer.WaitForNextTickAsync().ConfigureAwait(false);
         Terminate(DescribeLoss("connection lost: " + reason));
     }
 
     private LinkCloseInfo DescribeLoss(string reason) => new(_stream.IsTunnel ? LinkCloseInfo.TunnelLostReason : reason, HasLeft: false)
     {
-        IsRestarting = Throttle?.MayHaveBlockedPeer(BytesIn - _bytesInBeforeTurn + _stream.UnreadBytes) ?? false,
+        IsRestarting = Throttle is not null && (Throttle.MayHaveBlockedPeer(BytesIn - _bytesInBeforeTurn + _stream.UnreadBytes)
+            || (_stream.IsTunnel && Throttle.Backlog.MayHaveMissedPings)),
     };
 
     private void DispatchFrame(LinkFrame frame)
@@ -350,7 +326,7 @@ internal sealed class Link
         switch (frame.Kind)
         {
             case FrameKind.Heartbeat:
-                HandleHeartbeat(frame.Body.Span);
+                Heartbeat.Handle(frame.Body.Span);
                 break;
             case FrameKind.Open:
                 HandleOpenFrame(frame.ChannelId, LinkFrame.ReadStrings(frame.Payload, 2));
@@ -371,45 +347,6 @@ internal sealed class Link
                 break;
             default:
                 throw new InvalidDataException($"unexpected frame kind {(int)frame.Kind}");
-        }
-    }
-
-    private void SendEmptyHeartbeat()
-    {
-        Volatile.Write(ref _lastSentMs, _owner.NowMs);
-        _writer.Send([1, 0, 0, 0, (byte)FrameKind.Heartbeat]);
-    }
-
-    private void SendEchoRequest(long timeUs)
-    {
-        Interlocked.CompareExchange(ref _echoPendingSinceMs, _owner.NowMs, NoPendingEcho);
-        SendHeartbeat(timeUs);
-    }
-
-    private void SendHeartbeat(long timeUs)
-    {
-        Span<byte> frame = [1 + sizeof(long), 0, 0, 0, (byte)FrameKind.Heartbeat, 0, 0, 0, 0, 0, 0, 0, 0];
-        BinaryPrimitives.WriteInt64LittleEndian(frame[LinkFrame.HeaderSize..], timeUs);
-        _writer.Send(frame);
-    }
-
-    private void HandleHeartbeat(ReadOnlySpan<byte> body)
-    {
-        if (!BinaryPrimitives.TryReadInt64LittleEndian(body, out var timeUs))
-        {
-            return;
-        }
-
-        if (!IsOutbound)
-        {
-            SendHeartbeat(timeUs);
-            return;
-        }
-
-        Volatile.Write(ref _echoPendingSinceMs, NoPendingEcho);
-        if (_owner.NowUs - timeUs is > 0 and < MaxRoundTripUs and var roundTripUs)
-        {
-            Volatile.Write(ref _roundTripUs, roundTripUs);
         }
     }
 

@@ -28,8 +28,7 @@ public sealed class LinkFailureDetector(Config config, EventStream eventStream) 
     private Address Member => field ??= Akka.Actor.Address.Parse(Address);
 
     /// <summary>Returns the links of an actor system, or null if it does not use the link transport.</summary>
-    internal static PeerLinkManager? FindLinks(ActorSystem system) =>
-        LinksBySystem.TryGetValue(system.EventStream, out var links) ? links : null;
+    public static PeerLinkManager? FindLinks(EventStream system) => LinksBySystem.TryGetValue(system, out var links) ? links : null;
 
     internal static void Register(ActorSystem system, PeerLinkManager links) => LinksBySystem.AddOrUpdate(system.EventStream, links);
 }

@@ -12,13 +12,16 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
     /// <summary>Half of the default receive window on Linux.</summary>
     internal const int FullWindowBytes = 32 << 10;
 
-    /// <summary>An agent closes a link whose window has been full for 7 s, and it takes two checks to notice a full window.</summary>
-    internal const long MaxCheckIntervalMs = 3_000;
+    /// <summary>Slightly less than the 7 s after which an agent closes a link whose window is full.</summary>
+    internal const long MaxFullWindowMs = 6_000;
 
     private volatile TaskCompletionSource? _turn;
-    private long _lastCheckMs = backlog.Queue.NowMs;
-    private volatile bool _wasCheckLate;
-    private volatile int _lastUnreadBytes;
+    private long _lastCheckMs;
+    private int _lastUnreadBytes;
+
+    /// <summary>The latest time at which the window was certainly open.</summary>
+    private long _windowOpenMs = backlog.Queue.NowMs;
+    private long _excusedUntilMs = long.MinValue;
     private long _exemptUntilMs = backlog.Queue.NowMs + ExemptionMs;
 
     public SeedBacklog Backlog => backlog;
@@ -27,15 +30,25 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
 
     public Task WaitForTurnAsync()
     {
-        Volatile.Write(ref _lastCheckMs, backlog.Queue.NowMs);
-        _wasCheckLate = false;
-        if (!backlog.Queue.IsBusy || backlog.Queue.NowMs < Volatile.Read(ref _exemptUntilMs))
+        var nowMs = backlog.Queue.NowMs;
+        Volatile.Write(ref _windowOpenMs, nowMs);
+        if (!backlog.Queue.IsBusy || nowMs < Volatile.Read(ref _exemptUntilMs))
         {
             return Task.CompletedTask;
         }
 
+        _lastCheckMs = nowMs;
         _lastUnreadBytes = -1;
         return (_turn = backlog.Queue.EnqueueInput()).Task;
+    }
+
+    /// <summary>Called when the link has read everything. If the agent has given up meanwhile, the error appears only afterward.</summary>
+    public void EndTurn(long bytesRead)
+    {
+        if (WasWindowLeftFull(bytesRead))
+        {
+            Volatile.Write(ref _excusedUntilMs, backlog.Queue.NowMs + SeedBacklog.MaxSilenceMs);
+        }
     }
 
     /// <summary>Lets the link skip the queue for a while.</summary>
@@ -51,22 +64,29 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
     /// </summary>
     public void ReleaseIfQuiet(int unreadBytes)
     {
-        var nowMs = backlog.Queue.NowMs;
-        _wasCheckLate |= nowMs - Interlocked.Exchange(ref _lastCheckMs, nowMs) > MaxCheckIntervalMs;
         if (unreadBytes == _lastUnreadBytes)
         {
             Release();
         }
+        else
+        {
+            Volatile.Write(ref _windowOpenMs, _lastCheckMs);
+        }
 
+        _lastCheckMs = backlog.Queue.NowMs;
         _lastUnreadBytes = unreadBytes;
     }
 
     /// <summary>Returns whether the seed's own delay may have ended the link, in which case that is no evidence of an outage.</summary>
-    /// <param name="backlogBytes">The amount of data that had built up during the last wait.</param>
-    public bool MayHaveBlockedPeer(long backlogBytes) => backlogBytes >= FullWindowBytes && backlog.Load.IsBehind
-        && (_wasCheckLate || backlog.Queue.NowMs - Volatile.Read(ref _lastCheckMs) > MaxCheckIntervalMs);
+    /// <param name="backlogBytes">The amount of data that has built up since the last turn ended.</param>
+    public bool MayHaveBlockedPeer(long backlogBytes) =>
+        WasWindowLeftFull(backlogBytes) || backlog.Queue.NowMs < Volatile.Read(ref _excusedUntilMs);
 
-    private void Release()
+    private bool WasWindowLeftFull(long backlogBytes) =>
+        backlogBytes >= FullWindowBytes && backlog.Queue.NowMs - Volatile.Read(ref _windowOpenMs) > MaxFullWindowMs && backlog.IsBusy;
+
+    /// <summary>Ends the current wait.</summary>
+    public void Release()
     {
         if (_turn is { Task.IsCompleted: false } turn)
         {

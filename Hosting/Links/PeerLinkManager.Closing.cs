@@ -1,29 +1,8 @@
 namespace ClusterMonitor.Hosting.Links;
 
-// Liveness probes and link shutdown.
+// Link shutdown.
 public sealed partial class PeerLinkManager
 {
-    /// <summary>
-    /// The idle time after which a seed is probed. Replying to every agent each second would use about 10% of a seed's CPU time.
-    /// </summary>
-    private const long ProbeAfterIdleMs = 2_000;
-
-    /// <summary>Requests a heartbeat echo from a seed if nothing has been received recently.</summary>
-    /// <returns>The time in milliseconds since the last frame was received, or null if there is no link to the seed.</returns>
-    public long? ProbeIfIdle(Address seed)
-    {
-        var idleMs = GetIdleMs(seed);
-        if (idleMs >= ProbeAfterIdleMs)
-        {
-            Find(seed)?.RequestEcho();
-        }
-
-        return idleMs;
-    }
-
-    /// <summary>Returns a lower bound of the milliseconds for which a seed has left this host's data unread.</summary>
-    public long GetReadDelayMs(Address seed) => Find(seed)?.ReadDelayMs ?? 0;
-
     /// <summary>
     /// Stops listening and closes all links except those to other seeds. Called when this seed shuts down while other seeds keep running.
     /// </summary>

@@ -14,9 +14,10 @@ public sealed partial class PeerLinkManager
     public void LogRejection(string text) => RejectionLog.Add(text);
 
     /// <summary>Handles a WebSocket like a connection to the seed's port, with the same limits, until it is closed.</summary>
-    public async Task AcceptTunnelAsync(WebSocket socket, IPAddress remoteAddress)
+    /// <param name="transport">The socket that carries the WebSocket, or null if it is not known.</param>
+    public async Task AcceptTunnelAsync(WebSocket socket, IPAddress remoteAddress, Socket? transport = null)
     {
-        using var connection = new TunnelConnection(socket, remoteAddress);
+        using var connection = new TunnelConnection(socket, remoteAddress, transport);
         if (_listener?.Current is { IsLocalOnly: false } listener && _authorizer is { } authorizer)
         {
             await listener.HandleConnectionAsync(connection, _tls, authorizer, HandleInboundAsync).ConfigureAwait(false);

@@ -24,11 +24,6 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
     /// <summary>The time a link must be idle before another host with the same certificate can take over its address.</summary>
     private const int LivenessTimeoutMs = 2_000;
 
-    /// <summary>
-    /// The extra delay before a heartbeat is sent. The next sample is often sent during this delay, which makes the heartbeat unnecessary.
-    /// </summary>
-    private static readonly TimeSpan HeartbeatSlack = TimeSpan.FromMilliseconds(20);
-
     private readonly ConcurrentDictionary<LinkAddress, Link> _links = new();
     private readonly ConcurrentDictionary<LinkAddress, HostPort> _dialTargets = new();
     private readonly ConcurrentDictionary<HostPort, Lazy<Task<Link>>> _pendingDials = new();
@@ -38,7 +33,6 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
     private readonly Lock _lock = new();
     private volatile LinkTlsAuthenticator _tls;
     private volatile LinkAuthorizer? _authorizer;
-    private ICancelable? _nextHeartbeat;
     private RebindableListener? _listener;
     private Socket? _reservedSocket;
     private LinkTraffic _closedLinkTraffic;
@@ -71,7 +65,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
 
     /// <summary>Gets the round-trip time in microseconds of each outbound link, by peer certificate name.</summary>
     public IEnumerable<(string Peer, long Microseconds)> RoundTripTimes =>
-        _links.Values.Where(l => l.RoundTripUs > 0).Select(l => (l.Peer.Name, l.RoundTripUs));
+        _links.Values.Where(l => l.Heartbeat.RoundTripUs > 0).Select(l => (l.Peer.Name, l.Heartbeat.RoundTripUs));
 
     /// <summary>Gets the backlog of a seed. Other programs are never behind.</summary>
     public SeedBacklog Backlog { get; }
@@ -110,6 +104,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
 
         _authorizer = authorizer;
         listener.Start(current => current.AcceptAsync(() => _tls, authorizer, HandleInboundAsync));
+        ScheduleBacklogCheck();
     }
 
     /// <summary>
@@ -347,41 +342,6 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
         }
 
         return _tls;
-    }
-
-    /// <summary>Sends a heartbeat on each outbound link that has been idle for the heartbeat interval.</summary>
-    private void SendHeartbeats()
-    {
-        var now = NowMs;
-        var intervalMs = (long)Settings.HeartbeatInterval.TotalMilliseconds;
-        var nextDueMs = intervalMs;
-        foreach (var link in _links.Values.Where(l => l.IsOutbound))
-        {
-            // The timer can fire slightly early because of clock rounding.
-            var dueMs = link.LastSentMs + intervalMs - now;
-            if (dueMs > 5)
-            {
-                nextDueMs = Math.Min(nextDueMs, dueMs);
-            }
-            else
-            {
-                link.SendHeartbeat();
-            }
-        }
-
-        ScheduleHeartbeats(TimeSpan.FromMilliseconds(nextDueMs));
-    }
-
-    private void ScheduleHeartbeats(TimeSpan delay)
-    {
-        lock (_lock)
-        {
-            _nextHeartbeat?.Cancel();
-            if (!_closed)
-            {
-                _nextHeartbeat = _system.Scheduler.Advanced.ScheduleOnceCancelable(delay + HeartbeatSlack, SendHeartbeats);
-            }
-        }
     }
 
     /// <summary>Handles an inbound connection after the peer's hello has been received.</summary>

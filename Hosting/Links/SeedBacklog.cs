@@ -22,6 +22,15 @@ public sealed class SeedBacklog
     /// <summary>How long the seed must keep up to count as recovered. Shedding load makes the delay oscillate within this time.</summary>
     internal const long RecoveryMs = 15_000;
 
+    /// <summary>How long a seed that is behind may be silent. With little CPU time, a garbage collection takes many seconds.</summary>
+    internal const long MaxSilenceMs = 20_000;
+
+    /// <summary>
+    /// The time for which an agent waits for an answer through a tunnel. Up to version 0.4, it sends a WebSocket ping after as much
+    /// silence, and waits for the pong even if other data arrives.
+    /// </summary>
+    internal const long PingTimeoutMs = 10_000;
+
     /// <summary>The number of thread pool work items that it takes to pass data from the socket of a tunnel to its link.</summary>
     private const int TunnelHops = 4;
 
@@ -29,6 +38,8 @@ public sealed class SeedBacklog
     private long _delayMs;
     private long _behindUntilMs = long.MinValue;
     private long _delaysConnectionsUntilMs = long.MinValue;
+    private long _lastHeartbeatRoundMs = long.MaxValue;
+    private long _missesPingsUntilMs = long.MinValue;
     private long? _probeStartMs;
     private long _lastProbeDurationMs;
 
@@ -48,12 +59,57 @@ public sealed class SeedBacklog
     }
 
     /// <summary>Gets a value indicating whether the seed is behind but still completing work, as opposed to being blocked.</summary>
-    public bool IsCatchingUp => Load.IsBehind && Queue.SinceProgressMs < MaxDelayMs;
+    public bool IsCatchingUp => Load.IsBehind && IsCompletingWork;
 
-    /// <summary>Gets or sets the interval at which agents whose links are waiting are told that the seed is alive.</summary>
+    /// <summary>Gets or sets the interval at which agents are told that the seed is behind.</summary>
     public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Gets a value indicating whether the seed is behind, or has just begun to delay its input.</summary>
+    internal bool IsBusy => Queue.IsBusy || Load.IsBehind;
+
+    internal bool IsCompletingWork => Queue.SinceProgressMs < MaxDelayMs;
+
+    /// <summary>Gets a value indicating whether heartbeats have recently been so late that agents may have closed their tunnels.</summary>
+    internal bool MayHaveMissedPings
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return Queue.NowMs < _missesPingsUntilMs || Queue.NowMs - _lastHeartbeatRoundMs > PingTimeoutMs;
+            }
+        }
+    }
+
     internal WorkQueue Queue { get; }
+
+    /// <summary>Returns how long after its last frame a peer is told that the seed is behind.</summary>
+    internal double GetHeartbeatIntervalMs(PeerIdentity peer)
+    {
+        if (peer.Role == PeerRoles.Seed)
+        {
+            // The link between two seeds is never idle.
+            return 0;
+        }
+
+        var intervalMs = HeartbeatInterval.TotalMilliseconds;
+        return peer.IsTunneled ? Math.Min(intervalMs, PingTimeoutMs / 2) : intervalMs;
+    }
+
+    /// <summary>Called whenever all heartbeats that were due have been sent.</summary>
+    internal void RecordHeartbeatRound()
+    {
+        lock (_lock)
+        {
+            var nowMs = Queue.NowMs;
+            if (nowMs - _lastHeartbeatRoundMs > PingTimeoutMs / 2)
+            {
+                _missesPingsUntilMs = nowMs + (2 * MaxSilenceMs);
+            }
+
+            _lastHeartbeatRoundMs = nowMs;
+        }
+    }
 
     /// <summary>Returns the current delay if it exceeds <see cref="MaxDelayMs"/>; otherwise, 0.</summary>
     internal long CheckDelay()

@@ -6,19 +6,18 @@ internal sealed class TcpConnection(Socket socket) : ILinkConnection
 
     public IPAddress? RemoteAddress { get; } = (socket.RemoteEndPoint as IPEndPoint)?.Address;
 
-    public int UnreadBytes
+    public int UnreadBytes => GetUnreadBytes(socket);
+
+    public static int GetUnreadBytes(Socket socket)
     {
-        get
+        try
         {
-            try
-            {
-                return socket.Available;
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                // The read loop reports that the connection has closed.
-                return 0;
-            }
+            return socket.Available;
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The read loop reports that the connection has closed.
+            return 0;
         }
     }
 

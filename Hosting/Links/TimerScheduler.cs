@@ -1,4 +1,5 @@
 using Akka.Dispatch;
+using ClusterMonitor.Hosting.AkkaInternals;
 
 namespace ClusterMonitor.Hosting.Links;
 
@@ -7,6 +8,9 @@ namespace ClusterMonitor.Hosting.Links;
 /// </summary>
 public sealed class TimerScheduler : SchedulerBase, IDisposable
 {
+    /// <summary>Gossip would take a quarter of the CPU time of a starved seed. The seed learns of member events without it.</summary>
+    private const int BusyGossipFactor = 10;
+
 #pragma warning disable RS0030 // Akka instantiates the scheduler by name, so a TimeProvider cannot be injected.
     private static readonly TimerThread TimerThread = new(TimeProvider.System);
     private readonly TimeProvider _time = TimeProvider.System;
@@ -40,11 +44,12 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable)
     {
         TimeSpan? lastSent = null;
+        var minBusyInterval = AkkaClusterInternals.IsGossipTick(message) ? BusyGossipFactor * interval : TimeSpan.Zero;
         Schedule(Tell, initialDelay, interval, cancelable);
 
         void Tell()
         {
-            if (lastSent is null || !IsStillQueued(receiver, MonotonicClock - lastSent.Value))
+            if (lastSent is null || !ShouldSkip(receiver, MonotonicClock - lastSent.Value, minBusyInterval))
             {
                 lastSent = MonotonicClock;
                 receiver.Tell(message, sender);
@@ -66,9 +71,18 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         Schedule(action.Run, initialDelay, interval, cancelable);
 
     /// <summary>If ticks piled up on an overloaded seed, each round of its actors would take longer than the previous one.</summary>
-    private static bool IsStillQueued(ICanTell receiver, TimeSpan messageAge) =>
-        receiver is ActorRefWithCell { Underlying: { HasMessages: true } cell }
-        && LinkFailureDetector.FindLinks(cell.System)?.Backlog.Queue.ActorDelayMs > messageAge.TotalMilliseconds;
+    /// <param name="minBusyInterval">The minimum time between two ticks while the seed is behind.</param>
+    private static bool ShouldSkip(ICanTell receiver, TimeSpan sinceLastTick, TimeSpan minBusyInterval)
+    {
+        if (receiver is not ActorRefWithCell { Underlying: var cell } || (!cell.HasMessages && sinceLastTick >= minBusyInterval)
+            || LinkFailureDetector.FindLinks(cell.System.EventStream)?.Backlog is not { } backlog)
+        {
+            return false;
+        }
+
+        var isStillQueued = cell.HasMessages && backlog.Queue.ActorDelayMs > sinceLastTick.TotalMilliseconds;
+        return isStillQueued || (sinceLastTick < minBusyInterval && backlog.Load.IsBehind);
+    }
 
     private void Schedule(Action action, TimeSpan delay, TimeSpan? interval, ICancelable? cancelable) => TimerThread.Schedule(
         new TimerEntry(() => Run(action), interval, () => _disposed || cancelable?.IsCancellationRequested == true),

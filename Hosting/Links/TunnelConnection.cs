@@ -6,7 +6,8 @@ namespace ClusterMonitor.Hosting.Links;
 /// Carries a link in the binary messages of a WebSocket. Unlike <see cref="WebSocketStream"/>, it reports a lost connection with an
 /// <see cref="IOException"/>, as the stream of a socket does.
 /// </summary>
-internal sealed class TunnelConnection(WebSocket socket, IPAddress? remoteAddress) : Stream, ILinkConnection
+/// <param name="transport">The web server's socket, or null if it is not known.</param>
+internal sealed class TunnelConnection(WebSocket socket, IPAddress? remoteAddress, Socket? transport = null) : Stream, ILinkConnection
 {
     private readonly WebSocketStream _stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary, ownsWebSocket: false);
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -14,6 +15,8 @@ internal sealed class TunnelConnection(WebSocket socket, IPAddress? remoteAddres
     public Stream Stream => this;
 
     public IPAddress? RemoteAddress => remoteAddress;
+
+    public int UnreadBytes => transport is null ? 0 : TcpConnection.GetUnreadBytes(transport);
 
     public Task Closed => _closed.Task;
 

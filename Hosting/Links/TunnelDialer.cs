@@ -9,9 +9,6 @@ public static class TunnelDialer
     /// <summary>The route of the WebSocket, relative to the web UI.</summary>
     public const string Route = "/link";
 
-    /// <summary>Also the timeout for the response. TCP detects only a failure of the first hop.</summary>
-    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(10);
-
     /// <summary>Returns the address to which the TCP connection for a seed is made.</summary>
     public static HostPort GetFirstHop(HostPort seed)
     {
@@ -30,10 +27,9 @@ public static class TunnelDialer
     internal static async Task<ILinkConnection> ConnectAsync(HostPort seed, CancellationToken cancellationToken)
     {
         using var invoker = new HttpMessageInvoker(CreateHandler(GetProxy(seed)));
-        var socket = new ClientWebSocket
-        {
-            Options = { CollectHttpResponseDetails = true, KeepAliveInterval = PingInterval, KeepAliveTimeout = PingInterval },
-        };
+
+        // The link's own heartbeats replace pings, which a seed that is behind would answer too late.
+        var socket = new ClientWebSocket { Options = { CollectHttpResponseDetails = true, KeepAliveInterval = TimeSpan.Zero } };
         try
         {
             var url = new UriBuilder(Uri.UriSchemeWss, seed.Host, seed.Port, seed.TunnelPath + Route).Uri;

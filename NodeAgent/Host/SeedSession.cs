@@ -112,6 +112,7 @@ internal sealed class SeedSession
                 HasPeerSeeds = _connector.HasPeerSeeds,
                 PingSeed = () => PeerLinkManager.Get(system).ProbeIfIdle(seed),
                 GetReadDelayMs = () => PeerLinkManager.Get(system).GetReadDelayMs(seed),
+                IsSeedBehind = () => PeerLinkManager.Get(system).IsDelayedByBacklog(seed),
                 OnRedirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),
                 JoinCluster = () => cluster.JoinSeedNodes([seed]),
                 GetRoundTripUs = () => PeerLinkManager.Get(system).RoundTripTimes.FirstOrDefault().Microseconds,

@@ -346,7 +346,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private void CheckSeedLiveness()
     {
-        if (HasPeerSeeds && _settings.PingSeed() > _settings.FailoverTimeout.TotalMilliseconds)
+        if (HasPeerSeeds && _settings.PingSeed() > _settings.FailoverTimeout.TotalMilliseconds && !_settings.IsSeedBehind())
         {
             _onReport(UplinkReport.SeedUnresponsive);
         }

@@ -23,6 +23,9 @@ internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, strin
     /// <summary>Returns the milliseconds for which the seed has left a request for a heartbeat unanswered.</summary>
     public Func<long> GetReadDelayMs { get; init; } = () => 0;
 
+    /// <summary>Returns whether the seed has recently reported that it is behind.</summary>
+    public Func<bool> IsSeedBehind { get; init; } = () => false;
+
     /// <summary>Whether a previous connection reported other seeds that share the same database.</summary>
     public bool HasPeerSeeds { get; init; }
 
@@ -61,9 +64,10 @@ internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, strin
     public TimeSpan BacklogInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Returns the acknowledgment timeout. The value is increased if a timeout occurred recently, so that an overloaded seed can catch up
-    /// without being slowed by retries.
+    /// Returns the acknowledgment timeout. The value is increased if the seed is behind or a timeout occurred recently, so that the seed
+    /// can catch up without being slowed by retries.
     /// </summary>
     /// <param name="sinceLastTimeout">The time since the last timeout, or null if none has occurred.</param>
-    public TimeSpan GetAckTimeout(TimeSpan? sinceLastTimeout) => sinceLastTimeout < 12 * AckTimeout ? 4 * AckTimeout : AckTimeout;
+    public TimeSpan GetAckTimeout(TimeSpan? sinceLastTimeout) =>
+        sinceLastTimeout < 12 * AckTimeout || IsSeedBehind() ? 4 * AckTimeout : AckTimeout;
 }

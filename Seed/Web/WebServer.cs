@@ -69,6 +69,9 @@ internal sealed class WebServer : IAsyncDisposable
         CredentialAuthenticationHandler.Register(builder.Services, authenticator, router, audit);
         builder.Services.AddSingleton(settings);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(ConfigureKestrel);
+
+        // Without read-ahead, the data of a waiting tunnel stays in its socket, where it costs no CPU time and can be measured.
+        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = 2);
         if (settings.Certificate is not null)
         {
             builder.WebHost.UseKestrelHttpsConfiguration();

@@ -68,6 +68,12 @@ internal sealed class MountSizeReader(BlockingCallRunner runner, Func<Mount, Mou
 
     public void Read(long tick)
     {
+        // On a starved host, the runner can time out even if it has nothing to call.
+        if (_queries.Count == 0)
+        {
+            return;
+        }
+
         var blocked = runner.Run(_queries.Count, _queryDirectly);
         if (blocked is not null)
         {

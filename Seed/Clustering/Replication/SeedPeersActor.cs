@@ -168,7 +168,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         }
 
         _announcedRankMs = hello.StartedMs;
-        RemovePeers(p => _clock.GetElapsedTime(p.LastSeenTimestamp) > PeerTimeout, "heartbeat timed out");
+        RemovePeers(HasTimedOut, "heartbeat timed out");
         ElectLeader();
         CompareChecks();
         ReportOlderPeers();
@@ -179,6 +179,9 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             _dependencies.Problems.Set(SeedProblemKind.General, $"database mode of {name}", "");
         }
     }
+
+    private bool HasTimedOut(Peer peer) =>
+        _clock.GetElapsedTime(peer.LastSeenTimestamp) > PeerTimeout && !_dependencies.IsDelayedByBacklog(peer.Actor.Path.Address);
 
     private void ReportOlderPeers()
     {

@@ -19,6 +19,12 @@ internal sealed record SeedPeersDependencies(
 
     public required SeedLeadership Leadership { get; init; }
 
+    /// <summary>
+    /// Gets a function that returns whether a seed is alive and only a backlog delays its messages. With separate databases, it returns
+    /// false, so that a faster seed takes over the notifications.
+    /// </summary>
+    public Func<Address, bool> IsDelayedByBacklog { get; init; } = _ => false;
+
     /// <summary>The status that applies until the first <see cref="JournalStatusChanged"/> arrives.</summary>
     public bool WasJournalFailing { get; init; }
 

@@ -122,8 +122,16 @@ internal sealed class AgentRedirectRateLimiter(TimeProvider clock)
     private long _currentSecond;
     private int _redirectCount;
 
+    /// <summary>Gets a function that returns whether the seed is behind, in which case no agent is redirected.</summary>
+    public Func<bool> IsSeedBehind { get; init; } = () => false;
+
     public bool TryAcquire()
     {
+        if (IsSeedBehind())
+        {
+            return false;
+        }
+
         lock (_lock)
         {
             var second = (long)clock.GetElapsedTime(0).TotalSeconds;

@@ -29,6 +29,9 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
     private readonly ConcurrentDictionary<Address, SeedReportState> _seeds = [];
     private readonly ConcurrentDictionary<Address, AgentMember> _members = [];
 
+    /// <summary>Gets a function that returns whether a seed is alive and only a backlog delays its reports.</summary>
+    public Func<Address, bool> IsDelayedByBacklog { get; init; } = _ => false;
+
     /// <summary>Gets the members of the agent clusters of all seeds, excluding the previous addresses of agents that have moved.</summary>
     public IEnumerable<ClusterMember> Members =>
         from pair in _members
@@ -61,7 +64,19 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
         _seeds.Values.Select(s => s.Load.DelayMs).DefaultIfEmpty().Max(), _seeds.Values.Any(s => s.Load.DelaysConnections));
 
     /// <inheritdoc/>
-    public bool IsLinkMissing(Address address) => _links.GetValueOrDefault(address) is not { IsClosed: true } && GetIdleMs(address) is null;
+    public bool IsLinkMissing(Address address)
+    {
+        // The handshake from a new address may still be on its way to membership.
+        if (!_links.TryGetValue(address, out var link) || link.IsReplaced)
+        {
+            return true;
+        }
+
+        // The agents of a seed that has stopped reporting must connect to another seed.
+        var hasLostSeed = _seeds.TryGetValue(link.Seed, out var report)
+            && GetAge(link.Seed, report) > ReportTimeout && !report.SilentAgents.ContainsKey(address);
+        return !link.IsClosed && (hasLostSeed || GetIdleMs(address) is null);
+    }
 
     /// <summary>Returns the proxy manager on the seed that the agent is connected to, or null if that seed has expired.</summary>
     public IActorRef? GetProxyManager(Address agent) => GetReportForAgent(agent)?.Reporter;
@@ -179,7 +194,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
     public void RemoveExpiredSeeds()
     {
         foreach (var (seed, _) in _seeds.Where(
-            s => clock.GetElapsedTime(s.Value.ReceivedAt) >= SeedExpiryTimeout && !s.Value.Gaps.Any(IsGapActive)))
+            s => GetAge(s.Key, s.Value) >= SeedExpiryTimeout && !s.Value.Gaps.Any(IsGapActive)))
         {
             _seeds.TryRemove(seed, out _);
             foreach (var agent in GetAgents(seed))
@@ -200,8 +215,15 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
         }
 
         var reportedMs = link.IsClosed ? long.MaxValue : report.SilentAgents.GetValueOrDefault(address);
-        long? silenceMs = reportedMs < long.MaxValue ? reportedMs + GetEffectiveSilenceMs(clock.GetElapsedTime(report.ReceivedAt)) : null;
+        long? silenceMs = reportedMs < long.MaxValue ? reportedMs + GetEffectiveSilenceMs(GetAge(link.Seed, report)) : null;
         return IsInGracePeriod(address, report) ? Math.Min(silenceMs ?? long.MaxValue, (long)ReportTimeout.TotalMilliseconds) : silenceMs;
+    }
+
+    /// <summary>A report stays valid while its successor waits in a backlog.</summary>
+    private TimeSpan GetAge(Address seed, SeedReportState report)
+    {
+        var age = clock.GetElapsedTime(report.ReceivedAt);
+        return age > ReportTimeout && IsDelayedByBacklog(seed) ? TimeSpan.Zero : age;
     }
 
     private bool IsLinkedToOtherSeed(Address agent, Address seed) => _links.TryGetValue(agent, out var link) && !link.Seed.Equals(seed);
@@ -272,6 +294,11 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
     /// </summary>
     private void DetectReportGaps()
     {
+        foreach (var (seed, report) in _seeds.Where(s => IsDelayedByBacklog(s.Key)))
+        {
+            _seeds[seed] = report with { ReceivedAt = clock.GetTimestamp() };
+        }
+
         var lastRemoteReportAt = _seeds.Where(s => s.Key.HasGlobalScope).Max(s => (long?)s.Value.ReceivedAt);
         foreach (var (seed, report) in _seeds)
         {

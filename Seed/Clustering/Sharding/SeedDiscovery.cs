@@ -156,7 +156,7 @@ internal sealed class SeedDiscovery(
     private void EvictDisconnectedSeeds(IReadOnlyList<StoredSeed> liveSeeds)
     {
         var members = _cluster.State.Members
-            .Where(m => m.Status == MemberStatus.Up)
+            .Where(m => m.Status == MemberStatus.Up && !PeerLinkManager.Get(system).IsDelayedByBacklog(m.Address))
             .ToDictionary(m => StoredSeed.FromMember("", m.UniqueAddress), m => m.Address);
         foreach (var seed in _connectivityMonitor.FindDisconnectedSeeds(members.Keys, liveSeeds, time.GetElapsedTime(0)))
         {

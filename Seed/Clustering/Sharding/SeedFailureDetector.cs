@@ -8,6 +8,7 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// A failure detector that marks a seed as unavailable as soon as its port refuses a connection. A firewall can also cause a refusal, so
 /// the split brain resolver still makes the final decision. Akka creates one instance per seed from the type name in the configuration.
 /// </summary>
+/// <remarks>Late heartbeats are ignored while either seed is behind. Removing a seed would only add to the load of the others.</remarks>
 internal sealed class SeedFailureDetector(Config config, EventStream eventStream) : PhiAccrualFailureDetector(config, eventStream)
 {
     /// <summary>
@@ -17,9 +18,11 @@ internal sealed class SeedFailureDetector(Config config, EventStream eventStream
     private static readonly ConditionalWeakTable<EventStream, ConcurrentDictionary<string, bool>> RefusedAddresses = [];
 
     private readonly ConcurrentDictionary<string, bool> _refusedAddresses = RefusedAddresses.GetOrCreateValue(eventStream);
+    private readonly PeerLinkManager? _links = LinkFailureDetector.FindLinks(eventStream);
 
     /// <inheritdoc/>
-    public override bool IsAvailable => !_refusedAddresses.ContainsKey(Address) && base.IsAvailable;
+    public override bool IsAvailable => !_refusedAddresses.ContainsKey(Address)
+        && (base.IsAvailable || _links?.IsDelayedByBacklog(Akka.Actor.Address.Parse(Address)) == true);
 
     /// <summary>Starts reporting refused connections to the failure detectors of the actor system.</summary>
     public static void SubscribeToConnectionErrors(ActorSystem system) =>

@@ -101,9 +101,12 @@ internal sealed partial class AvailabilityTracker
     {
         { EvaluatedState: AvailabilityUnknown } => true,
         { EvaluatedState: not (AvailabilityUp or AvailabilitySuspect or AvailabilityJoining) } or { ObservingSeed: not null } => false,
-        { DisconnectedMonotonicMs: not NodeObservations.UnsetTimestamp } => node.Observations.WillReconnect,
+        { DisconnectedMonotonicMs: not NodeObservations.UnsetTimestamp } => IsExpectedBack(node.Observations),
         _ => node.Observations.IsAwaitingContact || (node.Address is { } address && evidence.IsLinkMissing(address)),
     };
+
+    private static bool IsExpectedBack(NodeObservations node) =>
+        node is { WillReconnect: true, ObservingSeed: null, EvaluatedState: AvailabilityUp or AvailabilitySuspect or AvailabilityJoining };
 
     /// <summary>Shows a node as unknown until the seed has caught up. Its time to reconnect starts only then.</summary>
     private void SuspendTimeouts(NodeRecord node, ClockReading now, MembershipEffects effects)

@@ -193,8 +193,18 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
     }
 
-    public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now, bool willReconnect = false) =>
-        ApplyInputByAddress(address, new NodeInput.LinkClosed(detail, willReconnect), now);
+    public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now, bool willReconnect = false)
+    {
+        var effects = ApplyInputByAddress(address, new NodeInput.LinkClosed(detail, willReconnect), now);
+
+        // The next tick of a seed that is behind may come only after the time to reconnect has passed.
+        if (willReconnect && Corrector.Impairments.Condition.IsBehind && FindNode(address) is { } node && IsExpectedBack(node.Observations))
+        {
+            SuspendTimeouts(node, now, effects);
+        }
+
+        return effects;
+    }
 
     /// <summary>Handles the graceful shutdown of the agent at the given address.</summary>
     public MembershipEffects HandleGracefulShutdown(Address address, ClockReading now)
@@ -319,7 +329,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private MembershipEffects ApplyInputByAddress(Address address, NodeInput input, ClockReading now)
     {
         var effects = BeginUpdate(now);
-        if (_members.GetNodeId(address) is { } id && state.Find(id) is { } node)
+        if (FindNode(address) is { } node)
         {
             ApplyInput(node, input, now, effects);
         }
@@ -327,10 +337,19 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
+    private NodeRecord? FindNode(Address address) => _members.GetNodeId(address) is { } id ? state.Find(id) : null;
+
     public void ApplyInput(NodeRecord node, NodeInput input, ClockReading now, MembershipEffects effects)
     {
         if (_grace.Ignores(node.Observations, input, now))
         {
+            return;
+        }
+
+        // Without live samples, the last contact is outdated. Only a tick asks the link before it evaluates the timeouts.
+        if (Corrector.Impairments.Condition.IsBehind && input is (NodeInput.MemberChanged or NodeInput.LinkOpened))
+        {
+            node.Observations = stateMachine.UpdateObservations(node.Observations, input, now);
             return;
         }
 

@@ -44,11 +44,11 @@ internal sealed class ClusterListener : ReceiveActor
             EndJoin(e.Address);
         });
 
-        // An agent that is still running reconnects with a new actor system.
-        Receive<QuarantinedEvent>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost")
-        {
-            WillReconnect = _links.GetIdleMs(e.Address) <= LinkFailureDetector.MaxIdleMs,
-        }));
+        // A running agent reconnects with a new actor system. For any other agent, the link has already told what happened.
+        Receive<QuarantinedEvent>(
+            e => NotifyParent(
+                new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost") { WillReconnect = true }),
+            e => _links.GetIdleMs(e.Address) <= LinkFailureDetector.MaxIdleMs);
         Receive<LogEvent>(Context.System.EventStream.Publish);
     }
 

@@ -202,7 +202,8 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         HasRestarted = false,
     };
 
-    private NodeObservations UpdateObservations(NodeObservations current, NodeInput input, ClockReading now) => input switch
+    /// <summary>Records an input without evaluating the state.</summary>
+    public NodeObservations UpdateObservations(NodeObservations current, NodeInput input, ClockReading now) => input switch
     {
         NodeInput.CheckState check => current with { CheckState = check, Incarnation = DeviceNode.Incarnation },
         NodeInput.SampleReceived when current.IsDevice => current with { LastSampleMs = now.WallMs },

@@ -16,8 +16,12 @@ internal sealed class SheddingReporter : ReceiveActor
         var log = Context.GetLogger();
         Receive<SamplesShed>(shed =>
         {
-            // A seed that is behind as a whole has its own alert.
-            if (!isSeedBehind() && problems.Set(SeedProblemKind.General, Name, Text, Lifetime))
+            if (isSeedBehind())
+            {
+                // A seed that is behind as a whole has its own alert. Its first samples are dropped before it counts as behind.
+                problems.Set(SeedProblemKind.General, Name, "");
+            }
+            else if (problems.Set(SeedProblemKind.General, Name, Text, Lifetime))
             {
                 log.Warning(
                     "Dropping live samples or check results because {Actor} is not keeping up", shed.Consumer.ToStringWithoutAddress());

@@ -99,7 +99,10 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     {
         var system = supervisor.System;
         var links = new ClusterLinkTracker(
-            _options.Time, address => _options.Seeds.Current.Seeds.FirstOrDefault(seed => seed.Addresses[^1].ToString() == address)?.Name);
+            _options.Time, address => _options.Seeds.Current.Seeds.FirstOrDefault(seed => seed.Addresses[^1].ToString() == address)?.Name)
+        {
+            IsDelayedByBacklog = PeerLinkManager.Get(system).IsDelayedByBacklog,
+        };
         var singleton = new SingletonDependencies(supervisor, region, links);
         var database = _services.GetRequiredService<SqlHistoryStore>();
         var logger = _services.GetLogger<NodeHistory>();

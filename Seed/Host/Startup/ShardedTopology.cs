@@ -92,8 +92,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
                 ClusterSingletonManagerSettings.Create(system)),
             SingletonPath[6..]);
 
-        // An agent fails over to another seed if it receives nothing for 5 s, which would only add load.
-        PeerLinkManager.Get(system).Backlog.HeartbeatInterval = TimeSpan.FromSeconds(3);
+        // An agent up to version 0.4 fails over to another seed if it receives nothing for 5 s, which would only add load.
+        PeerLinkManager.Get(system).Backlog.HeartbeatInterval = TimeSpan.FromSeconds(2);
         var listenerProps = Props.Create(() => new ClusterListener(options.Time));
         var localName = options.Name;
         var (links, downAgent) = (new LinkActivityProvider(system), new Func<Address, bool>(AgentClusterManager.Get(system).TryMarkDown));
@@ -112,6 +112,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             trust, agents, Replicated: null, options.Folder.HasCaKey, services.GetRequiredService<ConfigStore>())
         {
             Problems = Problems,
+            IsDelayedByBacklog = PeerLinkManager.Get(system).IsDelayedByBacklog,
             Leadership = new SeedLeadership(services.GetRequiredService<MonitoringHealth>()),
         };
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);

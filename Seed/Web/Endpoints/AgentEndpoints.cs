@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -13,6 +14,9 @@ internal sealed class AgentEndpoints(PeerLinkManager links, IDownloadHandler dow
     private const int MaxConcurrentLookups = 4;
 
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromMinutes(10);
+
+    /// <summary>A seed that is behind reads the pong late. Membership detects a silent tunnel without this timeout.</summary>
+    private static readonly TimeSpan TunnelPongTimeout = TimeSpan.FromMinutes(10);
 
     private readonly SemaphoreSlim _transfers = new(MaxTransfers);
     private readonly SemaphoreSlim _lookups = new(MaxConcurrentLookups);
@@ -51,8 +55,10 @@ internal sealed class AgentEndpoints(PeerLinkManager links, IDownloadHandler dow
 
         // Links have their own limits. They must neither be evicted by browsers nor use up their connections.
         context.Features.GetRequiredFeature<ConnectionLimiter.Slot>().Dispose();
-        using var socket = await context.WebSockets.AcceptWebSocketAsync().ConfigureAwait(false);
-        await links.AcceptTunnelAsync(socket, settings.GetClientAddress(context)).ConfigureAwait(false);
+        var options = new WebSocketAcceptContext { KeepAliveTimeout = TunnelPongTimeout };
+        using var socket = await context.WebSockets.AcceptWebSocketAsync(options).ConfigureAwait(false);
+        var transport = context.Features.Get<IConnectionSocketFeature>()?.Socket;
+        await links.AcceptTunnelAsync(socket, settings.GetClientAddress(context), transport).ConfigureAwait(false);
     }
 
     private async Task DownloadAsync(HttpContext context)

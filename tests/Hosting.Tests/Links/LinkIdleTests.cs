@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Net.WebSockets;
 
 namespace ClusterMonitor.Hosting.Tests.Links;
 
@@ -29,16 +30,41 @@ public sealed class LinkIdleTests
         Assert.Equal(3_000, link.GetIdleMs());
     }
 
+    [Theory]
+    [InlineData(false, 10_001)]
+    [InlineData(true, 120_001)]
+    public async Task An_unanswered_tunnel_is_kept_longer_if_the_seed_is_behind(bool isSeedBehind, long timeoutMs)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new TcpClient();
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        using var connection = new TunnelConnection(WebSocket.CreateFromStream(client.GetStream(), new()), remoteAddress: null);
+        var owner = new ManualOwner();
+        var identity = new PeerIdentity("seed", PeerRoles.Seed, "", "1", IPAddress.Loopback);
+        var link = new Link(owner, new LinkStream(connection, connection.Stream), identity, Address.AllSystems, isOutbound: true);
+        link.Heartbeat.Send();
+        link.Heartbeat.Handle(isSeedBehind ? [1] : []);
+
+        owner.NowMs = timeoutMs - 1;
+        link.CheckTunnel();
+        Assert.Null(owner.End);
+
+        owner.NowMs = timeoutMs;
+        link.CheckTunnel();
+        Assert.Equal(LinkCloseInfo.TunnelLostReason, owner.End?.Reason);
+    }
+
     private sealed class ManualOwner : ILinkOwner
     {
         public long NowMs { get; set; }
 
         public long NowUs => NowMs * 1000;
 
+        public LinkCloseInfo? End { get; private set; }
+
         public string? OnChannelOpened(Link link, int channel, string to, string from) => null;
 
-        public void OnLinkEnded(Link link, LinkCloseInfo end)
-        {
-        }
+        public void OnLinkEnded(Link link, LinkCloseInfo end) => End = end;
     }
 }

@@ -130,14 +130,51 @@ public sealed class OverloadTests : IDisposable
         var throttle = new LinkThrottle(_backlog);
         await FallBehindAsync(LinkThrottle.ExemptionMs);
         _ = throttle.WaitForTurnAsync();
-        _clock.Advance(LinkThrottle.MaxCheckIntervalMs);
-        throttle.ReleaseIfQuiet(100);
+        for (var second = 1; second <= 10; second++)
+        {
+            _clock.Advance(1_000);
+            throttle.ReleaseIfQuiet(100 * second);
+        }
+
         Assert.False(throttle.MayHaveBlockedPeer(LinkThrottle.FullWindowBytes));
 
-        _clock.Advance(LinkThrottle.MaxCheckIntervalMs + 1);
-        throttle.ReleaseIfQuiet(200);
+        _clock.Advance(LinkThrottle.MaxFullWindowMs);
         Assert.True(throttle.MayHaveBlockedPeer(LinkThrottle.FullWindowBytes));
         Assert.False(throttle.MayHaveBlockedPeer(LinkThrottle.FullWindowBytes - 1));
+
+        // The error appears only after the data has been read.
+        throttle.EndTurn(LinkThrottle.FullWindowBytes);
+        Assert.True(throttle.MayHaveBlockedPeer(0));
+        _clock.Advance(SeedBacklog.MaxSilenceMs);
+        Assert.False(throttle.MayHaveBlockedPeer(0));
+    }
+
+    [Fact]
+    public void A_lost_tunnel_is_excused_only_after_late_heartbeats()
+    {
+        _backlog.RecordHeartbeatRound();
+        _clock.Advance(SeedBacklog.PingTimeoutMs / 2);
+        _backlog.RecordHeartbeatRound();
+        Assert.False(_backlog.MayHaveMissedPings);
+
+        _clock.Advance(SeedBacklog.PingTimeoutMs);
+        _backlog.RecordHeartbeatRound();
+        Assert.True(_backlog.MayHaveMissedPings);
+
+        for (var second = 0; second < 60; second++)
+        {
+            _clock.Advance(1_000);
+            _backlog.RecordHeartbeatRound();
+        }
+
+        Assert.False(_backlog.MayHaveMissedPings);
+    }
+
+    [Fact]
+    public void The_gossip_tick_of_Akka_is_recognized()
+    {
+        var tick = typeof(Akka.Cluster.Cluster).Assembly.GetTypes().Single(type => type.Name == "GossipTick");
+        Assert.True(AkkaClusterInternals.IsGossipTick(Activator.CreateInstance(tick, nonPublic: true)!));
     }
 
     [Fact]

@@ -268,6 +268,14 @@ public sealed class UplinkActorTests : AkkaTestKit
         Assert.Equal(expectFailover, _reports.Contains(UplinkReport.SeedUnresponsive));
     }
 
+    [Fact]
+    public void Does_not_fail_over_from_a_seed_that_has_reported_that_it_is_behind()
+    {
+        StartUplink(Samples.CreateAgentState(), s => s with { HasPeerSeeds = true, PingSeed = () => 5_001, IsSeedBehind = () => true });
+        _registry.ExpectMsg<NodeHello>();
+        Assert.Empty(_reports);
+    }
+
     [Theory]
     [InlineData(true, UplinkReport.SeedUnresponsive)]
     [InlineData(false, UplinkReport.Accepted)]

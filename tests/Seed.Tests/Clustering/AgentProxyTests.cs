@@ -42,6 +42,10 @@ public sealed class AgentProxyTests : AkkaTestKit
         Assert.Equal("10.0.0.2:4053", MoveAfterAck(new RemoteActorRefStub()));
     }
 
+    [Fact]
+    public void Does_not_redirect_while_the_seed_is_behind() =>
+        Assert.False(new AgentRedirectRateLimiter(_clock) { IsSeedBehind = () => true }.TryAcquire());
+
     /// <summary>Returns the address that the agent is redirected to after its next sample, or null if it is not redirected.</summary>
     private string? MoveAfterAck(IActorRef nodeActor)
     {

@@ -12,10 +12,11 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     private readonly ActorSystem _system = ActorSystem.Create("clustermonitor", "akka.loglevel = OFF\nakka.stdout-loglevel = OFF");
     private readonly ClusterLinkTracker _evidence;
     private readonly IActorRef _localReporter;
+    private bool _isDelayed;
 
     public ClusterLinkTrackerTests()
     {
-        _evidence = new ClusterLinkTracker(_clock, _ => "b");
+        _evidence = new ClusterLinkTracker(_clock, _ => "b") { IsDelayedByBacklog = _ => _isDelayed };
         _localReporter = _system.ActorOf(Props.Create(() => new NoOpActor()));
     }
 
@@ -61,6 +62,47 @@ public sealed class ClusterLinkTrackerTests : IDisposable
         Assert.Equal(1_000, _evidence.GetIdleMs(AgentAddress));
         _clock.Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(4_000, _evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Fact]
+    public void A_report_that_a_backlog_delays_neither_accuses_nor_excuses_an_agent()
+    {
+        var (other, dead) = (new RemoteActorRefStub(), AgentAddress.WithPort(40002));
+        _evidence.RecordLink("web", AgentAddress, other.Path.Address);
+        _evidence.RecordLink("db", dead, other.Path.Address);
+        _evidence.RecordReport(other, CreateReport());
+        _isDelayed = true;
+
+        _clock.Advance(TimeSpan.FromSeconds(30));
+        ReceiveLocalReport();
+
+        Assert.Equal((0, false), (_evidence.GetIdleMs(AgentAddress), _evidence.IsLinkMissing(AgentAddress)));
+        Assert.True(_evidence.RecordLinkFailure(dead));
+        Assert.Equal((null, false), (_evidence.GetIdleMs(dead), _evidence.IsLinkMissing(dead)));
+    }
+
+    [Fact]
+    public void The_agents_of_a_lost_seed_have_no_link_unless_they_were_already_silent()
+    {
+        var (other, dead) = (new RemoteActorRefStub(), AgentAddress.WithPort(40002));
+        _evidence.RecordLink("web", AgentAddress, other.Path.Address);
+        _evidence.RecordLink("db", dead, other.Path.Address);
+        _evidence.RecordReport(other, CreateReport((dead, 4_000)));
+
+        _clock.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal((true, false), (_evidence.IsLinkMissing(AgentAddress), _evidence.IsLinkMissing(dead)));
+    }
+
+    [Fact]
+    public void The_previous_address_of_an_agent_that_has_moved_is_no_evidence()
+    {
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        ReceiveLocalReport();
+
+        _evidence.RecordLink("web", AgentAddress.WithPort(40002), LocalSeedAddress);
+
+        Assert.True(_evidence.IsLinkMissing(AgentAddress));
     }
 
     [Fact]

@@ -11,6 +11,9 @@ internal static class AlertTemplateValues
     private const int MaxListedCollectors = 8;
     private const string LabelPrefix = "labels.";
 
+    /// <summary>The <c>clear</c> threshold of the <c>seed-lag</c> rule.</summary>
+    private const double CaughtUpSeconds = 1;
+
     public static string? Resolve(string name, NodeEvaluationState node, RuleInstance? instance, ConditionState state) => name switch
     {
         "labels" when state.Rule.Condition is QueryCondition => FormatLabels(node, instance),
@@ -39,7 +42,7 @@ internal static class AlertTemplateValues
         "reason" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             node.SeedProblems?.GetReason(instance.Target),
         "reason" when instance is not null && FaultReason.Describe(instance.Target, node.AgentMetricsEvaluator) is { } reason => reason,
-        "reason" when state.Rule.Metric == SeedMetrics.LagMetric => node.Backlog,
+        "reason" when state.Rule.Metric == SeedMetrics.LagMetric => state.Value < CaughtUpSeconds ? "it is recovering" : node.Backlog,
         "reason" => ReasonFormatter.FormatCurrent(node.Reason),
         "source" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             SeedProblemSeries.GetSource(instance.Target),

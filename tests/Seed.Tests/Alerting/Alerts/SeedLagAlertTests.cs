@@ -32,6 +32,19 @@ public sealed class SeedLagAlertTests
             StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_remedy_is_omitted_while_the_alert_clears()
+    {
+        var scenario = new AlertScenario(DefaultRules.RuleSet).AddNodes("a");
+        scenario.Evaluator.SeedCondition = new SeedCondition { BacklogMs = 4_000 };
+        scenario.Advance(40);
+
+        scenario.Evaluator.SeedCondition = SeedCondition.Normal;
+
+        var alert = Assert.Single(scenario.Advance(30).EngineState.OpenAlerts.Values);
+        Assert.DoesNotContain("more CPU time", alert.Text, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(3, 5_000)]
     [InlineData(2, 1)]

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.Tests.Certificates;
@@ -28,6 +29,21 @@ public sealed class AgentClusterManagerTests
             Assert.False(cluster.FailureDetector.IsAvailable(address));
             await TlsTestSeed.WaitAsync(() => cluster.State.Unreachable.Where(m => m.Address == address));
         }
+    }
+
+    [Fact]
+    public async Task A_quarantine_is_no_evidence_about_an_agent_without_a_link()
+    {
+        await using var seed = await TlsTestSeed.StartAsync();
+        var reasons = Channel.CreateUnbounded<string>();
+        var listener = await seed.System.ActorOf(Props.Create(() => new ListenerParent(reasons.Writer))).Ask<IActorRef>("child");
+        var address = Cluster.Get(seed.System).SelfAddress.WithPort(1);
+        var peer = new PeerIdentity("web-1", PeerRoles.Agent, "n1", "1", null);
+
+        listener.Tell(new Akka.Remote.QuarantinedEvent(address, 1));
+        listener.Tell(new LinkTerminated(address, peer, new LinkCloseInfo("closed", HasLeft: false)));
+
+        Assert.Equal("closed", await reasons.Reader.ReadAsync());
     }
 
     [Slow]
@@ -73,5 +89,15 @@ public sealed class AgentClusterManagerTests
 
         IEnumerable<int> CountAgentsPerCluster() =>
             clusters.All.Select(c => c.State.Members.Count(m => m.HasRole(AkkaConfig.AgentRole))).ToList();
+    }
+
+    private sealed class ListenerParent : ReceiveActor
+    {
+        public ListenerParent(ChannelWriter<string> closeReasons)
+        {
+            var listener = Context.ActorOf(Props.Create(() => new ClusterListener(TimeProvider.System)));
+            Receive<string>(_ => Sender.Tell(listener));
+            Receive<LinkStateChanged>(change => closeReasons.TryWrite(change.Detail), change => !change.IsOpen);
+        }
     }
 }

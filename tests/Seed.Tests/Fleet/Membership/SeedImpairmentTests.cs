@@ -57,6 +57,33 @@ public sealed class SeedImpairmentTests
         Assert.Equal(AvailabilityDown, Status.State);
     }
 
+    [Fact]
+    public void An_announced_reconnect_is_unknown_without_waiting_for_a_tick()
+    {
+        _links.Load = Behind;
+        Run(1);
+
+        Close("a", willReconnect: true);
+
+        Assert.Equal(AvailabilityUnknown, Status.State);
+    }
+
+    [Fact]
+    public void A_member_event_between_late_ticks_does_not_turn_missing_samples_into_an_outage()
+    {
+        _links.Load = Behind;
+        Run(1);
+        for (var second = 0; second < 5; second++)
+        {
+            _now = new ClockReading(_now.WallMs + 1_000, _now.MonotonicMs + 1_000);
+            SendSample("b");
+        }
+
+        _tracker.HandleMemberStatus(new MemberStatusChanged(GetAddress("a"), MemberStatus.Up, IsSeed: false), _now);
+
+        Assert.Equal(AvailabilityUp, Status.State);
+    }
+
     [Theory]
     [InlineData(false, AvailabilityUnreachable)]
     [InlineData(true, AvailabilityUnknown)]

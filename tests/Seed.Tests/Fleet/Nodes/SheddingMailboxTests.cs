@@ -165,6 +165,22 @@ public sealed class SheddingMailboxTests() : AkkaTestKit(SheddingMailbox.Default
         Assert.Empty(problems.GetAll());
     }
 
+    [Fact]
+    public async Task Shedding_is_no_separate_problem_once_the_seed_is_behind()
+    {
+        var problems = new SeedProblemRegistry(TimeProvider.System, NullLogger.Instance);
+        var isBehind = new Queue<bool>([false, true]);
+        var reporter = Sys.ActorOf(Props.Create<SheddingReporter>(problems, new Func<bool>(isBehind.Dequeue)));
+        reporter.Tell(new SamplesShed(TestActor.Path));
+        await reporter.Ask<ActorIdentity>(new Identify(1));
+        Assert.Single(problems.GetAll());
+
+        reporter.Tell(new SamplesShed(TestActor.Path));
+        await reporter.Ask<ActorIdentity>(new Identify(2));
+
+        Assert.Empty(problems.GetAll());
+    }
+
     private static NodeSampleReceived CreateSample(string nodeId, int second) => NodeSampledFactory.Create(nodeId, 1, second * 1000L, 0);
 
     private TaskCompletionSource Stall(IActorRef consumer)
