@@ -1,27 +1,43 @@
 #!/usr/bin/env python3
 """Run a large fleet through a seed restart, a locked database and a compaction with an open board, and verify its history.
 
-usage: bench/large-fleet.py [--nodes 3000] [--minutes 75] [--lock 120] [--block 10] [--no-publish | --built Release]
+usage: bench/large-fleet.py [--nodes 5000] [--minutes 75] [--lock 120] [--block 60] [--overload] [--logs DIR]
+                            [--no-publish | --built Release]
 
-The seed restarts after a fifth of the run, and its database is locked after two fifths. The run continues until all nodes have been
-compacted. The exit code is 1 if a node is reported as failed or a sample is lost or wrong. Each agent needs about 2 MiB.
+Fifty of the nodes are full agents, and the others are light agents. The seed restarts after a fifth of the run, and its database is locked
+after two fifths. Further agents are killed at random times. A run of at least an hour continues until all nodes have been compacted. With
+--overload, the fleet is doubled instead, and the seed must report that it is behind.
+
+The exit code is 1 if a running node is reported as failed, a kill is not notified, or a sample is lost or wrong. It is 2 if the agents were
+so short of CPU time that the run is void.
 """
 
 import collections
 import contextlib
 import json
 import os
+import random
+import shutil
 import sqlite3
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
 
 from boards import BENCHMARKS, PANELS, option, save_board
 from cluster import BUILT, Cluster, cpu_seconds, private_mib, publish
 from rival_queries import Server, start_seed
 
-AGENTS_PER_PROCESS = 1000  # Balances contention for the single actor thread against per-process JIT compilation overhead.
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "faults"))
+from seeds import Mailbox
+
+FULL_AGENTS = 50  # Light agents have none of an agent's timeouts.
+MEAN_KILL_INTERVAL_SECONDS = 240
+NOTIFICATION_TIMEOUT_SECONDS = 300
+MEMORY_WINDOW_MINUTES = 10
 AGENT_GEN0_SIZE = "DOTNET_GCgen0size=0x8000000"  # Fewer collections leave more CPU time for the seed.
 FAILED_STATES = {"unreachable", "down"}
 GEN0_BUDGET = ["DOTNET_GCgen0size=0x8000000", "DOTNET_GCGen0MaxBudget=0x10000000"]  # See "Capacity planning" in docs/dev/performance.md.
@@ -29,6 +45,52 @@ RAW_TIER = 1
 REFRESH_SECONDS = 5
 START_TIMEOUT_SECONDS = 900
 MAX_SUM_ERROR = 0.5  # A logged value is at least 100.
+
+
+class Killer(threading.Thread):
+    """Starts one more agent at a time, kills it at a random time, and waits for the notification."""
+
+    def __init__(self, cluster: Cluster, mailbox: Mailbox, mean_interval: float) -> None:
+        """Prepare the thread."""
+        super().__init__(daemon=True)
+        self.cluster = cluster
+        self.mailbox = mailbox
+        self.mean_interval = mean_interval
+        self.stopping = threading.Event()
+        self.delays: dict[str, float | None] = {}
+
+    def run(self) -> None:
+        """Kill agents until the run ends."""
+        while not self.stopping.is_set():
+            name = f"victim{len(self.delays)}"
+            log = Path(self.cluster.dir, f"samples-{name}")
+            log.touch()
+            options = ["--nodes", "1", "--prefix", name, "--random-seed", str(100 + len(self.delays)), "--samples", str(log)]
+            process = self.cluster.load(*options)
+
+            # The first acknowledgment shows that the seed knows the node.
+            while "\nA " not in log.read_text() and not self.stopping.wait(1):
+                pass
+            if self.stopping.wait(random.uniform(0, 2 * self.mean_interval)):
+                return
+            process.kill()
+            self.delays[name] = self.wait_for_notification(f"{name}-0001")
+            print(f"{name} was killed; notified after {self.delays[name]} s", flush=True)
+
+    def wait_for_notification(self, node: str) -> float | None:
+        """Return the seconds until a notification names the node, or None if none does."""
+        began = time.monotonic()
+        while (elapsed := time.monotonic() - began) < NOTIFICATION_TIMEOUT_SECONDS:
+            if any(node in json.dumps(notification) for notification in self.mailbox.got):
+                return round(elapsed, 1)
+            time.sleep(0.5)
+        return None
+
+    def finish(self) -> list[str]:
+        """Stop killing, and return the kills that were not notified."""
+        self.stopping.set()
+        self.join()
+        return [f"the kill of {name} was not notified" for name, delay in self.delays.items() if delay is None]
 
 
 class Run:
@@ -40,23 +102,45 @@ class Run:
         self.nodes = nodes
         self.database = os.path.join(cluster.data, "seed", "journal.db")
         self.gc_log = os.path.join(cluster.dir, "gc.log")
-        self.sample_logs: list[str] = []
+        self.sample_log = os.path.join(cluster.dir, "samples")
+        self.light_records: list[Path] = []
+        self.memory_mib: list[float] = []
         self.slowest_board = 0.0
         self.failed_boards = 0
+        self.mailbox = Mailbox()
         cluster.seed("--no-agent")
         save_board(cluster)
         cluster.end()
+        Path(cluster.data, "rules.conf").write_text(f'receivers.ops {{ type = webhook, url = "{self.mailbox.address}" }}\n')
         hook = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks.dll")
         # Linux divides CPU time evenly between sessions, so the many threads of the agents cannot starve the seed.
         self.seed_prefix = ["setsid", "env", *GEN0_BUDGET, f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_GC_LOG={self.gc_log}"]
         with self.logging_collections():
             self.seed: Server = start_seed(cluster)
-        for first in range(0, nodes, AGENTS_PER_PROCESS):
-            self.sample_logs.append(os.path.join(cluster.dir, f"samples-{first}"))
-            count = str(min(AGENTS_PER_PROCESS, nodes - first))
-            options = ["--nodes", count, "--prefix", f"l{first}", "--random-seed", str(first + 1), "--samples", self.sample_logs[-1]]
-            cluster.load(*options, prefix=("env", AGENT_GEN0_SIZE))
+        cluster.load("--nodes", str(FULL_AGENTS), "--prefix", "full", "--samples", self.sample_log)
+        self.add_light_agents(nodes - FULL_AGENTS)
         self.wait_until_up("start")
+
+    @property
+    def seed_process(self) -> subprocess.Popen[bytes]:
+        """Return the process of the running seed."""
+        process: subprocess.Popen[bytes] = next(process for process in self.cluster.started if process.pid == self.seed.pid)
+        return process
+
+    def add_light_agents(self, count: int) -> None:
+        """Start a process of light agents."""
+        number = len(self.light_records)
+        self.light_records.append(Path(self.cluster.dir, f"light{number}.json"))
+        options = ["--nodes", str(count), "--prefix", f"light{number}", "--random-seed", str(2 + number)]
+        self.cluster.load("--light", *options, "--samples", str(self.light_records[-1]), prefix=("env", AGENT_GEN0_SIZE))
+
+    def read_light_records(self) -> list[dict[str, Any]]:
+        """Return the latest record of each process of light agents."""
+        return [json.loads(path.read_text()) for path in self.light_records]
+
+    def count_states(self) -> collections.Counter[str]:
+        """Return the number of nodes in each state, without those that are killed."""
+        return collections.Counter(state for name, state in self.cluster.states().items() if not name.startswith("victim"))
 
     @contextlib.contextmanager
     def logging_collections(self) -> Iterator[None]:
@@ -68,7 +152,7 @@ class Run:
     def wait_until_up(self, event: str) -> None:
         """Wait until all nodes are up."""
         began = time.monotonic()
-        while (states := collections.Counter(self.cluster.states().values()))["up"] < self.nodes:
+        while (states := self.count_states())["up"] < self.nodes:
             print(f"{time.monotonic() - began:.0f} s after the {event}: {dict(states)}", flush=True)
             if time.monotonic() - began > START_TIMEOUT_SECONDS:
                 sys.exit("not all nodes are up")
@@ -77,9 +161,8 @@ class Run:
 
     def restart(self) -> None:
         """Stop the seed gracefully, and start it again."""
-        process = next(process for process in self.cluster.started if process.pid == self.seed.pid)
-        process.terminate()
-        process.wait()
+        self.seed_process.terminate()
+        self.seed_process.wait()
         with self.logging_collections():
             self.seed.pid = self.cluster.start_seed("--no-agent").pid
         self.wait_until_up("restart")
@@ -112,7 +195,8 @@ class Run:
                 self.refresh_board()
                 time.sleep(REFRESH_SECONDS - time.time() % REFRESH_SECONDS)
             cores = (cpu_seconds(self.seed.pid) - cpu) / (time.time() - began)
-            usage = f"{cores:.2f} cores, {private_mib(self.seed.pid):.0f} MiB, {self.count_compacted()} nodes compacted"
+            self.memory_mib.append(private_mib(self.seed.pid))
+            usage = f"{cores:.2f} cores, {self.memory_mib[-1]:.0f} MiB, {self.count_compacted()} nodes compacted"
             print(f"{time.strftime('%H:%M:%S')}: {usage}, load average {os.getloadavg()[0]:.1f}", flush=True)
 
     def count_compacted(self) -> int:
@@ -120,47 +204,62 @@ class Run:
         with contextlib.closing(sqlite3.connect(f"file:{self.database}?mode=ro", uri=True)) as database:
             return int(database.execute("SELECT COUNT(DISTINCT node_id) FROM history_row WHERE tier = ?", (RAW_TIER,)).fetchone()[0])
 
-    def read_logged_sums(self, end: int) -> tuple[dict[tuple[str, int], float], int]:
-        """Return the sum of the logged values of each node and minute, and the number of samples. A minute is identified by its end."""
+    def read_sent_sums(self, end: int) -> dict[tuple[str, int], float]:
+        """Return the sum of the values that each node sent in each minute. A minute is identified by its end."""
         sums: dict[tuple[str, int], float] = collections.defaultdict(float)
-        count = 0
-        for path in self.sample_logs:
-            with open(path, encoding="utf-8") as file:
-                for line in file:
-                    if line[0] == "S" and line[-1] == "\n":
-                        _, node, second, value, _ = line.split()
-                        if int(second) < end:
-                            sums[node, int(second) // 60 * 60 + 60] += float(value)
-                            count += 1
-        return sums, count
+        with open(self.sample_log, encoding="utf-8") as file:
+            for line in file:
+                if line[0] == "S" and line[-1] == "\n":
+                    _, node, second, value, _ = line.split()
+                    if int(second) < end:
+                        sums[node, int(second) // 60 * 60 + 60] += float(value)
+
+        # See SharedSamples for the values of a light agent.
+        for record in self.read_light_records():
+            first = record["first_second"]
+            for minute in range(first // 60 * 60 + 60, end + 1, 60):
+                seconds = range(max(first, minute - 60), minute)
+                base = sum(taken % 900 + 100 for taken in seconds)
+                for agent in record["agents"]:
+                    sums[agent["name"], minute] = base + len(seconds) * agent["feed"] / 100
+        return sums
 
     def verify_samples(self) -> list[str]:
-        """Compare the history with the logs of the agents. The last minutes are excluded, because their blocks may still be open."""
+        """Compare the history with what the agents sent. The last minutes are excluded, because their blocks may still be open."""
         end = int(time.time()) // 60 * 60 - 120
-        logged, count = self.read_logged_sums(end)
-        start = min(minute for _, minute in logged)
+        sent = self.read_sent_sums(end)
+        start = min(minute for _, minute in sent)
         stored: dict[tuple[str, int], float] = {}
-        for first in range(0, self.nodes, AGENTS_PER_PROCESS):
-            body = json.loads(self.seed.query(f'sum_over_time(node_load1{{node=~"l{first}-.*"}}[1m])', start, end + 60, 60))
+
+        # Each query selects up to 1,000 nodes.
+        for prefix in sorted({node[:-3] for node, _ in sent}):
+            body = json.loads(self.seed.query(f'sum_over_time(node_load1{{node=~"{prefix}.*"}}[1m])', start, end + 60, 60))
             for series in body["data"]["result"]:
                 stored.update({(series["metric"]["node"], minute): float(value) for minute, value in series["values"] if minute <= end})
-        print(f"compared {count} samples in {len(logged)} minutes of all nodes", flush=True)
-        wrong = [key for key in logged.keys() | stored.keys() if abs(logged.get(key, 0) - stored.get(key, 0)) > MAX_SUM_ERROR]
-        return [f"{key}: logged {logged.get(key)}, stored {stored.get(key)}" for key in sorted(wrong)]
+        print(f"compared {len(sent)} minutes of all nodes", flush=True)
+        wrong = [key for key in sent.keys() | stored.keys() if abs(sent.get(key, 0) - stored.get(key, 0)) > MAX_SUM_ERROR]
+        return [f"{key}: sent {sent.get(key)}, stored {stored.get(key)}" for key in sorted(wrong)]
 
     def verify_states(self) -> list[str]:
-        """Return the events that report a node as failed."""
+        """Return the events that report a running node as failed."""
         result = self.cluster.tui("events", "--json", "--since", "1d", timeout=300)
         result.check_returncode()
         events = [json.loads(line) for line in result.stdout.splitlines()]
         print(f"events: {dict(collections.Counter(event.get('to', 'other') for event in events))}", flush=True)
-        return [json.dumps(event) for event in events if event.get("to") in FAILED_STATES]
+        return [json.dumps(event) for event in events if event.get("to") in FAILED_STATES and not event["node"].startswith("victim")]
 
     def report(self) -> None:
         """Print the garbage collector's figures, and the most frequent warnings of the seed."""
         with open(self.gc_log, encoding="utf-8") as file:
             reports = [json.loads(line) for line in file]
         print(f"longest garbage collection pause: {max(report['longest_pause_ms'] for report in reports)} ms; last report: {reports[-1]}")
+        first, last = max(self.memory_mib[:MEMORY_WINDOW_MINUTES]), max(self.memory_mib[-MEMORY_WINDOW_MINUTES:])
+        print(f"peak private memory: {first:.0f} MiB in the first and {last:.0f} MiB in the last {MEMORY_WINDOW_MINUTES} minutes")
+        began = time.monotonic()
+        self.cluster.tui("status", timeout=300)
+        print(f"listing the nodes took {time.monotonic() - began:.1f} s")
+        for record in self.read_light_records():
+            print(f"light agents: {record | {'agents': len(record['agents'])}}")
         print(f"slowest board: {self.slowest_board:.1f} s; {self.failed_boards} refreshes had errors")
         with open(os.path.join(self.cluster.dir, "seed.log"), encoding="utf-8") as file:
             warnings = collections.Counter(" ".join(line.split()[1:8]) for line in file if " INFO " not in line)
@@ -168,28 +267,61 @@ class Run:
             print(f"{count} times: {text}")
 
 
+def run_faults(run: Run, seconds: int) -> list[str]:
+    """Take the fleet through the faults, and return what went wrong."""
+    killer = Killer(run.cluster, run.mailbox, min(MEAN_KILL_INTERVAL_SECONDS, seconds / 10))
+    killer.start()
+    began = time.time()
+    run.watch(began + seconds / 5)
+    run.restart()
+    run.watch(began + 2 * seconds / 5)
+    run.lock(option("--lock", 120))
+    run.watch(began + seconds)
+    while seconds >= 3600 and run.count_compacted() < run.nodes:
+        run.watch(time.time() + 60)
+    return killer.finish() + run.verify_states() + run.verify_samples()
+
+
+def run_overload(run: Run, seconds: int) -> list[str]:
+    """Double the fleet, and return what went wrong."""
+    run.mailbox.got.clear()
+    run.add_light_agents(run.nodes)
+    run.watch(time.time() + seconds)
+    print(f"notifications: {[notification['title'] for notification in run.mailbox.got]}", flush=True)
+    is_reported = any("seed-lag" in json.dumps(notification) for notification in run.mailbox.got)
+    return run.verify_states() + ([] if is_reported else ["no notification that the seed is behind"])
+
+
 def main() -> None:
     """Print the figures as they are measured."""
-    seconds = option("--minutes", 75) * 60
+    is_overload = "--overload" in sys.argv
+    seconds = option("--minutes", 10 if is_overload else 75) * 60
     publish("Seed", "Tui", "Load")
     if not BUILT and "--no-publish" not in sys.argv:
         subprocess.run(["dotnet", "build", BENCHMARKS, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
-    os.environ["MONITOR_SEED_HISTORY_BLOCK_LENGTH"] = f"{option('--block', 10)}s"
+    os.environ["MONITOR_SEED_HISTORY_BLOCK_LENGTH"] = f"{option('--block', 60)}s"
     with Cluster() as cluster:
-        run = Run(cluster, option("--nodes", 3000))
-        began = time.time()
-        run.watch(began + seconds / 5)
-        run.restart()
-        run.watch(began + 2 * seconds / 5)
-        run.lock(option("--lock", 120))
-        run.watch(began + seconds)
-        while run.count_compacted() < run.nodes:
-            run.watch(time.time() + 60)
-        run.report()
-        errors = run.verify_states() + run.verify_samples()
+        try:
+            run = Run(cluster, option("--nodes", 5000))
+            errors = run_overload(run, seconds) if is_overload else run_faults(run, seconds)
+            run.report()
+        finally:
+            if "--logs" in sys.argv:
+                logs = sys.argv[sys.argv.index("--logs") + 1]
+                os.makedirs(logs, exist_ok=True)
+                for log in Path(cluster.dir).glob("*.log"):
+                    shutil.copy(log, logs)
+
+        if run.seed_process.poll() is not None:
+            errors.append("the seed exited")
         if errors:
-            sys.exit(f"{len(errors)} errors:\n" + "\n".join(errors[:10] + errors[10:][-10:]))
-        print("no false outage and no lost sample")
+            print(f"{len(errors)} errors:", *errors[:10], *errors[10:][-10:], sep="\n")
+        if any(record["is_void"] for record in run.read_light_records()):
+            print("the run is void, because the light agents were short of CPU time")
+            sys.exit(2)
+        if errors:
+            sys.exit(1)
+        print("passed")
 
 
 if __name__ == "__main__":

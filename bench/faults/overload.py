@@ -118,7 +118,8 @@ class Scenario:
         self.agent_options = self.create_fleet() if TOPOLOGY == "tunnel" else ["--data", cluster.data]
         samples = Path(cluster.dir, "samples")
         samples.touch()
-        self.load = self.start_agents("load", NODES, "--samples", str(samples))
+        log_options = ["--log-agents"] if "--logs" in sys.argv and "--agents" not in sys.argv else []
+        self.load = self.start_agents("load", NODES, "--samples", str(samples), *log_options)
         self.truth = Truth(str(samples))
         until("all nodes to be up", lambda: self.count_up("load") == NODES, 240, 2)
         self.started = time.time()
@@ -126,7 +127,7 @@ class Scenario:
     def create_fleet(self) -> list[str]:
         """Returns the options with which agents enroll. The certificate for the seed's own host is not valid in a tunnel."""
         command = [program("Seed"), "--unified-cli", "node", "add", "--fleet", "--data", self.cluster.data]
-        token = re.findall(r"cm1\.\S+", subprocess.check_output(command, text=True))[0]
+        token = re.findall(r"cm1\.\S+", subprocess.check_output(command, text=True, stderr=subprocess.DEVNULL))[0]
         return ["--data", os.path.join(self.cluster.dir, "hosts"), "--token", token]
 
     def start_agents(self, prefix: str, count: int, *options: str) -> subprocess.Popen[bytes]:
@@ -168,6 +169,10 @@ class Scenario:
     def find_titles(self, text: str) -> list[str]:
         return [notification["title"] for notification in self.mailbox.got if text in json.dumps(notification)]
 
+    def is_lag_reported(self) -> bool:
+        titles = self.find_titles("seed-lag")
+        return bool(titles) and not titles[-1].startswith("resolved")
+
     def get_event_times(self, prefix: str, states: tuple[str, ...], since: float) -> list[tuple[float, str]]:
         events = [event for event in self.cluster.events() if event.get("node", "").startswith(prefix) and event.get("to") in states]
         times = [(datetime.fromisoformat(event["time"]).timestamp(), f"{event['node']}: {event['reason']}") for event in events]
@@ -185,6 +190,7 @@ class Scenario:
         phase = f"{percent}%"
         killed, hung = f"killed{percent}", f"hung{percent}"
         victims = {killed: self.start_victim(killed), hung: self.start_victim(hung)}
+        until("seed-lag to resolve", lambda: not self.is_lag_reported(), 180, 1)
         self.mailbox.got.clear()
         self.limit(percent if percent < 100 else None)
         seconds = SECONDS if IS_QUICK or MIN_DETECTION_PERCENT <= percent < 100 else 300 if percent < 100 else 60
@@ -201,7 +207,7 @@ class Scenario:
                 if self.find_titles(name):
                     notified[name] = round(time.time() - stopped, 1)
 
-        is_reported = bool(self.find_titles("seed-lag"))
+        is_reported = self.is_lag_reported()
         titles = [notification["title"] for notification in self.mailbox.got]
         self.limit(None)
         recovered = self.wait_until_up(phase, time.time(), MAX_RECOVERY_SECONDS)

@@ -41,6 +41,8 @@ internal sealed record LoadOptions(
     /// <summary>The number of seconds of unsent samples in each agent's outbox at startup.</summary>
     public int BacklogSeconds { get; init; }
 
+    public bool LogsAgents { get; init; }
+
     /// <summary>The recording that provides the backlog and its start in Unix seconds, or null for synthetic values.</summary>
     public (SeriesSource Source, long StartSeconds)? Recording { get; init; }
 }
@@ -122,9 +124,13 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, ProgramContext cont
         await startupSemaphore.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await new AgentHost(options, state, new AgentEnvironment(
-                time, incarnationRandom, null, OnUplinkReport, loadOptions.FloodRate > 0 && number == 1 ? StartFlood : null))
-                .RunAsync(cancellationToken).ConfigureAwait(false);
+            var environment = new AgentEnvironment(
+                time,
+                incarnationRandom,
+                loadOptions.LogsAgents ? log : null,
+                OnUplinkReport,
+                loadOptions.FloodRate > 0 && number == 1 ? StartFlood : null);
+            await new AgentHost(options, state, environment).RunAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {

@@ -5,6 +5,7 @@ using ClusterMonitor.Hosting.CommandLine;
 using ClusterMonitor.Hosting.Files;
 using ClusterMonitor.Hosting.Logging;
 using ClusterMonitor.Load;
+using ClusterMonitor.Load.Light;
 
 // Usage: Load --seed HOST:PORT --data DIR --nodes N [--metrics 120] [--seconds S]
 var context = ProgramContext.FromCurrentProcess("Load", TimeProvider.System, new Random());
@@ -24,6 +25,8 @@ var probe = new Option<bool>("--probe")
 command.Add(probe);
 var hostHealth = new Option<bool>("--host-health") { Description = "Add the series of the rules for host faults to live samples" };
 command.Add(hostHealth);
+var logAgents = new Option<bool>("--log-agents") { Description = "Write the log of every agent to standard error" };
+command.Add(logAgents);
 var flood = command.Add("--flood", "N", "Live samples per second sent by the first agent, or 0 for the normal rate", 0);
 var samples = new Option<string?>("--samples")
 {
@@ -35,6 +38,11 @@ var backlog = command.Add("--backlog", "S", "Initial backlog of unsent samples p
 var recording = new Option<string?>("--recording") { HelpName = "FILE", Description = "Take the backlog from bench/record-node.py output" };
 command.Add(recording);
 var recordingStart = command.Add("--recording-start", "S", "Unix time of the first sample of the recorded backlog", 0);
+var light = new Option<bool>("--light")
+{
+    Description = "Run agents without actor systems, at a fraction of the cost; --samples then names a JSON file with a summary per agent",
+};
+command.Add(light);
 QueryBenchmarkCommand.Add(runner);
 WatchBenchmarkCommand.Add(runner);
 runner.Root.SetHandler(async run =>
@@ -59,6 +67,7 @@ runner.Root.SetHandler(async run =>
         run.Arguments.GetValue(flood))
     {
         SampleFile = run.Arguments.GetValue(samples),
+        LogsAgents = run.Arguments.GetValue(logAgents),
         HasHostHealth = run.Arguments.GetValue(hostHealth),
         BacklogSeconds = run.Arguments.GetValue(backlog),
         Recording = run.Arguments.GetValue(recording) is { } file
@@ -68,6 +77,13 @@ runner.Root.SetHandler(async run =>
     using var stop = new CancellationTokenSource();
     using var signals = new ProgramSignals(_ => stop.Cancel());
     using var log = ProgramLog.CreateForStandardError(run.Context, run.Settings);
+    if (run.Arguments.GetValue(light))
+    {
+        stop.CancelAfter(loadOptions.Duration ?? Timeout.InfiniteTimeSpan);
+        await run.Context.Out.WriteLineAsync(await new LightFleet(loadOptions, run.Context.Time).RunAsync(stop.Token));
+        return ExitCodes.Success;
+    }
+
     await run.Context.Out.WriteLineAsync(await new LoadGenerator(loadOptions, run.Context, run.Context.Time, log).RunAsync(stop.Token));
     return ExitCodes.Success;
 });
