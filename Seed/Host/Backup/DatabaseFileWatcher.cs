@@ -11,10 +11,14 @@ internal sealed class DatabaseFileWatcher : ReceiveActor, IWithTimers
 
     private const string WarningSource = "database";
 
+    /// <summary>A config file can be on a hung mount, which must block neither this actor nor the shutdown.</summary>
+    private const int CacheTimeoutMs = 2_000;
+
     private readonly DeletedDatabaseRecovery _recovery;
     private readonly DataFolder _folder;
     private readonly SeedProblemRegistry _problems;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private Task _caching = Task.CompletedTask;
     private bool _hasLoggedUnreadableFiles;
 
     public DatabaseFileWatcher(DeletedDatabaseRecovery recovery, DataFolder folder, SeedProblemRegistry problems, TimeSpan pollInterval)
@@ -58,9 +62,19 @@ internal sealed class DatabaseFileWatcher : ReceiveActor, IWithTimers
 
     private void CacheFiles()
     {
+        if (!_caching.IsCompleted)
+        {
+            return;
+        }
+
+        _caching = Task.Factory.StartNew(
+            _recovery.CacheFiles, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         try
         {
-            _recovery.CacheFiles();
+            if (Task.WaitAny([_caching], CacheTimeoutMs) == 0)
+            {
+                _caching.GetAwaiter().GetResult();
+            }
         }
         catch (UnauthorizedAccessException e) when (!_hasLoggedUnreadableFiles)
         {
