@@ -32,7 +32,7 @@ from cluster import BUILT, Cluster, cpu_seconds, private_mib, publish
 from rival_queries import Server, start_seed
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "faults"))
-from seeds import Mailbox
+from faults.seeds import Mailbox
 
 FULL_AGENTS = 50  # Light agents have none of an agent's timeouts.
 MEAN_KILL_INTERVAL_SECONDS = 240

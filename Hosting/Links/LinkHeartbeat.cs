@@ -34,7 +34,7 @@ internal sealed class LinkHeartbeat(ILinkOwner owner, FrameWriter writer, bool i
     /// <summary>Gets the milliseconds for which the peer has left an echo request unanswered. One is sent at least every 10 s.</summary>
     public long ReadDelayMs => Math.Max(0, owner.NowMs - Volatile.Read(ref _echoPendingSinceMs));
 
-    /// <summary>Gets the milliseconds since the peer last reported that it is behind, which are very many if it never has.</summary>
+    /// <summary>Gets the milliseconds since the peer last reported that it is behind, or a very large value if it never has.</summary>
     public long SincePeerBehindMs => owner.NowMs - Volatile.Read(ref _peerBehindMs);
 
     public void RecordSend() => Volatile.Write(ref _lastSentMs, owner.NowMs);
