@@ -30,6 +30,7 @@ public sealed class CodeStyleTests
         ["tests/EndToEnd/ArchiveCrashTests.cs"] = "kills a seed at random times",
         ["tests/EndToEnd/IdleTests.cs"] = "counts wake-ups over a fixed period",
         ["tests/EndToEnd/FaultInjectingProxy.cs"] = "simulates a slow or stalled network",
+        ["tests/Load/Light/LightAgent.cs"] = "waits before it reconnects, as an agent does",
         ["tests/Load/LoadGenerator.cs"] = "runs until it is stopped",
     };
 

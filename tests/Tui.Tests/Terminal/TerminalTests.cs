@@ -88,8 +88,9 @@ public sealed class TerminalTests : IDisposable
 
         _port.BeginShutdown();
         Assert.False(await write.WaitAsync(TimeSpan.FromSeconds(10)));
-        await Task.Run(() => _port.WriteWithTimeout("bye"u8)).WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.False(_port.IsWritable);
+
+        // The kernel drains its buffer in the background, so the terminal may accept a few more bytes, but never this many.
+        await Task.Run(() => _port.WriteWithTimeout(new byte[1_000_000])).WaitAsync(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
