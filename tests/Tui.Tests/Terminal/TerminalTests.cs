@@ -89,8 +89,9 @@ public sealed class TerminalTests : IDisposable
         _port.BeginShutdown();
         Assert.False(await write.WaitAsync(TimeSpan.FromSeconds(10)));
 
-        // The kernel drains its buffer in the background, so the terminal may accept a few more bytes, but never this many.
+        // The kernel frees some buffer space in the background. A large write fills that space before it times out.
         await Task.Run(() => _port.WriteWithTimeout(new byte[1_000_000])).WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.False(_port.IsWritable);
     }
 
     [Fact]
