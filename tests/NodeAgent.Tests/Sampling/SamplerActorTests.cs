@@ -71,6 +71,7 @@ public sealed class SamplerActorTests : AkkaTestKit
         StartSampler(state);
         AdvanceTime(600);
         ExpectMsg<CollectedSample>();
+        WaitForIdle();
         _clock.AdjustWallClock(TimeSpan.FromHours(-1));
         AdvanceTime(1000);
         Assert.Equal(1_000_002_000 - 3_600_000, ExpectMsg<CollectedSample>().Sample.TimeMs);
