@@ -11,6 +11,9 @@ internal interface ILinkConnection : IDisposable
     /// <summary>Gets the number of received bytes that are waiting to be read, or 0 if unknown.</summary>
     int UnreadBytes { get; }
 
+    /// <summary>Gets the milliseconds since a deferred heartbeat arrived, or null unless it is the only unread data.</summary>
+    long? DeferredHeartbeatAgeMs => null;
+
     /// <summary>Connects to a seed directly or through a tunnel, depending on the address.</summary>
     static async Task<ILinkConnection> OpenAsync(HostPort seed, CancellationToken cancellationToken) => seed.IsTunnel
         ? await TunnelDialer.ConnectAsync(seed, cancellationToken).ConfigureAwait(false)
@@ -18,6 +21,11 @@ internal interface ILinkConnection : IDisposable
 
     /// <summary>Prepares an accepted connection. Returns false if the peer has closed it without sending anything.</summary>
     Task<bool> AcceptAsync(CancellationToken cancellationToken);
+
+    /// <summary>Leaves a single heartbeat unread until the next frame arrives, which halves the number of reads, if supported.</summary>
+    void DeferHeartbeats()
+    {
+    }
 
     /// <summary>Stops sending, and discards incoming data until the peer closes its side.</summary>
     Task DrainAsync(CancellationToken cancellationToken);

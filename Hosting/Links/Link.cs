@@ -58,7 +58,7 @@ internal sealed class Link
     /// <summary>The maximum number of bytes queued for a slow peer before backpressure is applied.</summary>
     private const int MaxPendingBytes = 8 << 20;
 
-    /// <summary>Frames are sent every 500 ms. A shorter idle time is not worth a system call.</summary>
+    /// <summary>An active link is read every second. A shorter idle time is not worth a system call.</summary>
     private const long MaxExpectedIdleMs = 1_000;
 
     /// <summary>Replaces <see cref="SeedBacklog.PingTimeoutMs"/> while the seed is behind, because a reconnect would add load.</summary>
@@ -122,7 +122,13 @@ internal sealed class Link
         }
 
         // After its window was left full, a peer may have given up on the link, or may be waiting to retransmit.
-        if (Throttle is { IsWaiting: true } || _stream.UnreadBytes > 0 || Throttle?.MayHaveBlockedPeer(0) == true)
+        var mayBeBlocked = Throttle is { IsWaiting: true } || Throttle?.MayHaveBlockedPeer(0) == true;
+        if (!mayBeBlocked && _stream.DeferredHeartbeatAgeMs is { } ageMs)
+        {
+            return ageMs;
+        }
+
+        if (mayBeBlocked || _stream.UnreadBytes > 0)
         {
             Volatile.Write(ref _lastReceivedMs, nowMs);
             return 0;

@@ -130,6 +130,10 @@ internal sealed class LinkListener : IDisposable
             if (rejection is null)
             {
                 handshake = await ReadHelloAsync(sslStream, timeoutSource.Token).ConfigureAwait(false);
+                if (peer!.Role == PeerRoles.Agent)
+                {
+                    connection.DeferHeartbeats();
+                }
             }
         }
         catch (Exception e)

@@ -16,6 +16,8 @@ internal sealed class LinkStream(ILinkConnection connection, Stream stream)
 
     public int UnreadBytes => connection.UnreadBytes;
 
+    public long? DeferredHeartbeatAgeMs => connection.DeferredHeartbeatAgeMs;
+
     /// <summary>
     /// Gets a task that completes after <see cref="Close"/>, when the peer has closed its side or the linger timeout has elapsed.
     /// </summary>

@@ -56,9 +56,8 @@ internal sealed class LinkTlsAuthenticator
             // Links and enrollment do not use ALPN, so the negotiated protocol identifies a download.
             ApplicationProtocols = [SslApplicationProtocol.Http11],
 
-            // Require a full handshake for every link. Cached sessions use memory for unauthenticated peers and cost more time than they
-            // save.
-            AllowTlsResume = false,
+            // Every link still needs a full handshake. See OpenSslContext.
+            AllowTlsResume = OpenSslContext.CanShare,
             ClientCertificateRequired = true,
             EnabledSslProtocols = SslProtocols.Tls13,
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
@@ -70,6 +69,11 @@ internal sealed class LinkTlsAuthenticator
             },
         };
         await tls.AuthenticateAsServerAsync(options, cancellationToken).ConfigureAwait(false);
+        if (options.AllowTlsResume)
+        {
+            OpenSslContext.CompleteHandshake(tls);
+        }
+
         return peer;
     }
 

@@ -30,6 +30,29 @@ public sealed class LinkIdleTests
         Assert.Equal(3_000, link.GetIdleMs());
     }
 
+    [Fact]
+    public async Task A_deferred_heartbeat_counts_from_its_arrival_and_is_read_with_the_next_frame()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var peer = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await peer.ConnectAsync(listener.LocalEndpoint);
+        using var connection = new TcpConnection(await listener.AcceptSocketAsync());
+        var owner = new ManualOwner();
+        var identity = new PeerIdentity("web-1", PeerRoles.Agent, "n1", "1", IPAddress.Loopback);
+        var link = new Link(owner, new LinkStream(connection, connection.Stream), identity, Address.AllSystems, isOutbound: false);
+        connection.DeferHeartbeats();
+        var read = connection.Stream.ReadAsync(new byte[100]).AsTask();
+        owner.NowMs = 3_600_000;
+
+        await peer.SendAsync(new byte[TcpConnection.HeartbeatRecordSize]);
+        Assert.True(SpinWait.SpinUntil(() => link.GetIdleMs() is > 100 and < 60_000, TimeSpan.FromSeconds(30)));
+        Assert.False(read.IsCompleted);
+
+        await peer.SendAsync(new byte[1]);
+        Assert.Equal(TcpConnection.HeartbeatRecordSize + 1, await read.WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
     [Theory]
     [InlineData(false, 10_001)]
     [InlineData(true, 120_001)]
