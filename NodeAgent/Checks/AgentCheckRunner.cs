@@ -16,6 +16,7 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
 
     private readonly Lock _lock = new();
     private readonly Dictionary<CheckTask, CheckResult> _withdrawnFailures = [];
+    private readonly Dictionary<CheckTask, ProbeRunTracker> _runs = [];
     private ITimer? _timer;
     private long _lastTimerTimestampMs;
     private long _lastSequence;
@@ -47,6 +48,11 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
             foreach (var (key, _) in _withdrawnFailures.Where(failure => !IsRecent(failure.Key, failure.Value)).ToList())
             {
                 _withdrawnFailures.Remove(key);
+            }
+
+            foreach (var (key, _) in _runs.Where(runs => runs.Value.IsExpired(NowMs)).ToList())
+            {
+                _runs.Remove(key);
             }
 
             var updated = new List<ScheduledCheck>();
@@ -151,10 +157,26 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
         lock (_lock)
         {
             result.InARow = CountInARow(check, result);
+            RecordRun(check, result);
             check.LatestResult = result;
             check.ResultSequence = ++_lastSequence;
             check.IsRunning = false;
         }
+    }
+
+    private void RecordRun(ScheduledCheck check, CheckResult result)
+    {
+        if (check.Task.Once)
+        {
+            return;
+        }
+
+        if (!_runs.TryGetValue(check.Key, out var runs))
+        {
+            _runs.Add(check.Key, runs = new ProbeRunTracker());
+        }
+
+        runs.Record(result, maxGapMs: MaxReassignmentMs + check.Task.IntervalMs + check.Task.TimeoutMs);
     }
 
     private int CountInARow(ScheduledCheck check, CheckResult result)

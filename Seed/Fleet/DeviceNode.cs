@@ -41,6 +41,9 @@ internal sealed record DeviceStatusChanged(
 
     /// <summary>A correction that overrides the recorded state for a period ending at this change.</summary>
     public StateInterval? Correction { get; init; }
+
+    /// <summary>The outages that ended while the device was not observed.</summary>
+    public ImmutableList<StateInterval> MissedOutages { get; init; } = [];
 }
 
 /// <summary>Lists the IDs of the devices that have an enabled check. All other devices enter the <c>left</c> state.</summary>

@@ -25,6 +25,11 @@ internal sealed class DeviceTracker(AvailabilityTracker tracker)
 
         var node = tracker.State.Find(device.NodeId)!;
         ApplyCheckState(node, new NodeInput.CheckState(device.State, device.Reason), now, effects);
+        foreach (var part in device.MissedOutages.SelectMany(node.History.GetDifferingParts))
+        {
+            new CorrectionRecorder(tracker.State, now, effects).Record(node, part);
+        }
+
         if (device.Correction is { } correction)
         {
             // The transitions of the node are slightly later than those of the check.

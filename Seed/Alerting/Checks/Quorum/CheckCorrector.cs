@@ -34,9 +34,10 @@ internal sealed class CheckCorrector(
             raiseEvent(new SeedWatched { CheckFailure = new CheckFailure { Check = name, SinceMs = reviewer.FailingSinceMs ?? 0 } }, now);
         }
 
+        var hasMissedOutages = RecordMissedOutages(service, now);
         if (correction is not { } interval || !Record(service, interval, now))
         {
-            return false;
+            return hasMissedOutages;
         }
 
         service.PendingCorrection = interval;
@@ -64,6 +65,26 @@ internal sealed class CheckCorrector(
 
         service.PendingCorrection = failure;
         return Record(service, failure, now);
+    }
+
+    private bool RecordMissedOutages(MonitoredService service, ClockReading now)
+    {
+        var isCorrected = false;
+        foreach (var outage in MissedOutageFinder.Find(service, locations, now.WallMs))
+        {
+            if (!Record(service, outage, now))
+            {
+                continue;
+            }
+
+            isCorrected = true;
+            if (service.Check.IsDevice)
+            {
+                service.PendingOutages = service.PendingOutages.Add(outage);
+            }
+        }
+
+        return isCorrected;
     }
 
     private bool Record(MonitoredService service, StateInterval interval, ClockReading now)

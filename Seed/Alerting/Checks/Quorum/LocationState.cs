@@ -9,6 +9,8 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 /// <param name="now">The time at which the check was assigned to the location.</param>
 internal sealed class LocationState(ProbeLocation location, ClockReading now)
 {
+    private const string InvertedReason = "the inverted probe succeeded";
+
     private int _consecutiveFailures;
     private long _lastReportMonotonicMs = now.MonotonicMs;
     private long _probeStartMonotonicMs;
@@ -32,6 +34,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>The start times of the first and latest of the consecutive failed probes, or null if the latest did not fail.</summary>
     public (long FirstMonotonicMs, long LastMonotonicMs)? FailedProbes { get; private set; }
 
+    /// <summary>The recent failures that outlasted the check's retries and have ended, with times on the seed's clock.</summary>
+    public IReadOnlyList<ProbeRun> EndedFailures { get; private set; } = [];
+
     /// <summary>Gets a value indicating whether a result is overdue, and may still be waiting in the seed's backlog.</summary>
     public bool IsOverdue { get; private set; }
 
@@ -52,6 +57,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         }
 
         LastResult = Redact(result, check.Task.Kind);
+        EndedFailures = [.. result.EndedRuns.Where(run => IsConfirmedFailure(run, check)).Select(ToSeedTime)];
         _probeStartMonotonicMs = currentTime.MonotonicMs - GetDurationMs(result);
         if (result.Outcome == CheckOutcome.Good)
         {
@@ -107,14 +113,22 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>
     /// Redacts a result for viewers. The revision of an SNMP check is a hash that could be used to brute-force the community string.
     /// </summary>
-    public static CheckResult Redact(CheckResult result, CheckKind kind) =>
-        kind == CheckKind.Snmp || result.Device is not null ? new CheckResult(result) { Device = null, Revision = 0 } : result;
+    public static CheckResult Redact(CheckResult result, CheckKind kind)
+    {
+        if (result.EndedRuns.Count > 0)
+        {
+            result = result.Clone();
+            result.EndedRuns.Clear();
+        }
+
+        return kind == CheckKind.Snmp || result.Device is not null ? new CheckResult(result) { Device = null, Revision = 0 } : result;
+    }
 
     /// <summary>Applies <see cref="Check.IsInverted"/>. Doing this on the seed works with agents of any release.</summary>
     public static CheckResult Interpret(CheckResult result, Check check) => (check.IsInverted, result.Outcome) switch
     {
         (true, CheckOutcome.Good) =>
-            new CheckResult(result) { Outcome = CheckOutcome.Bad, Reason = "the inverted probe succeeded", Warning = null },
+            new CheckResult(result) { Outcome = CheckOutcome.Bad, Reason = InvertedReason, Warning = null },
         (true, CheckOutcome.Bad) => new CheckResult(result) { Outcome = CheckOutcome.Good, Phases = null, Warning = null },
         _ => result,
     };
@@ -138,6 +152,17 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         Last = LastResult,
         RecentProbes = RecentProbes.Count,
         RecentFailures = RecentProbes.FailureCount,
+    };
+
+    private static bool IsConfirmedFailure(ProbeRun run, Check check) =>
+        run.Outcome == (check.IsInverted ? CheckOutcome.Good : CheckOutcome.Bad) && run.Count > check.Retries;
+
+    private ProbeRun ToSeedTime(ProbeRun run) => new(run)
+    {
+        PreviousProbeMs = run.PreviousProbeMs - Location.Status.ClockSkewMs,
+        FromMs = run.FromMs - Location.Status.ClockSkewMs,
+        ToMs = run.ToMs - Location.Status.ClockSkewMs,
+        Reason = run.Outcome == CheckOutcome.Good ? InvertedReason : run.Reason,
     };
 
     private void UpdateFailedProbes(CheckResult result, Check check, ClockReading currentTime)

@@ -78,6 +78,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The correction that has not been passed to the device's node yet, or null if there is none.</summary>
     public StateInterval? PendingCorrection { get; set; }
 
+    /// <summary>The missed outages that have not been passed to the device's node yet.</summary>
+    public ImmutableList<StateInterval> PendingOutages { get; set; } = [];
+
     /// <summary>Null for a push check, and before the first evaluation.</summary>
     public OutageReviewer? Reviewer { get; set; }
 
@@ -130,14 +133,16 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         return hadAny;
     }
 
-    /// <summary>Returns the device status with any pending reading and correction, and clears them.</summary>
+    /// <summary>Returns the device status with any pending reading and corrections, and clears them.</summary>
     public DeviceStatusChanged TakeDeviceStatus()
     {
         var status = new DeviceStatusChanged(Check.Name, Check.Task.Target, Check.Labels, history.State, Reason)
         {
             Values = PendingValues,
             Correction = PendingCorrection,
+            MissedOutages = PendingOutages,
         };
+        PendingOutages = [];
         PendingCorrection = null;
         PendingValues = null;
         return status;

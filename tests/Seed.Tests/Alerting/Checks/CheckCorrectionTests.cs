@@ -1,4 +1,5 @@
 using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet.Membership;
@@ -95,6 +96,40 @@ public sealed class CheckCorrectionTests
         }
 
         Assert.Equal(expectedMs, GetTotals(scenario.Advance()).UnavailableMs);
+    }
+
+    [Theory]
+    [InlineData("+xxxx+", "+xxxx+", 40_000)]
+    [InlineData("+xxxxx++", "++xxxxx+", 40_000)]
+    [InlineData("+xxxx+xxxx+", "+xxxx+xxxx+", 80_000)]
+    [InlineData("+xxxx", "+xxxx", 40_000)]
+    [InlineData("+xxx+", "+xxx+", 0)]
+    [InlineData("+xxxx+", "++++++", 0)]
+    [InlineData("xxxxx+", "xxxxx+", 0)]
+    public void An_outage_that_ended_unobserved_counts_if_a_quorum_had_just_reached_the_target(string a, string b, long expectedMs)
+    {
+        var scenario = new ChecksScenario(Shop, "a", "b").ProbeSuccessfully(2);
+        var lastHeardMs = scenario.Now.WallMs;
+        scenario.Advance(1_000).SetNodeState("a", AvailabilityDown).SetNodeState("b", AvailabilityDown);
+        scenario.Advance(((a.Length + 1) * 10_000) - 1_000);
+
+        foreach (var (node, probes) in new[] { ("a", a), ("b", b), ("a", a + "+") })
+        {
+            var runs = new ProbeRunTracker();
+            var report = new ChecksSeen();
+            foreach (var (index, probe) in $"+{probes}+".Index())
+            {
+                var outcome = probe == '+' ? CheckOutcome.Good : CheckOutcome.Bad;
+                report = ChecksScenario.CreateReport(
+                    $"id-{node}", scenario.Shop.Check.Task, lastHeardMs + (index * 10_000), outcome, "refused", 1, 0);
+                runs.Record(report.Results[0], maxGapMs: 10_000);
+            }
+
+            scenario.SetNodeState(node, AvailabilityUp).Engine.Apply(report, scenario.Now);
+        }
+
+        Assert.All(scenario.Shop.LocationStates, location => Assert.Empty(location.ToProto().Last.EndedRuns));
+        Assert.Equal(expectedMs, GetTotals(scenario.Advance().Restart(Shop, 0)).UnavailableMs);
     }
 
     [Theory]
