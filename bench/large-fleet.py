@@ -24,6 +24,7 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -248,6 +249,18 @@ class Run:
         print(f"events: {dict(collections.Counter(event.get('to', 'other') for event in events))}", flush=True)
         return [json.dumps(event) for event in events if event.get("to") in FAILED_STATES and not event["node"].startswith("victim")]
 
+    def read_backlog_periods(self) -> dict[str, int]:
+        """Return the start and length of each period that the seed has logged as behind and caught up."""
+        periods = {}
+        start = None
+        for line in Path(self.cluster.dir, "seed.log").read_text().splitlines():
+            if "The seed is behind" in line:
+                start = datetime.fromisoformat(line.split()[0])
+            elif "The seed has caught up" in line and start:
+                periods[f"{start:%H:%M:%S}"] = round((datetime.fromisoformat(line.split()[0]) - start).total_seconds())
+                start = None
+        return periods | ({f"{start:%H:%M:%S}": round(time.time() - start.timestamp())} if start else {})
+
     def report(self) -> None:
         """Print the garbage collector's figures, and the most frequent warnings of the seed."""
         with open(self.gc_log, encoding="utf-8") as file:
@@ -260,6 +273,7 @@ class Run:
         print(f"listing the nodes took {time.monotonic() - began:.1f} s")
         for record in self.read_light_records():
             print(f"light agents: {record | {'agents': len(record['agents'])}}")
+        print(f"seconds for which the seed was behind: {self.read_backlog_periods()}")
         print(f"slowest board: {self.slowest_board:.1f} s; {self.failed_boards} refreshes had errors")
         with open(os.path.join(self.cluster.dir, "seed.log"), encoding="utf-8") as file:
             warnings = collections.Counter(" ".join(line.split()[1:8]) for line in file if " INFO " not in line)
