@@ -76,6 +76,7 @@ internal static class StatusCalculator
         var outages = Join(DescribeOutages(input, problems));
         var mismatchCount = input.Nodes.Count(node => Release.Differs(node.Identity.AgentVersion, input.SeedVersion));
         var unknownCount = input.Nodes.Count(node => node.Status.State == AvailabilityUnknown);
+        var staleCount = input.Nodes.Count(node => node.Status.IsStale);
         var firingCount = AlertFormatter.CountFiring(counts);
         var mutedCount = counts.Acknowledged + counts.Silenced + counts.Unknown;
 
@@ -85,6 +86,7 @@ internal static class StatusCalculator
             : firingCount > 0 ? Join(Count(counts.Critical, "critical alert"), Count(counts.Warning, "warning"), outages)
             : input.Nodes.Count == 0 ? "no nodes reporting yet"
             : unknownCount > 0 ? $"{unknownCount} of {input.Nodes.Count} nodes {(unknownCount == 1 ? "has" : "have")} not reported yet"
+            : staleCount > 0 ? $"{staleCount} of {input.Nodes.Count} nodes {(staleCount == 1 ? "has" : "have")} no current data"
             : DescribeAvailability(input, isHealthy: input is { Alerts: not null, IsHistorical: false } && mutedCount == 0);
         status.Detail = Join(
             leadsWithOutages ? Join(counts.Critical > 0 ? $"{counts.Critical} critical" : "", Count(counts.Warning, "warning")) : "",
@@ -96,7 +98,7 @@ internal static class StatusCalculator
         var isInDoubt = input.Nodes.Any(node => node.Status.State == AvailabilitySuspect);
         status.Severity = counts.Critical > 0 || problems.Exists(p => p is { Kind: not ProblemKind.Alert, Severity: Severity.Critical })
             ? Severity.Critical
-            : problems.Count + firingCount + unknownCount > 0 || isInDoubt ? Severity.Warning
+            : problems.Count + firingCount + unknownCount + staleCount > 0 || isInDoubt ? Severity.Warning
             : Severity.Unspecified;
     }
 

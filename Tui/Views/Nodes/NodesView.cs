@@ -300,7 +300,7 @@ internal sealed class NodesView : IView
             x = screen.DrawText(x, y, clock.FormatShortTime(row.Metrics.TimeMs, line.Buffer), line.MutedStyle, Math.Max(0, end - x));
         }
 
-        if (row.Status.Reason.Length > 0 && end - x > 6)
+        if (row.Status is { Reason.Length: > 0, IsStale: false } && end - x > 6)
         {
             var reason = ReasonFormatter.FormatCurrent(row.Status.Reason[..Math.Min(200, row.Status.Reason.Length)])
                 .Replace("no data: ", "", StringComparison.Ordinal);

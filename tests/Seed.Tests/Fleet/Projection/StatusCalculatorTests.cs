@@ -65,6 +65,14 @@ public sealed class StatusCalculatorTests
         Assert.Equal(["n0", "n1"], Assert.Single(Current.Urgency).NodeIds);
     }
 
+    [Fact]
+    public void A_node_with_stale_values_is_not_healthy()
+    {
+        _nodes[0].Status.IsStale = true;
+
+        Assert.Equal(("1 of 4 nodes has no current data", Severity.Warning), (Current.Text, Current.Severity));
+    }
+
     [Theory]
     [InlineData(AvailabilityDown, 1, "n0 is down")]
     [InlineData(AvailabilityUnreachable, 2, "2 nodes unreachable")]
