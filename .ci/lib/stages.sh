@@ -45,7 +45,7 @@ stage_packages() {
   check 'the install command: errors, installation, upgrade, reboot' test_install_command
 }
 
-# A native build takes too long. Without ReadyToRun code, each of the agent's 200 starts would take seconds.
+# Skips the native build, which takes too long, but keeps ReadyToRun. Without it, each of the agent's 200 starts would take seconds.
 test_agent_package() {
   packaging/build.sh --arch "$(dpkg --print-architecture)" --only agent --programs "$scratch/published" --out "$scratch/packages" \
     -- -p:NativeCompiler= &&

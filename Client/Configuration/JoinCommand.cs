@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>A join command from a seed. Its parts are validated, because they become part of commands that users run as root.</summary>
-/// <param name="Program">The program of the released command line: NodeAgent, Seed or Tui.</param>
+/// <param name="Program">The program name in the command as the seed sends it: NodeAgent, Seed or Tui.</param>
 /// <param name="ShouldWait">Whether the command retries until the seed is reachable.</param>
 internal sealed partial record JoinCommand(string Program, HostPort Seed, string Token, bool ShouldWait)
 {

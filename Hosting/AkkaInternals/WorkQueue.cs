@@ -4,8 +4,9 @@ using Akka.Dispatch;
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// Runs actors in arrival order, and lets new input in only when no actor is waiting. A backlog therefore stays in the sockets, where it
-/// costs no CPU time and does not delay membership, alerts or notifications. This type is thread-safe.
+/// Runs actors in arrival order, with priority over new input. While actors are waiting, input gets only one turn in each round. A backlog
+/// therefore stays in the sockets, where it costs no CPU time and does not delay membership, alerts or notifications. This type is
+/// thread-safe.
 /// </summary>
 /// <param name="maxWorkers">The thread limit. A single thread does all the work until it falls behind or blocks.</param>
 internal sealed class WorkQueue(TimeProvider time, int maxWorkers = 0)

@@ -62,7 +62,7 @@ public static class SeedLocator
             return settings;
         }
 
-        // The owner of the directory chooses the recorded path.
+        // The owner of the directory controls the recorded config path, so do not read that file as root.
         using var account = ServiceAccountScope.Enter(new DataFolder(settings.GetString(DataKey)));
         return LoadRecordedConfig(context, options, settings);
     }

@@ -36,7 +36,8 @@ public sealed class ServiceAccountScope : IDisposable
             return null;
         }
 
-        // In a container, root can lack the capability to switch users. On its host, the owner of a volume cannot reach the volume.
+        // Stay root in two cases. In a container, root can lack the capability to switch users. On a container host, the account that owns
+        // a volume may not have access to its parent directories.
         var scope = new ServiceAccountScope(directory.User, directory.Group);
         if (!scope.TrySwitch() || !IsReachable(directory))
         {

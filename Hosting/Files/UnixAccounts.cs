@@ -11,8 +11,8 @@ internal static class UnixAccounts
     private const string ServiceAccountName = "clustermonitor";
 
     /// <summary>
-    /// Determines whether a user ID belongs to the account of the packages or to another system account, including dynamic users and
-    /// nobody. See https://systemd.io/UIDS-GIDS/ for the ranges.
+    /// Determines whether a user ID belongs to the <c>clustermonitor</c> account or to another system account, including dynamic users and
+    /// <c>nobody</c>. See https://systemd.io/UIDS-GIDS/ for the ranges.
     /// </summary>
     public static bool IsServiceAccount(uint user) =>
         user != 0 && (user is < 1000 or (>= 61184 and <= Nobody) || Marshal.PtrToStringUTF8(GetName(user)) == ServiceAccountName);
@@ -24,7 +24,10 @@ internal static class UnixAccounts
         return groups;
     }
 
-    /// <summary>Returns the user ID that the calling thread accesses files with. An invalid ID leaves it unchanged.</summary>
+    /// <summary>
+    /// Returns the user ID that the calling thread accesses files with. Given an invalid ID, setfsuid(2) changes nothing and returns the
+    /// current one.
+    /// </summary>
     public static uint GetFileSystemUser() => SetFileSystemUser(uint.MaxValue);
 
     /// <summary>Changes the IDs that the calling thread accesses files with, and returns the previous ones.</summary>

@@ -11,7 +11,7 @@ internal interface ILinkConnection : IDisposable
     /// <summary>Gets the number of received bytes that are waiting to be read, or 0 if unknown.</summary>
     int UnreadBytes { get; }
 
-    /// <summary>Gets the milliseconds since a deferred heartbeat arrived, or null unless it is the only unread data.</summary>
+    /// <summary>Gets the milliseconds since a deferred heartbeat arrived, or null if there is none or other data is also unread.</summary>
     long? DeferredHeartbeatAgeMs => null;
 
     /// <summary>Connects to a seed directly or through a tunnel, depending on the address.</summary>
@@ -22,7 +22,10 @@ internal interface ILinkConnection : IDisposable
     /// <summary>Prepares an accepted connection. Returns false if the peer has closed it without sending anything.</summary>
     Task<bool> AcceptAsync(CancellationToken cancellationToken);
 
-    /// <summary>Leaves a single heartbeat unread until the next frame arrives, which halves the number of reads, if supported.</summary>
+    /// <summary>
+    /// Leaves a single heartbeat unread until the next frame arrives, which halves the number of reads. Does nothing if the connection does
+    /// not support this.
+    /// </summary>
     void DeferHeartbeats()
     {
     }

@@ -5,15 +5,21 @@ namespace ClusterMonitor.Hosting.Links;
 /// repeated handshakes are dropped. The history is not affected, because it comes from blocks. This type is not thread-safe.
 /// </summary>
 /// <param name="jitter">A number that differs between agents, so that their gaps do not end together.</param>
-internal sealed class MessageThinner(SeedBacklog backlog, int jitter)
+internal sealed class InboundLoadShedder(SeedBacklog backlog, int jitter)
 {
-    /// <summary>A gap lasts from two to four times the current delay, or until the seed has nothing else to do.</summary>
+    /// <summary>
+    /// A gap is a period in which all live samples of the agent are dropped. It lasts from two to four times the current delay, and ends
+    /// early when the seed is no longer busy.
+    /// </summary>
     private const int MinGapFactor = 2;
 
     /// <summary>The largest delay that still lengthens a gap, which limits gaps to 20 s.</summary>
     private const long MaxScaledDelayMs = 5_000;
 
-    /// <summary>The time in which the deltas that have queued up behind each other are read.</summary>
+    /// <summary>
+    /// The minimum interval between the deltas that are delivered after a gap. Deltas that have queued up are read within this time, so
+    /// they cause only one request for a full sample.
+    /// </summary>
     private const long ResyncIntervalMs = 1_000;
 
     /// <summary>Agents up to version 0.4 repeat an unanswered handshake every second, each time with their whole schema.</summary>
@@ -22,7 +28,9 @@ internal sealed class MessageThinner(SeedBacklog backlog, int jitter)
     private long _gapEndMs = long.MinValue;
     private long _nextHelloMs = long.MinValue;
 
-    /// <summary>The time of the next delta to pass, or null unless the aggregate needs a full sample because of a gap.</summary>
+    /// <summary>
+    /// The earliest time at which another delta is delivered. Set from the start of a gap until a full sample arrives; otherwise, null.
+    /// </summary>
     private long? _nextResyncMs;
 
     /// <summary>The first sample after a handshake makes the node up, so no gap starts before it.</summary>

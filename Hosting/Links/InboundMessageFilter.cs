@@ -16,7 +16,7 @@ public readonly record struct FilterResult(
     public bool IsAllowed => Reason is null;
 
     /// <summary>Gets a value indicating whether the payload was dropped without inspection because the seed is behind.</summary>
-    public bool IsThinned { get; init; }
+    public bool IsShed { get; init; }
 }
 
 /// <summary>Represents an internal Akka message that is not on the allowlist. The policy denies it for all peers.</summary>
@@ -45,7 +45,7 @@ public sealed class InboundMessageFilter(
     private byte[] _lastPathBytes = [];
     private ActorPath? _lastPath;
 
-    internal MessageThinner? Thinner { get; init; }
+    internal InboundLoadShedder? LoadShedder { get; init; }
 
     /// <summary>Determines whether a seed may relay a payload between two agents. Only cluster membership traffic is relayed.</summary>
     /// <param name="payload">The Akka payload.</param>
@@ -114,11 +114,11 @@ public sealed class InboundMessageFilter(
 
     private FilterResult InspectMonitorMessage(in AkkaMessage message)
     {
-        if (Thinner is not null
-            && ((message.HasManifest(_sampleManifest) && Thinner.ShouldDropSample())
-                || (message.HasManifest(_helloManifest) && Thinner.ShouldDropHello())))
+        if (LoadShedder is not null
+            && ((message.HasManifest(_sampleManifest) && LoadShedder.ShouldDropSample())
+                || (message.HasManifest(_helloManifest) && LoadShedder.ShouldDropHello())))
         {
-            return new FilterResult { IsThinned = true };
+            return new FilterResult { IsShed = true };
         }
 
         object content;
@@ -131,9 +131,9 @@ public sealed class InboundMessageFilter(
             return new FilterResult("failed to deserialize the message; the peer may be running a newer version");
         }
 
-        if (content is LiveSample sample && Thinner?.ShouldDropAfterGap(sample.HasDelta) is true)
+        if (content is LiveSample sample && LoadShedder?.ShouldDropAfterGap(sample.HasDelta) is true)
         {
-            return new FilterResult { IsThinned = true };
+            return new FilterResult { IsShed = true };
         }
 
         return authorize(peer, ParsePath(message.LocalPath), content) is { } denial

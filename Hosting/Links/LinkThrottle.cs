@@ -42,7 +42,10 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
         return (_turn = backlog.Queue.EnqueueInput()).Task;
     }
 
-    /// <summary>Called when the link has read everything. If the agent has given up meanwhile, the error appears only afterward.</summary>
+    /// <summary>
+    /// Called when the link has read all available data. If the agent closed the link because its window was full, the error surfaces only
+    /// after this call, so the full window is remembered for a while.
+    /// </summary>
     public void EndTurn(long bytesRead)
     {
         if (WasWindowLeftFull(bytesRead))
@@ -59,8 +62,8 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
     }
 
     /// <summary>
-    /// Ends the wait if nothing has arrived since the previous call. The agent may have stopped, which the seed can only tell after it has
-    /// read the remaining data. The receive window may also be full, which would make the agent close the link.
+    /// Ends the wait if nothing has arrived since the previous call. Either the agent has stopped, which the seed can detect only after
+    /// reading the remaining data, or the receive window is full, which would make the agent close the link.
     /// </summary>
     public void ReleaseIfQuiet(int unreadBytes)
     {

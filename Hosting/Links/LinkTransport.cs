@@ -147,7 +147,7 @@ public sealed class LinkTransport : Transport
         var filter = new InboundMessageFilter(
             link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage)
         {
-            Thinner = link.Throttle is null ? null : new MessageThinner(Links.Backlog, HashCode.Combine(from)),
+            LoadShedder = link.Throttle is null ? null : new InboundLoadShedder(Links.Backlog, HashCode.Combine(from)),
         };
         return payload =>
         {
@@ -157,7 +157,7 @@ public sealed class LinkTransport : Transport
                 return HandleRejection(link, result);
             }
 
-            return !result.IsThinned && !(result.IsJoinRequest && TryForwardJoinRequest(result.Sender));
+            return !result.IsShed && !(result.IsJoinRequest && TryForwardJoinRequest(result.Sender));
         };
     }
 

@@ -108,7 +108,7 @@ public sealed partial class PeerLinkManager
 
             if (isCompletingWork)
             {
-                // The web server sends the data of a tunnel from the thread pool.
+                // The web server sends tunnel data from the thread pool, so the heartbeats count as sent only when the pool runs this item.
                 ThreadPool.UnsafeQueueUserWorkItem(static backlog => backlog.RecordHeartbeatRound(), Backlog, preferLocal: false);
             }
         }

@@ -26,8 +26,8 @@ public sealed class SeedBacklog
     internal const long MaxSilenceMs = 20_000;
 
     /// <summary>
-    /// The time for which an agent waits for an answer through a tunnel. Up to version 0.4, it sends a WebSocket ping after as much
-    /// silence, and waits for the pong even if other data arrives.
+    /// How long an agent waits for a response through a tunnel. Agents up to version 0.4 also send a WebSocket ping after this much idle
+    /// time, and wait for the pong even if other data arrives.
     /// </summary>
     internal const long PingTimeoutMs = 10_000;
 
@@ -88,7 +88,7 @@ public sealed class SeedBacklog
     {
         if (peer.Role == PeerRoles.Seed)
         {
-            // The link between two seeds is never idle.
+            // The link between two seeds is never idle, so waiting for an idle period would never send the heartbeat.
             return 0;
         }
 

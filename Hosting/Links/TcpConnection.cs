@@ -73,7 +73,7 @@ internal sealed class TcpConnection(Socket socket) : ILinkConnection
 
     public void Dispose() => socket.Dispose();
 
-    /// <summary>Returns the milliseconds since the kernel last received data, or null if it does not tell.</summary>
+    /// <summary>Returns the milliseconds since the kernel last received data, or null if that value is not available.</summary>
     private long? ReadKernelIdleMs()
     {
         Span<byte> info = stackalloc byte[LastDataReceivedOffset + sizeof(uint)];

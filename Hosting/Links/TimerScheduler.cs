@@ -8,7 +8,10 @@ namespace ClusterMonitor.Hosting.Links;
 /// </summary>
 public sealed class TimerScheduler : SchedulerBase, IDisposable
 {
-    /// <summary>Gossip would take a quarter of the CPU time of a starved seed. The seed learns of member events without it.</summary>
+    /// <summary>
+    /// Multiplies the gossip interval while the seed is behind. Gossip would otherwise take a quarter of its CPU time, and the seed learns
+    /// of member events without it.
+    /// </summary>
     private const int BusyGossipFactor = 10;
 
 #pragma warning disable RS0030 // Akka instantiates the scheduler by name, so a TimeProvider cannot be injected.

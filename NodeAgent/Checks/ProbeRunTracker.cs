@@ -3,7 +3,9 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Remembers the recent changes in the outcome of one check, so that a seed learns of outages that it has missed.</summary>
 internal sealed class ProbeRunTracker
 {
-    /// <summary>Three outages and the time between them. Every result repeats the runs, so the limits are low.</summary>
+    /// <summary>
+    /// Enough for three outages and the successful runs that alternate with them. Every result includes all runs, so the limits are low.
+    /// </summary>
     private const int MaxRuns = 6;
 
     private const long MaxAgeMs = 3_600_000;
@@ -14,7 +16,7 @@ internal sealed class ProbeRunTracker
 
     public bool IsExpired(long nowMs) => Math.Abs(nowMs - _lastProbeMs) > MaxAgeMs;
 
-    /// <summary>Records a result, and adds the runs that have recently ended to it.</summary>
+    /// <summary>Records a result, and sets its <see cref="CheckResult.EndedRuns"/> to the runs that have recently ended.</summary>
     /// <param name="maxGapMs">The longest time between two probes for which the outcome in between is assumed to be known.</param>
     public void Record(CheckResult result, long maxGapMs)
     {

@@ -223,8 +223,11 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
 {
     private static readonly TimeSpan ReconnectTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Reconnecting would add to the load of a busy seed, but a broken association looks the same.</summary>
-    private static readonly TimeSpan BusySeedTimeout = TimeSpan.FromMinutes(5);
+    /// <summary>
+    /// Long, because reconnecting would add to the load of a busy seed. A limit is still needed, because the agent cannot distinguish a
+    /// busy seed from a broken association.
+    /// </summary>
+    private static readonly TimeSpan BusySeedRestartTimeout = TimeSpan.FromMinutes(5);
 
     private volatile bool _isClusterTerminated;
     private long? _disconnectedAt = time.GetTimestamp();
@@ -270,7 +273,7 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
                 requestRestart("no response from any seed for 1 minute");
                 break;
             case UplinkReport.HandshakeDelayed
-                when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > BusySeedTimeout:
+                when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > BusySeedRestartTimeout:
                 requestRestart("the seed has been busy for 5 minutes");
                 break;
         }

@@ -149,7 +149,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             SendHello();
         }
-        else if (idleMs < _settings.BusySeedTimeout.TotalMilliseconds)
+        else if (idleMs < _settings.MaxBusySeedSilence.TotalMilliseconds)
         {
             // More handshakes would add load, and so would a failover, because all seeds depend on the same cluster singleton.
             if (_helloAttempts % _settings.BusySeedBackoffFactor == 0)
@@ -386,7 +386,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         var elapsed = _time.GetElapsedTime(_lastAckTimestamp);
         if (elapsed > _settings.AckTimeout / 2
-            && _settings.PingSeed() < _settings.BusySeedTimeout.TotalMilliseconds
+            && _settings.PingSeed() < _settings.MaxBusySeedSilence.TotalMilliseconds
             && _settings.GetReadDelayMs() > MaxReadDelayMs)
         {
             // The seed is alive but has not read the block yet. A new handshake would only add to its backlog.

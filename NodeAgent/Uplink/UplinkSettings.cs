@@ -48,7 +48,7 @@ internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, strin
     public int BusySeedBackoffFactor { get; init; } = 8;
 
     /// <summary>How long a seed may be silent and still count as busy rather than unreachable.</summary>
-    public TimeSpan BusySeedTimeout { get; init; } = TimeSpan.FromSeconds(20);
+    public TimeSpan MaxBusySeedSilence { get; init; } = TimeSpan.FromSeconds(20);
 
     public TimeSpan RefusedRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 

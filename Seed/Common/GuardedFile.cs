@@ -21,7 +21,10 @@ internal static class GuardedFile
     /// <summary>The limit of the HOCON parser.</summary>
     private const int MaxTextLength = 4 << 20;
 
-    /// <summary>A path stays stuck for two more polls, so that a file whose read timed out is always read again.</summary>
+    /// <summary>
+    /// How long a path still counts as stuck after its call has returned. This covers two polls, so that a file whose read timed out is
+    /// always read again.
+    /// </summary>
     private static readonly TimeSpan RecoveryDelay = TimeSpan.FromSeconds(3);
 
     private static readonly ConcurrentDictionary<string, Task> StuckCalls = new(StringComparer.Ordinal);
@@ -112,7 +115,10 @@ internal static class GuardedFile
         }
     }
 
-    /// <summary>After null, the parser accesses the file itself and reports the error, which no longer risks blocking.</summary>
+    /// <summary>
+    /// Returns null if the file is missing or unreadable. The parser then opens the file itself and reports the error, which is safe
+    /// because the file system has just responded.
+    /// </summary>
     private static string? ReadOrNull(string path)
     {
         try

@@ -88,8 +88,8 @@ internal sealed class CheckStateEvaluator(
         var result = QuorumResult.Evaluate(service, locations, now.WallMs).WithWarning(slowReason).WithWarning(flapping);
         var warning = QuorumResult.GetWarning(service);
         var isCorrected = Corrector.Review(service, result, now);
-        var wasExplained = service.MayBeCutOff;
-        service.MayBeCutOff = result.State == AvailabilityState.AvailabilityDown && isolation.MayExplain(service);
+        var wasExplained = service.IsDownDuringIsolation;
+        service.IsDownDuringIsolation = result.State == AvailabilityState.AvailabilityDown && isolation.MayExplain(service);
         if (result.State != service.History.State)
         {
             var evidence = string.Join(
@@ -97,7 +97,8 @@ internal sealed class CheckStateEvaluator(
                     v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
             RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
-        else if (!isCorrected && wasExplained == service.MayBeCutOff && (result.Reason, warning, flapping, slow).Equals(service.Details))
+        else if (!isCorrected && wasExplained == service.IsDownDuringIsolation
+            && (result.Reason, warning, flapping, slow).Equals(service.Details))
         {
             return false;
         }

@@ -33,7 +33,7 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
     {
         node.SeedImpairment = Impairments.Describe(node, now.WallMs);
 
-        // An agent often reconnects once more before it sends its backlog, which makes it suspect for a moment.
+        // The suspect state does not count as a loss of contact, because an agent often reconnects again before it sends its backlog.
         if (change is { From: AvailabilityUp or AvailabilitySuspect, To: not (AvailabilityUp or AvailabilitySuspect) })
         {
             node.LastArrivalBeforeLoss = node.LastArrival == default ? null : node.LastArrival;
@@ -50,7 +50,7 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
         var corrections = new CorrectionRecorder(state, now, effects);
         foreach (var isolation in ImpairmentReviewer.Review(node, sampled, Impairments.Periods, corrections))
         {
-            effects.AddVerdict(new SeedIsolationConfirmed(isolation.FromMs, isolation.ToMs));
+            effects.AddSeedEvent(new SeedIsolationConfirmed(isolation.FromMs, isolation.ToMs));
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
         Impairments.Update(state.Nodes.Values, areAllNodesHealthy, load, now);
         if (Impairments.Condition != previous)
         {
-            effects.AddVerdict(Impairments.Condition);
+            effects.AddSeedEvent(Impairments.Condition);
         }
 
         if (areAllNodesHealthy)

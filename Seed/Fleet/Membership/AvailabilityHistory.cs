@@ -82,8 +82,8 @@ internal sealed class AvailabilityHistory
     public StateChanged? FindLastDeparture() => _transitions.FindLast(t => t.From == AvailabilityState.AvailabilityUp);
 
     /// <summary>
-    /// If the node was down at a time, and the outage had started before an unobserved period, returns the transition that started it.
-    /// Otherwise, returns null.
+    /// If the node was down at the given time, and the outage had started before an unobserved period, returns the transition that started
+    /// the outage. Otherwise, returns null.
     /// </summary>
     public StateChanged? FindInterruptedOutage(long timeMs)
     {

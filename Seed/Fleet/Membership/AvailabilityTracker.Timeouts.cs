@@ -2,10 +2,13 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
-// Evaluates the timeouts. Silence is evidence only if the seed could have heard the node.
+// Evaluates the timeouts. Missing heartbeats count as an outage only if the seed was able to receive them.
 internal sealed partial class AvailabilityTracker
 {
-    /// <summary>The age above which the values of a node are stale. It exceeds the gaps of a seed that thins out live samples.</summary>
+    /// <summary>
+    /// The age above which the values of a node are stale. A seed that is far behind drops live samples for up to 20 s, so it can exceed
+    /// this age.
+    /// </summary>
     private const long MaxSampleAgeMs = 15_000;
 
     /// <summary>
@@ -120,7 +123,7 @@ internal sealed partial class AvailabilityTracker
         else if (observed.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
             || silentMs >= FailureDetectionTimeouts.FailoverGraceMs)
         {
-            // Until then, the event that tells why the link has closed may still be queued.
+            // A silent node keeps its state during the grace period, because the event for its closed link may still be queued.
             var reason = $"no data: {SeedImpairments.OverloadReason}";
             ApplyInput(node, new NodeInput.SeedOffline(now.WallMs - silentMs, now.WallMs, reason), now, effects);
         }

@@ -298,7 +298,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         if (Math.Max(suspendedMs, elapsedMs) > SeedOutageThresholdMs)
         {
             Corrector.Impairments.ObservingSinceMonotonicMs = now.MonotonicMs;
-            effects.AddVerdict(new SeedPaused(Math.Min(_lastActivity.WallMs, now.WallMs - elapsedMs), now.WallMs));
+            effects.AddSeedEvent(new SeedPaused(Math.Min(_lastActivity.WallMs, now.WallMs - elapsedMs), now.WallMs));
         }
 
         if (suspendedMs > SeedOutageThresholdMs)
@@ -346,7 +346,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             return;
         }
 
-        // Without live samples, the last contact is outdated. Only a tick asks the link before it evaluates the timeouts.
+        // While live samples are dropped, the time of the last contact is outdated, so do not evaluate the timeouts here. The next tick
+        // does that after it has read the idle time of the link.
         if (Corrector.Impairments.Condition.IsBehind && input is (NodeInput.MemberChanged or NodeInput.LinkOpened))
         {
             node.Observations = stateMachine.UpdateObservations(node.Observations, input, now);

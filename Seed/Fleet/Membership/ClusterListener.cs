@@ -44,7 +44,7 @@ internal sealed class ClusterListener : ReceiveActor
             EndJoin(e.Address);
         });
 
-        // A running agent reconnects with a new actor system. For any other agent, the link has already told what happened.
+        // An agent whose link is live reconnects with a new actor system. A closed or silent link already determines the state.
         Receive<QuarantinedEvent>(
             e => NotifyParent(
                 new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost") { WillReconnect = true }),

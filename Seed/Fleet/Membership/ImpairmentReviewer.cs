@@ -34,7 +34,7 @@ internal static class ImpairmentReviewer
                 corrections.Replace(node, OutageStates, excused);
             }
 
-            if (overlapping.Count > 0 && impairment.UnprovenNodeIds is { } unproven
+            if (overlapping.Count > 0 && impairment.UnconfirmedNodeIds is { } unproven
                 && !node.History.GetIntervals(impairment.FromMs, impairment.ToMs).Any(interval => OutageStates.Contains(interval.State))
                 && unproven.Remove(node.Hello.NodeId) && unproven.Count == 0)
             {

@@ -150,11 +150,11 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         _dependencies.Problems.Set(SeedProblemKind.Interruption, "backlog", warning);
         if (condition.IsBehind != wasBehind)
         {
-            _log.Warning(wasBehind ? "The seed has caught up" : "The seed is behind; delaying new connections and thinning out samples");
+            _log.Warning(wasBehind ? "The seed has caught up" : "The seed is behind; delaying connections and dropping some live samples");
         }
 
         // Peer seeds with separate databases depend on the evidence sent with each tick, so keep the short interval while peers are
-        // connected.
+        // connected, unless this seed is behind.
         if (_isIdle != ((_tracker.AreAllNodesHealthy && _peers.Count == 0) || condition.IsBehind))
         {
             StartTickTimer(!_isIdle);
@@ -272,7 +272,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }));
         Receive<RepublishState>(_ =>
         {
-            _dependencies.VerdictSubscribers.Tell(_tracker.Corrector.Impairments.Condition, Self);
+            _dependencies.SeedEventSubscribers.Tell(_tracker.Corrector.Impairments.Condition, Self);
             foreach (var node in State.Nodes.Values)
             {
                 Publish(node, node.GetStatus(Now.WallMs), node.ToIdentity());
@@ -379,9 +379,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     private void Publish(MembershipEffects effects)
     {
-        foreach (var verdict in effects.Verdicts)
+        foreach (var seedEvent in effects.SeedEvents)
         {
-            _dependencies.VerdictSubscribers.Tell(verdict, Self);
+            _dependencies.SeedEventSubscribers.Tell(seedEvent, Self);
         }
 
         var now = Now.WallMs;

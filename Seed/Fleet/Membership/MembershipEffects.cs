@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 internal sealed class MembershipEffects
 {
     private readonly List<IMessage> _events = [];
-    private readonly List<object> _verdicts = [];
+    private readonly List<object> _seedEvents = [];
     private readonly List<Address> _membersToDown = [];
     private readonly List<AgentTerminated> _terminatedAgents = [];
     private readonly List<AgentDisconnected> _disconnectedAgents = [];
@@ -15,7 +15,7 @@ internal sealed class MembershipEffects
     public IReadOnlyList<IMessage> Events => _events;
 
     /// <summary>The <see cref="SeedCondition"/>, <see cref="SeedPaused"/> and <see cref="SeedIsolationConfirmed"/> to publish.</summary>
-    public IReadOnlyList<object> Verdicts => _verdicts;
+    public IReadOnlyList<object> SeedEvents => _seedEvents;
 
     /// <summary>The addresses of the members to remove from the cluster.</summary>
     public IReadOnlyList<Address> MembersToDown => _membersToDown;
@@ -34,7 +34,7 @@ internal sealed class MembershipEffects
 
     public bool IsEmpty =>
         _events.Count == 0 && _membersToDown.Count == 0 && _terminatedAgents.Count == 0 && _disconnectedAgents.Count == 0
-            && _statusChangedNodeIds.Count == 0 && _identityChangedNodeIds.Count == 0 && _verdicts.Count == 0;
+            && _statusChangedNodeIds.Count == 0 && _identityChangedNodeIds.Count == 0 && _seedEvents.Count == 0;
 
     public void AddEvent(IMessage e)
     {
@@ -45,7 +45,7 @@ internal sealed class MembershipEffects
         }
     }
 
-    public void AddVerdict(object verdict) => _verdicts.Add(verdict);
+    public void AddSeedEvent(object seedEvent) => _seedEvents.Add(seedEvent);
 
     public void AddMemberToDown(Address address)
     {

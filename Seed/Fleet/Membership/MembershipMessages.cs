@@ -47,8 +47,8 @@ internal sealed record MembershipDependencies(
     /// <summary>The recipients of <see cref="JournalStatusChanged"/>.</summary>
     public required ICanTell JournalSubscribers { get; init; }
 
-    /// <summary>The recipients of <see cref="MembershipEffects.Verdicts"/>.</summary>
-    public ICanTell VerdictSubscribers { get; init; } = ActorRefs.Nobody;
+    /// <summary>The recipients of <see cref="MembershipEffects.SeedEvents"/>.</summary>
+    public ICanTell SeedEventSubscribers { get; init; } = ActorRefs.Nobody;
 
     public Func<IEnumerable<EnrolledAgent>> GetEnrolledAgents { get; init; } = () => [];
 

@@ -103,7 +103,9 @@ internal sealed class NodeRecord
     /// <summary>The last live sample, or the default value if none has arrived since the seed started.</summary>
     public SampleArrival LastArrival { get; set; }
 
-    /// <summary>The last live sample before the node was last unavailable, or null if this seed process has not seen that.</summary>
+    /// <summary>
+    /// The last live sample before the node last became unavailable, or null if that has not happened since the seed started.
+    /// </summary>
     public SampleArrival? LastArrivalBeforeLoss { get; set; }
 
     /// <summary>Whether the node is up although its latest values are too old to be shown as current.</summary>

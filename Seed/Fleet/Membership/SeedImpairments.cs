@@ -2,11 +2,11 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
-/// <summary>A period in which the seed could not have heard a node that was disconnected, in Unix milliseconds.</summary>
+/// <summary>A period in which the seed may have been unable to observe a running node. Times are in Unix milliseconds.</summary>
 internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason)
 {
     /// <summary>Gets the lost agents that have not yet shown that they kept running, or null if this is not an isolation.</summary>
-    public HashSet<string>? UnprovenNodeIds { get; init; }
+    public HashSet<string>? UnconfirmedNodeIds { get; init; }
 }
 
 /// <summary>
@@ -62,7 +62,7 @@ internal sealed class SeedImpairments(string localNodeName)
             return "";
         }
 
-        // A seed that is only behind still hears every open link.
+        // A seed that is only behind still detects activity on every open link, so overload does not explain an outage.
         var period = _periods.FindLast(p => p.Reason != OverloadReason);
         return period is not null && Math.Abs(nowMs - period.ToMs) <= MarginMs && departure.TimeMs >= period.FromMs - MarginMs
             ? period.Reason
@@ -117,7 +117,7 @@ internal sealed class SeedImpairments(string localNodeName)
             var fromMs = lost.Min(agent => agent.Departure.TimeMs);
             Add(new SeedImpairment(fromMs, now.WallMs, SeedCondition.IsolationReason)
             {
-                UnprovenNodeIds = [.. lost.Select(agent => agent.Node.Hello.NodeId)],
+                UnconfirmedNodeIds = [.. lost.Select(agent => agent.Node.Hello.NodeId)],
             });
 
             // After a restart, the agents are unknown until they have had time to connect.

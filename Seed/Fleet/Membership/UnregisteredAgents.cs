@@ -22,14 +22,15 @@ internal static class UnregisteredAgents
             .Select(agent => agent.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
         if (names is [var name])
         {
-            return $"{name} has a valid certificate but is not a node, because it has never connected or a restore lost it; "
+            return $"{name} has a valid certificate but is unknown, because it has never connected or is missing from a restored backup; "
                 + $"start its agent, or run `clustermonitor cert revoke {name}`";
         }
 
         var others = names.Count > MaxListedNames ? $" and {names.Count - MaxListedNames} more" : "";
         return names.Count == 0
             ? ""
-            : $"{string.Join(", ", names.Take(MaxListedNames))}{others} have valid certificates but are not nodes, because they have "
-                + "never connected or a restore lost them; start their agents, or revoke them (see `clustermonitor cert list`)";
+            : $"{string.Join(", ", names.Take(MaxListedNames))}{others} have valid certificates but are unknown, because they have "
+                + "never connected or are missing from a restored backup; start their agents, or revoke them "
+                + "(see `clustermonitor cert list`)";
     }
 }

@@ -6,7 +6,7 @@ internal sealed class BackfillTracker
     private const long SampleIntervalMs = 1_000;
     private const long AverageIntervalMs = 10_000;
 
-    /// <summary>Above this limit, the oldest periods are dropped, so their downtime stays.</summary>
+    /// <summary>Above this limit, the oldest periods are dropped, and any downtime recorded for them is not corrected.</summary>
     private const int MaxPeriods = 100;
 
     private readonly List<SampledPeriod> _periods = [];

@@ -18,7 +18,7 @@ internal sealed class SheddingReporter : ReceiveActor
         {
             if (isSeedBehind())
             {
-                // A seed that is behind as a whole has its own alert. Its first samples are dropped before it counts as behind.
+                // A seed that is behind has its own alert. This problem may have been raised before the seed counted as behind.
                 problems.Set(SeedProblemKind.General, Name, "");
             }
             else if (problems.Set(SeedProblemKind.General, Name, Text, Lifetime))

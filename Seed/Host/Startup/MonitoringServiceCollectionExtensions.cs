@@ -217,7 +217,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Retirement = provider.GetRequiredService<RetirementDependencies>(),
                 Problems = context.Problems,
                 Peers = context.Peers,
-                VerdictSubscribers = alertsAndChecks,
+                SeedEventSubscribers = alertsAndChecks,
                 GetEnrolledAgents = () => GetEnrolledAgents(trust, options.Time.GetUtcNow()),
                 JournalSubscribers = new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.JournalSubscriber),
             };

@@ -180,8 +180,8 @@ public sealed class OverloadTests : IDisposable
     [Fact]
     public async Task Live_samples_are_dropped_in_gaps_with_a_full_sample_between_them()
     {
-        var thinner = new MessageThinner(_backlog, jitter: 0);
-        bool IsDropped(bool isDelta) => thinner.ShouldDropSample() || thinner.ShouldDropAfterGap(isDelta);
+        var shedder = new InboundLoadShedder(_backlog, jitter: 0);
+        bool IsDropped(bool isDelta) => shedder.ShouldDropSample() || shedder.ShouldDropAfterGap(isDelta);
         Assert.False(IsDropped(isDelta: false) || IsDropped(isDelta: true));
 
         await FallBehindAsync(3_000);
@@ -196,27 +196,27 @@ public sealed class OverloadTests : IDisposable
     [Fact]
     public async Task A_gap_ends_when_the_seed_has_caught_up()
     {
-        var thinner = new MessageThinner(_backlog, jitter: 0);
-        Assert.False(thinner.ShouldDropSample() || thinner.ShouldDropAfterGap(isDelta: false));
+        var shedder = new InboundLoadShedder(_backlog, jitter: 0);
+        Assert.False(shedder.ShouldDropSample() || shedder.ShouldDropAfterGap(isDelta: false));
         await FallBehindAsync(3_000);
-        Assert.True(thinner.ShouldDropSample());
+        Assert.True(shedder.ShouldDropSample());
 
         await CatchUpAsync();
-        Assert.False(thinner.ShouldDropSample());
+        Assert.False(shedder.ShouldDropSample());
     }
 
     [Fact]
     public async Task Only_a_repeated_handshake_is_dropped()
     {
-        var thinner = new MessageThinner(_backlog, jitter: 0);
-        Assert.False(thinner.ShouldDropHello() || thinner.ShouldDropHello());
+        var shedder = new InboundLoadShedder(_backlog, jitter: 0);
+        Assert.False(shedder.ShouldDropHello() || shedder.ShouldDropHello());
 
         await FallBehindAsync(3_000);
-        Assert.True(thinner.ShouldDropHello());
-        thinner.ShouldDropSample();
-        Assert.False(thinner.ShouldDropHello());
-        _clock.Advance(MessageThinner.MinHelloIntervalMs);
-        Assert.False(thinner.ShouldDropHello());
+        Assert.True(shedder.ShouldDropHello());
+        shedder.ShouldDropSample();
+        Assert.False(shedder.ShouldDropHello());
+        _clock.Advance(InboundLoadShedder.MinHelloIntervalMs);
+        Assert.False(shedder.ShouldDropHello());
     }
 
     private Task BlockAsync()

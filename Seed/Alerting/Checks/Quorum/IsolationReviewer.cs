@@ -9,8 +9,8 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 internal sealed record EndedFailure(long FromMs, long LastProbeMs, long ToMs);
 
 /// <summary>
-/// Selects the failures of checks that were caused by the seed's own network. A failure is excused only if no probe reached another host
-/// at the time, and membership has confirmed that the lost agents kept running.
+/// Selects the check failures that were caused by the seed's own network. Their downtime is removed ("excused") only if no probe reached
+/// another host at the time, and membership has confirmed that the lost agents kept running.
 /// </summary>
 internal sealed class IsolationReviewer(string localNodeName)
 {

@@ -6,7 +6,7 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 
-/// <summary>Finds the outages of a check that started and ended while the seed could not hear its locations.</summary>
+/// <summary>Finds the outages of a check that started and ended while the seed received no results from its locations.</summary>
 internal static class MissedOutageFinder
 {
     /// <summary>Returns the unobserved periods in which a quorum of locations was failing.</summary>
@@ -21,7 +21,7 @@ internal static class MissedOutageFinder
             return [];
         }
 
-        // Agents return one by one, so the quorum includes those that are still away.
+        // Agents reconnect one at a time, so the quorum also counts those that have not reconnected yet.
         var quorum = Math.Max(1, Math.Min(Math.Min(check.Quorum, check.LocationCount), CountCandidates(check, locations)));
         var timesMs = failures.SelectMany(failure => new[] { failure.FromMs, failure.ToMs }).Distinct().Order().ToList();
         List<StateInterval> outages = [];
@@ -40,8 +40,8 @@ internal static class MissedOutageFinder
     }
 
     /// <summary>
-    /// A location that loses its own network fails from the moment at which the seed stops hearing it. A success after that moment rules
-    /// this out.
+    /// If a location loses its own network, its probes start failing at the moment the seed loses contact with it. A successful probe after
+    /// that moment shows that the later failure had another cause.
     /// </summary>
     private static bool HasStartedUnobserved(AvailabilityHistory history, ProbeRun failure) =>
         history.GetIntervals(failure.PreviousProbeMs, failure.FromMs).All(interval => interval.State == AvailabilityUnknown);

@@ -64,7 +64,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     public bool IsUnassigned { get; set; }
 
     /// <summary>Whether the check is down while the seed appears to be cut off.</summary>
-    public bool MayBeCutOff { get; set; }
+    public bool IsDownDuringIsolation { get; set; }
 
     /// <summary>The version of the latest change visible to dashboards.</summary>
     public long Version { get; set; }
@@ -169,7 +169,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         IsDevice = Check.IsDevice,
         ExcludedMetricPrefixes = [.. SnmpMibs.GetExcludedPrefixes(Check), .. _removedMetricPrefixes],
         IsUnassigned = IsUnassigned,
-        SeedImpairment = MayBeCutOff ? SeedCondition.IsolationReason : "",
+        SeedImpairment = IsDownDuringIsolation ? SeedCondition.IsolationReason : "",
         Title = Check.Title.Length > 0 ? Check.Title : Check.Name,
         Target = Check.Push is null ? Check.DisplayTarget : "",
     };

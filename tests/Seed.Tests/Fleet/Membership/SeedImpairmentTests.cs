@@ -13,7 +13,7 @@ public sealed class SeedImpairmentTests
     private readonly MembershipState _state = new();
     private readonly Links _links = new();
     private readonly HashSet<string> _sampling = [];
-    private readonly List<object> _verdicts = [];
+    private readonly List<object> _seedEvents = [];
     private readonly List<Address> _downed = [];
     private AvailabilityTracker _tracker = null!;
     private ClockReading _now = new(StartMs, 0);
@@ -48,11 +48,11 @@ public sealed class SeedImpairmentTests
         Close("a", willReconnect: true);
         Run(600);
         Assert.Equal((AvailabilityUnknown, "no data: the seed was overloaded"), (Status.State, Status.Reason));
-        Assert.Equal(new SeedCondition { BacklogMs = 4_000, UnobservedCount = 1 }, _verdicts[^1]);
+        Assert.Equal(new SeedCondition { BacklogMs = 4_000, UnobservedCount = 1 }, _seedEvents[^1]);
 
         _links.Load = default;
         Run(20);
-        Assert.Equal((AvailabilityUnknown, SeedCondition.Normal), (Status.State, _verdicts[^1]));
+        Assert.Equal((AvailabilityUnknown, SeedCondition.Normal), (Status.State, _seedEvents[^1]));
         Run(5);
         Assert.Equal(AvailabilityDown, Status.State);
     }
@@ -182,13 +182,13 @@ public sealed class SeedImpairmentTests
     public void An_isolation_is_confirmed_once_all_lost_agents_have_shown_that_they_kept_running(int missingSeconds, int expected)
     {
         var lostMs = CutOffSeed(seconds: 60);
-        Assert.Contains(_verdicts, verdict => verdict is SeedCondition { IsolatedSinceMs: not null });
+        Assert.Contains(_seedEvents, e => e is SeedCondition { IsolatedSinceMs: not null });
 
         Backfill("a", new SampledPeriod(lostMs, _now.WallMs));
-        Assert.Empty(_verdicts.OfType<SeedIsolationConfirmed>());
+        Assert.Empty(_seedEvents.OfType<SeedIsolationConfirmed>());
         Backfill("b", new SampledPeriod(lostMs + (missingSeconds * 1000), _now.WallMs));
 
-        Assert.Equal(expected, _verdicts.OfType<SeedIsolationConfirmed>().Count());
+        Assert.Equal(expected, _seedEvents.OfType<SeedIsolationConfirmed>().Count());
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public sealed class SeedImpairmentTests
         Silence("a");
         Run(60);
 
-        Assert.Empty(_verdicts);
+        Assert.Empty(_seedEvents);
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class SeedImpairmentTests
         _tracker.RemoveNode(_state.Find("b")!, "ops", _now);
         EnrolledAgent[] agents = [new("a", "a", 1), new("b", "b", 1), new("c", "lost", 1), new("c", "lost", 2), new("d", "new", 11)];
 
-        Assert.StartsWith("lost has a valid certificate but is not a node", UnregisteredAgents.Describe(agents, _state, startedMs: 10));
+        Assert.StartsWith("lost has a valid certificate but is unknown", UnregisteredAgents.Describe(agents, _state, startedMs: 10));
         Assert.Empty(UnregisteredAgents.Describe(agents[..2], _state, startedMs: 10));
     }
 
@@ -277,7 +277,7 @@ public sealed class SeedImpairmentTests
     private void SendSample(string name) => _tracker.HandleSample(NodeSampledFactory.Create(name, 1, _now.WallMs, 0), _links, _now);
 
     private void Backfill(string name, params SampledPeriod[] periods) =>
-        _verdicts.AddRange(_tracker.HandleBackfill(new BackfillStored(name, periods), _now).Verdicts);
+        _seedEvents.AddRange(_tracker.HandleBackfill(new BackfillStored(name, periods), _now).SeedEvents);
 
     private void Run(int seconds)
     {
@@ -291,7 +291,7 @@ public sealed class SeedImpairmentTests
             }
 
             var effects = _tracker.Tick(_links, _now);
-            _verdicts.AddRange(effects.Verdicts);
+            _seedEvents.AddRange(effects.SeedEvents);
             _downed.AddRange(effects.MembersToDown);
         }
     }
