@@ -74,7 +74,11 @@ internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> B
 /// <param name="maxFrameSize">The maximum frame size in bytes. A larger frame closes the link.</param>
 internal sealed class FrameReader(Stream stream, int maxFrameSize) : IDisposable
 {
-    private const int InitialBufferSize = 16 << 10;
+    /// <summary>
+    /// Fits a live sample. Each link of a busy seed holds a buffer while it waits for its turn, which is far more than the pool retains.
+    /// </summary>
+    private const int InitialBufferSize = 2 << 10;
+
     private byte[] _buffer = [];
     private int _start;
     private int _end;
