@@ -46,7 +46,12 @@ internal sealed class CompactionProgress(ArchiveSettings settings, TimeProvider 
             return delay;
         }
 
-        var timePerNode = (PassDuration - clock.GetElapsedTime(_passStartTimestamp)) / remainingNodes;
-        return TimeSpan.FromTicks(Math.Clamp((timePerNode - duration).Ticks, 0, delay.Ticks));
+        return TimeSpan.FromTicks(Math.Clamp((GetTimePerNode(remainingNodes) - duration).Ticks, 0, delay.Ticks));
     }
+
+    /// <summary>Returns whether the pass would miss its deadline at the speed of the last node, if it kept to the CPU target.</summary>
+    public bool IsLate(TimeSpan duration, int remainingNodes) =>
+        remainingNodes > 0 && duration / settings.TargetCpuFraction > GetTimePerNode(remainingNodes);
+
+    private TimeSpan GetTimePerNode(int remainingNodes) => (PassDuration - clock.GetElapsedTime(_passStartTimestamp)) / remainingNodes;
 }

@@ -21,6 +21,9 @@ internal sealed record ArchiveSettings(Func<ArchiveRetention> GetRetention)
 
     /// <summary>The fraction of one CPU core that compaction uses unless it needs more to meet its deadline.</summary>
     public double TargetCpuFraction { get; init; } = 0.25;
+
+    /// <summary>Returns whether the seed is behind with its input, which is more urgent than the deadline of a pass.</summary>
+    public Func<bool> IsSeedBehind { get; init; } = () => false;
 }
 
 /// <summary>
@@ -56,6 +59,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private long _passBoundaryMs;
     private bool _isUrgent;
     private bool _isPartial;
+    private bool _isPassLate;
 
     public Compactor(
         ArchiveSettings settings, ICanTell nodes, ICanTell fleet, SqlHistoryStore history, ClockMonitor clock, SeedProblemRegistry problems)
@@ -235,7 +239,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         }
 
         var startTimestamp = _clock.GetTimestamp();
-        var (change, hasMore, previousSequenceNr) = await LowPriorityThread.Run(() =>
+        var (change, hasMore, previousSequenceNr) = await RunOnThread(() =>
         {
             using var session = _history.Open();
             var corruptBlocks = session.CorruptBlockCount;
@@ -268,6 +272,10 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             _clock.GetElapsedTime(startTimestamp),
             null);
     }
+
+    /// <summary>On a busy seed, a low-priority thread mostly waits for a core, so it could not finish a large fleet.</summary>
+    private Task<T> RunOnThread<T>(Func<T> work) =>
+        _isPassLate && !_settings.IsSeedBehind() ? DedicatedThread.Run(work) : LowPriorityThread.Run(work);
 
     private void OnCompactionFinished(CompactionResult result)
     {
@@ -308,6 +316,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         }
 
         var delay = _progress.GetDelay(result.Duration, _pendingNodeIds.Count);
+        _isPassLate = _progress.IsLate(result.Duration, _pendingNodeIds.Count);
         Timers.StartSingleTimer(
             nameof(ResumeCompaction), new ResumeCompaction(), delay > TimeSpan.Zero ? delay : TimeSpan.FromMilliseconds(1));
     }

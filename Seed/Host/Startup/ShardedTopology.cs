@@ -203,7 +203,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
     {
         var clock = options.Time;
         var shared = services.GetRequiredService<SharedSettingsSource>();
-        var archiveSettings = options.CreateArchiveSettings(shared);
+        var backlog = PeerLinkManager.Get(system).Backlog;
+        var archiveSettings = options.CreateArchiveSettings(shared) with { IsSeedBehind = () => backlog.Load.IsBehind };
         var nodeHistory = new NodeHistory(
             system.ActorSelection(LocalNodeRegistry.Path), database, text => logger.LogWarning("{Text}", text));
         var archiveActor = system.SelectTopLevelActor(SeedPaths.Archive);
@@ -215,7 +216,6 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random, isUpgraded)), "samples");
         system.ActorOf(
             Props.Create(() => new Compactor(archiveSettings, localRegistry, statusTarget, database, clock, Problems)), SeedPaths.Archive);
-        var backlog = PeerLinkManager.Get(system).Backlog;
         var settings = new NodeRegistrySettings(options.Name, incarnation)
         {
             GetRawRetention = () => shared.Current.GetRetention(SettingDefinition.KeepRaw),

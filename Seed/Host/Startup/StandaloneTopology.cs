@@ -226,7 +226,9 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
     /// <summary>The compactor is not restarted with the monitoring actors, because its work continues on other threads.</summary>
     private void StartCompactor(ActorSystem system, SqlHistoryStore history)
     {
-        var settings = options.CreateArchiveSettings(services.GetRequiredService<SharedSettingsSource>());
+        var backlog = PeerLinkManager.Get(system).Backlog;
+        var shared = services.GetRequiredService<SharedSettingsSource>();
+        var settings = options.CreateArchiveSettings(shared) with { IsSeedBehind = () => backlog.Load.IsBehind };
         var nodes = SelectSupervised(system, SeedPaths.Nodes);
         var fleet = SelectSupervised(system, SeedPaths.Fleet);
         system.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, options.Time, Problems)), SeedPaths.Archive);

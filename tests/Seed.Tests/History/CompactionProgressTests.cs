@@ -28,6 +28,14 @@ public sealed class CompactionProgressTests
         Assert.InRange(_clock.GetElapsedTime(start).TotalSeconds, minSeconds, maxSeconds);
     }
 
+    [Theory]
+    [InlineData(100, 0, false)]
+    [InlineData(100, 1_000, false)]
+    [InlineData(100, 5_000, true)]
+    [InlineData(600, 1_000, true)]
+    public void A_pass_is_late_if_the_CPU_target_would_miss_the_deadline(int nodeMs, int remainingNodes, bool isLate) =>
+        Assert.Equal(isLate, _progress.IsLate(TimeSpan.FromMilliseconds(nodeMs), remainingNodes));
+
     [Fact]
     public void One_node_that_is_not_compacted_is_a_lag_until_it_is_compacted_or_stops()
     {
