@@ -76,8 +76,10 @@ public sealed class MultiSeedPushTests : MultiSeedTestBase
 
         async Task<string> GetUrlAsync(string seed)
         {
+            // The command fails over if the seed is slow, and then returns the URL of the other seed.
             string? url = null;
-            await WaitUntilAsync($"seed {seed} has the URL", async () => (url = await GetAsync(seed, "push_url")) is not null);
+            await WaitUntilAsync($"seed {seed} has the URL", async () => (url = await GetAsync(seed, "push_url")) is not null
+                && url.StartsWith($"{new WebUrlFile(GetDataFolder(seed)).Read()?.TrimEnd('/')}/api", StringComparison.Ordinal));
             return url!;
         }
     }
