@@ -40,8 +40,12 @@ internal static class OutboundProxy
 
     private static WebProxy Parse(string text)
     {
+        // Credentials are split off first, because curl accepts characters in them that Uri rejects, as in DOMAIN\user.
+        var (prefix, rest) = text.Split("://", 2) is [var name, var remainder] ? (name, remainder) : ("http", text);
+        var separator = rest.LastIndexOf('@');
+
         // The error omits the URL, which can include a password.
-        if (!Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out var url)
+        if (!Uri.TryCreate($"{prefix}://{rest[(separator + 1)..]}", UriKind.Absolute, out var url)
             || url.Scheme is not ("http" or "https" or "socks4" or "socks4a" or "socks5" or "socks5h") || url.Host.Length == 0)
         {
             throw new InvalidDataException("HTTPS_PROXY is invalid; expected a URL such as http://proxy.example:3128");
@@ -51,9 +55,9 @@ internal static class OutboundProxy
         var scheme = url.Scheme == "socks5h" ? "socks5" : url.Scheme;
         var hasPort = !url.IsDefaultPort || scheme == "https" || text.TrimEnd('/').EndsWith(":80", StringComparison.Ordinal);
         var proxy = new WebProxy(new UriBuilder(scheme, url.Host, hasPort ? url.Port : DefaultPort).Uri);
-        if (url.UserInfo.Length > 0)
+        if (separator > 0)
         {
-            var parts = Array.ConvertAll(url.UserInfo.Split(':', 2), Uri.UnescapeDataString);
+            var parts = Array.ConvertAll(rest[..separator].Split(':', 2), Uri.UnescapeDataString);
             proxy.Credentials = new NetworkCredential(parts[0], parts.ElementAtOrDefault(1));
         }
 

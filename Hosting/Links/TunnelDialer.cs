@@ -9,6 +9,9 @@ public static class TunnelDialer
     /// <summary>The route of the WebSocket, relative to the web UI.</summary>
     public const string Route = "/link";
 
+    /// <summary>Web application firewalls and some proxies reject requests without this header.</summary>
+    private static string UserAgent => $"ClusterMonitor/{ProgramContext.Version}";
+
     /// <summary>Returns the address to which the TCP connection for a seed is made.</summary>
     public static HostPort GetFirstHop(HostPort seed)
     {
@@ -24,12 +27,16 @@ public static class TunnelDialer
     }
 
     /// <exception cref="InvalidDataException">The server or a proxy cannot be reached, or does not accept the WebSocket.</exception>
-    internal static async Task<ILinkConnection> ConnectAsync(HostPort seed, CancellationToken cancellationToken)
+    internal static Task<ILinkConnection> ConnectAsync(HostPort seed, CancellationToken cancellationToken) =>
+        ConnectAsync(seed, GetProxy(seed), cancellationToken);
+
+    internal static async Task<ILinkConnection> ConnectAsync(HostPort seed, WebProxy? proxy, CancellationToken cancellationToken)
     {
-        using var invoker = new HttpMessageInvoker(CreateHandler(GetProxy(seed)));
+        using var invoker = new HttpMessageInvoker(CreateHandler(proxy));
 
         // The link's own heartbeats replace pings, which a seed that is behind would answer too late.
         var socket = new ClientWebSocket { Options = { CollectHttpResponseDetails = true, KeepAliveInterval = TimeSpan.Zero } };
+        socket.Options.SetRequestHeader("User-Agent", UserAgent);
         try
         {
             var url = new UriBuilder(Uri.UriSchemeWss, seed.Host, seed.Port, seed.TunnelPath + Route).Uri;
@@ -51,9 +58,7 @@ public static class TunnelDialer
         UseProxy = proxy is not null,
         AllowAutoRedirect = false,
         UseCookies = false,
-        ConnectCallback = async (context, cancellationToken) =>
-            (await TcpConnection.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellationToken).ConfigureAwait(false))
-                .Stream,
+        ConnectCallback = OpenStreamAsync,
         SslOptions =
         {
             // The inner TLS connection authenticates both ends, so the proxy is no more trusted than the network. Monitoring must also
@@ -66,6 +71,18 @@ public static class TunnelDialer
             },
         },
     };
+
+    private static async ValueTask<Stream> OpenStreamAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    {
+        // The CONNECT request to a proxy does not inherit any headers, and is accessible only here.
+        if (context.InitialRequestMessage.Headers is { UserAgent.Count: 0 } headers)
+        {
+            headers.TryAddWithoutValidation("User-Agent", UserAgent);
+        }
+
+        var endpoint = context.DnsEndPoint;
+        return (await TcpConnection.ConnectAsync(endpoint.Host, endpoint.Port, cancellationToken).ConfigureAwait(false)).Stream;
+    }
 
     private static string DescribeFailure(HostPort seed, HttpStatusCode status, WebSocketException error)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using ClusterMonitor.Hosting.Links;
 
 namespace ClusterMonitor.Hosting.Tests;
@@ -33,6 +34,38 @@ public sealed class OutboundProxyTests
 
         var error = Assert.Throws<InvalidDataException>(() => Select("monitor.example", "ftp://agent:secret@proxy"));
         Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(@"http://CORP\ann:pa^ss@proxy:3128", @"CORP\ann", "pa^ss")]
+    [InlineData("ann:p:s@proxy:3128", "ann", "p:s")]
+    public void Accepts_credentials_that_are_not_percent_encoded(string url, string user, string password)
+    {
+        var proxy = Select("monitor.example", url)!;
+        var credentials = Assert.IsType<NetworkCredential>(proxy.Credentials);
+        Assert.Equal(("http://proxy:3128/", user, password), (proxy.Address!.ToString(), credentials.UserName, credentials.Password));
+    }
+
+    [Fact]
+    public async Task The_tunnel_sends_a_user_agent_to_the_proxy()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        Assert.True(HostPort.TryParseSeed("https://monitor.example", null, out var seed, out _));
+        var connect = TunnelDialer.ConnectAsync(seed, Select(seed.Host, listener.LocalEndpoint.ToString()!), CancellationToken.None);
+
+        using var client = await listener.AcceptTcpClientAsync();
+        using var reader = new StreamReader(client.GetStream());
+        List<string> request = [];
+        while (await reader.ReadLineAsync() is { Length: > 0 } line)
+        {
+            request.Add(line);
+        }
+
+        await client.GetStream().WriteAsync("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+        await Assert.ThrowsAsync<InvalidDataException>(() => connect);
+        Assert.StartsWith("CONNECT monitor.example:443", request[0], StringComparison.Ordinal);
+        Assert.Single(request, header => header.StartsWith("User-Agent: ClusterMonitor/", StringComparison.Ordinal));
     }
 
     private static WebProxy? Select(string host, string proxy, string noProxy = "") =>
