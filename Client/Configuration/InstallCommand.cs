@@ -32,9 +32,10 @@ internal static partial class InstallCommand
         // Without this, the shell would run an empty script and report success if curl fails.
         const string Fail = "echo exit 1";
 
-        // The agent will connect directly, and proxies usually allow only port 443. The option -q disables ~/.curlrc.
+        // The agent will connect directly, and proxies usually allow only port 443. The option -q disables ~/.curlrc, but before
+        // curl 7.75 only as a separate argument.
         var url = JoinCommand.QuoteAddress($"https://{seed}/install/{token}");
-        var download = $"curl -qsSkm60 --pinnedpubkey {pin} {url} --noproxy {seed.Host}";
+        var download = $"curl -q -sSkm60 --pinnedpubkey {pin} {url} --noproxy {seed.Host}";
         return shouldRetry ? Retry($"s=$({download}) && printf %s \"$s\"", Fail) : $"{download} || {Fail}";
     }
 
@@ -47,7 +48,7 @@ internal static partial class InstallCommand
 
         var credentials = DownloadCredentials.FromSecretHash(token.SecretHash);
         var variables = $"u={JoinCommand.QuoteAddress(url.ToString())} t={token.ToSecretString()} k={credentials.Key}";
-        var download = $"s=$(curl -qsSm60 \"$u\"/install/{credentials.Id}); {Verify} && {Print}";
+        var download = $"s=$(curl -q -sSm60 \"$u\"/install/{credentials.Id}); {Verify} && {Print}";
         return shouldRetry ? $"{variables}; {Retry(download, Fail)}" : $"{variables}; {download} || {Fail}";
     }
 

@@ -140,6 +140,13 @@ internal static class EnrollmentCommands
             await run.PrintAsync(command).ConfigureAwait(false);
         }
 
+        if (run.Context.IsUnifiedCli && !request.Fleet)
+        {
+            var uses = request.Uses > 1 ? $"{request.Uses} times" : "once";
+            var lifetime = ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(request.ForMs));
+            PrintNote(run, $"The token can be used {uses} and expires in {lifetime}.");
+        }
+
         foreach (var note in notes)
         {
             PrintNote(run, note);

@@ -194,11 +194,11 @@ public sealed class FormTests : WindowTestBase
         Type("N\t\t\t " + CtrlS);
         var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
         Respond(request, new OperatorDone { Text = "NodeAgent join [2001:db8::1]:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
-        Assert.Matches("(?s)curl -qsSkm60 .*agent join ", ScreenText);
+        Assert.Matches("(?s)curl -q -sSkm60 .*agent join ", ScreenText);
 
         _state.Form!.Actions.Single(action => action.Name == "Copy").Run(_state);
         Assert.Equal(
-            """sh -c "curl -qsSkm60 --pinnedpubkey sha256//y \"https://[2001:db8::1]:4053/install/cm1.x\" --noproxy 2001:db8::1 """
+            """sh -c "curl -q -sSkm60 --pinnedpubkey sha256//y \"https://[2001:db8::1]:4053/install/cm1.x\" --noproxy 2001:db8::1 """
                 + "|| echo exit 1\" | sh -s -- --allow-logs",
             _state.PendingClipboardText);
     }

@@ -91,11 +91,12 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
         Assert.Contains("specify --address HOST", (await RunAsync("node", "add", "--install")).Error, StringComparison.Ordinal);
 
         var curl =
-            $@"curl -qsSkm60 --pinnedpubkey sha256//\S+ https://seed\.example:{Host.Address.Port}/install/\S+ --noproxy seed\.example";
+            $@"curl -q -sSkm60 --pinnedpubkey sha256//\S+ https://seed\.example:{Host.Address.Port}/install/\S+ --noproxy seed\.example";
         Assert.Matches(
             $@"\nsh -c ""{curl} \|\| echo exit 1"" \| sh\n", (await RunAsync("node", "add", "--address", "seed.example")).Error);
         Assert.Matches(
             $@"^sh -c ""for .*{curl}.* done; echo exit 1"" \| sh$", await RunSuccessfullyAsync("node", "add", "--install", "--fleet"));
+        Assert.Contains("can be used once and expires in 1h", (await RunAsync("node", "add")).Error, StringComparison.Ordinal);
         Assert.DoesNotContain("curl", (await RunAsync("join-token", "create", "--role", "viewer")).Error, StringComparison.Ordinal);
     }
 
