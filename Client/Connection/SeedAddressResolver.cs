@@ -40,6 +40,8 @@ internal static class SeedAddressResolver
     /// </summary>
     public static bool HasJoined(DataFolder data) => File.Exists(data.JoinedDashboardFile);
 
+    public static bool IsLocalSeed(DataFolder data, HostPort seed) => !HasJoined(data) && TryRead(data.DashboardAddressFile) == seed;
+
     private static HostPort? TryRead(string file)
     {
         try

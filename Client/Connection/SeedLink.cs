@@ -40,6 +40,8 @@ internal sealed class SeedLink : IAsyncDisposable
     public SeedFailover Failover { get; }
     public HostPort Seed => Failover.CurrentSeed;
 
+    private string[] StartHints { get; init; } = [];
+
     /// <summary>
     /// Gets a value indicating whether the seed rejected this client and closed the link. Retries cannot succeed after a rejection.
     /// </summary>
@@ -146,7 +148,7 @@ internal sealed class SeedLink : IAsyncDisposable
         var renewalTask = hasJoined
             ? StartCertificateRenewal(actors, certificate, failover.AllAddresses, run.Context.Time)
             : Task.CompletedTask;
-        return new SeedLink(actors, failover, run.Context, renewalTask, addressHint);
+        return new SeedLink(actors, failover, run.Context, renewalTask, addressHint) { StartHints = StoppedSeedHints.Create(run, seed) };
     }
 
     /// <summary>
@@ -241,6 +243,11 @@ internal sealed class SeedLink : IAsyncDisposable
         if (connectionError.StartsWith(Hosting.Links.LinkException.RejectionPrefix, StringComparison.Ordinal))
         {
             return new UserError($"cannot connect to {seed}: {connectionError}");
+        }
+
+        if (StoppedSeedHints.IsSeedStopped(StartHints, connectionError))
+        {
+            return new UserError($"no response from seed {seed}: {StoppedSeedHints.Title}; {string.Join("; ", StartHints)}");
         }
 
         var detail = connectionError.Length > 0 ? $": {connectionError}" : "";

@@ -64,7 +64,11 @@ internal static class DashboardCommand
         // Check the certificate first so that errors are reported before the dashboard is drawn.
         var certificateFiles = SeedLink.GetReadableCertificate(run, certificate);
         var connectTask = Task.Run(() => SeedLink.OpenWithFailover(run, seed, certificate), CancellationToken.None);
-        var options = CreateOptions(run, seed) with { IsOperator = IsOperatorCertificate(certificateFiles) };
+        var options = CreateOptions(run, seed) with
+        {
+            IsOperator = IsOperatorCertificate(certificateFiles),
+            StartHints = StoppedSeedHints.Create(run, seed),
+        };
         return await Dashboard.RunAsync(connectTask, configure(options), cancellationToken).ConfigureAwait(false);
     }
 

@@ -54,6 +54,9 @@ internal sealed class AppState
 
     public string SeedAddress { get; }
 
+    /// <summary>The ways to start the seed, or none unless it runs on this host.</summary>
+    public string[] StartHints { get; init; } = [];
+
     /// <summary>The identity sent with requests to the seed, as user@host.</summary>
     public string User { get; init; } = "";
 

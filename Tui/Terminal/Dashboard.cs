@@ -8,6 +8,9 @@ internal sealed record DashboardOptions
     /// <summary>The seed address shown to the user, as HOST:PORT.</summary>
     public required string SeedAddress { get; init; }
 
+    /// <inheritdoc cref="AppState.StartHints"/>
+    public string[] StartHints { get; init; } = [];
+
     /// <summary>The user's identity, as user@host.</summary>
     public required string User { get; init; }
 
@@ -64,7 +67,13 @@ internal static class Dashboard
             theme,
             ViewCatalog.Default,
             options.ConfirmQuit)
-        { User = options.User, IsOperator = options.IsOperator, Themes = options.Themes, GetFirstAdminLink = options.GetFirstAdminLink };
+        {
+            User = options.User,
+            IsOperator = options.IsOperator,
+            Themes = options.Themes,
+            GetFirstAdminLink = options.GetFirstAdminLink,
+            StartHints = options.StartHints,
+        };
         if (options.Preferences?.Read(out var error) is { } preferences)
         {
             state.RestorePreferences(preferences);

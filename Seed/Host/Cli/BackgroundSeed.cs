@@ -42,6 +42,9 @@ internal static class BackgroundSeed
 
         await run.PrintAsync($"The seed is running in the background and logs to {logFile}.").ConfigureAwait(false);
         var program = UnifiedCli.Invocation;
+        await run.PrintAsync(program == UnifiedCli.Name
+            ? "It will not start again after a reboot."
+            : $"It will not start again after a reboot, unless you run `{program} seed install`.").ConfigureAwait(false);
         return await run.PrintAsync($"Run `{program}` to open the dashboard, or `{program} seed stop` to stop the seed.")
             .ConfigureAwait(false);
     }

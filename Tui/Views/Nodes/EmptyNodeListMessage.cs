@@ -4,6 +4,12 @@ internal static class EmptyNodeListMessage
 {
     public static void Draw(Screen screen, Rect inner, AppState state, Theme theme)
     {
+        if (!state.Fleet.IsLoaded && StoppedSeedHints.IsSeedStopped(state.StartHints, state.ConnectionError))
+        {
+            DrawMessage(screen, inner, theme, StoppedSeedHints.Title, state.StartHints);
+            return;
+        }
+
         var (title, hint) = state switch
         {
             { TimeTravel.Fleet: not null } => ("no nodes existed at this time", "press n to return to live data"),
@@ -13,11 +19,14 @@ internal static class EmptyNodeListMessage
         DrawMessage(screen, inner, theme, title, hint);
     }
 
-    public static void DrawMessage(Screen screen, Rect inner, Theme theme, string title, string hint)
+    public static void DrawMessage(Screen screen, Rect inner, Theme theme, string title, params string[] hints)
     {
         var y = inner.Y + Math.Max(0, (inner.Height / 2) - 1);
         DrawCentered(title, y, new Style(theme.Text).Bold);
-        DrawCentered(hint, y + 1, new Style(theme.Muted));
+        foreach (var hint in hints)
+        {
+            DrawCentered(hint, ++y, new Style(theme.Muted));
+        }
 
         void DrawCentered(string text, int row, Style style)
         {

@@ -24,6 +24,17 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Commands_say_how_to_start_a_local_seed_that_has_stopped()
+    {
+        await StopSeedAsync();
+
+        var (code, _, error) = await RunAsync("node", "list");
+
+        Assert.Equal(ExitCodes.Failure, code);
+        Assert.Contains("the seed is not running; start it with `clustermonitor seed run --data ", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Application_commands_change_only_scrape_targets()
     {
         await RunSuccessfullyAsync("application", "add", "shop", "http://old.invalid/", "--node", "web-1");

@@ -7,6 +7,7 @@ namespace ClusterMonitor.Seed.Tests.Host.Cli;
 public abstract class UnifiedCliTestBase : DataFolderTestBase, IAsyncLifetime
 {
     private SeedLock? _lock;
+    private Task? _stopTask;
 
     private protected SeedHost Host { get; private set; } = null!;
 
@@ -31,10 +32,12 @@ public abstract class UnifiedCliTestBase : DataFolderTestBase, IAsyncLifetime
 
     public virtual async Task DisposeAsync()
     {
-        await Host.StopAsync();
+        await StopSeedAsync();
         await Host.DisposeAsync();
         _lock?.Dispose();
     }
+
+    protected Task StopSeedAsync() => _stopTask ??= Host.StopAsync();
 
     private protected virtual SeedOptions ConfigureSeed(SeedOptions options) => options;
 

@@ -1,0 +1,38 @@
+namespace ClusterMonitor.Client.Connection;
+
+/// <summary>Tells the user how to start the seed on this host.</summary>
+internal static class StoppedSeedHints
+{
+    public const string Title = "the seed is not running";
+
+    private const string ServiceDataPath = "/var/lib/clustermonitor";
+
+    /// <summary>Exists only if the host was booted with systemd. See sd_booted(3).</summary>
+    private const string SystemdPath = "/run/systemd/system";
+
+    /// <summary>Returns no hints unless the seed is the one that owns the data directory.</summary>
+    public static string[] Create(CommandInvocation run, HostPort seed)
+    {
+        var folder = new DataFolder(run.Settings.GetString(SeedLocator.DataKey));
+        if (!SeedAddressResolver.IsLocalSeed(folder, seed))
+        {
+            return [];
+        }
+
+        if (folder.Path == ServiceDataPath && Directory.Exists(SystemdPath))
+        {
+            return ["start it with `sudo systemctl start clustermonitor-seed`"];
+        }
+
+        var program = UnifiedCli.Invocation;
+        var data = folder.Path == Path.GetFullPath("data") ? "" : $" {folder.CommandLineOption}";
+        var start = $"start it with `{program} seed run{data}`";
+
+        // Only a clone can install the service.
+        return program == UnifiedCli.Name ? [start] : [start, $"to start it at boot, run `{program} seed install{data}`"];
+    }
+
+    /// <summary>Only a refused connection counts. A seed that does not answer may be busy.</summary>
+    public static bool IsSeedStopped(string[] hints, string connectionError) =>
+        hints.Length > 0 && connectionError.Contains("connection refused", StringComparison.OrdinalIgnoreCase);
+}
