@@ -34,6 +34,9 @@ public sealed partial class PeerLinkManager
     /// <summary>Returns a lower bound of the milliseconds for which a seed has left this host's data unread.</summary>
     public long GetReadDelayMs(Address seed) => Find(seed)?.Heartbeat.ReadDelayMs ?? 0;
 
+    /// <summary>Returns whether another seed has reported that it is behind, which it repeats at every backlog check.</summary>
+    public bool IsPeerBehind(Address seed) => Find(seed)?.Heartbeat.SincePeerBehindMs < 5 * BacklogCheckInterval.TotalMilliseconds;
+
     /// <summary>Returns whether a backlog at either end of a working link explains why the messages of a seed are late.</summary>
     public bool IsDelayedByBacklog(Address seed)
     {

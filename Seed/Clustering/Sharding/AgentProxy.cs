@@ -1,5 +1,6 @@
 using Akka.Cluster.Sharding;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Fleet.Membership;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
@@ -21,8 +22,8 @@ internal sealed class AgentProxy : ReceiveActor
     private SeedsKnown? _seeds;
     private bool _isAccepted;
 
-    /// <summary>The HOST:PORT of the seed to which the agent should be redirected, or null if no redirect is pending.</summary>
-    private string? _redirectAddress;
+    /// <summary>The seed to which the agent should be redirected, or null if no redirect is pending.</summary>
+    private Address? _redirectAddress;
     private long _remoteAckCount;
 
     /// <param name="self">The seed identity presented to agents, which use it to join the seed's clusters and to detect a restart.</param>
@@ -52,14 +53,14 @@ internal sealed class AgentProxy : ReceiveActor
         Receive<BlockAcked>(acked =>
         {
             _agent?.Tell(acked, Self);
-            if (Sender.Path.Address is not { Host: { } host, Port: { } port })
+            if (Sender.Path.Address is not { Host: not null, Port: not null } seed)
             {
                 _redirectAddress = null;
                 _remoteAckCount = 0;
             }
             else if (_remoteAckCount++ % RedirectIntervalBlocks == 0)
             {
-                _redirectAddress = $"{host}:{port}";
+                _redirectAddress = seed;
             }
         });
         Receive<HelloAccepted>(accepted =>
@@ -83,9 +84,9 @@ internal sealed class AgentProxy : ReceiveActor
                 or ProcessesSeen or WorkloadsSeen or JobTaken or ActionAnswered)
             {
                 region.Tell(new ShardingEnvelope(nodeId, message), Self);
-                if (_redirectAddress is not null && _seeds is not null && redirectLimiter.TryAcquire())
+                if (_redirectAddress is { } target && _seeds is not null && redirectLimiter.TryAcquire(target))
                 {
-                    _agent?.Tell(new SeedsKnown(_seeds) { MoveTo = _redirectAddress }, Self);
+                    _agent?.Tell(new SeedsKnown(_seeds) { MoveTo = $"{target.Host}:{target.Port}" }, Self);
                     _redirectAddress = null;
                 }
             }
@@ -114,7 +115,7 @@ internal sealed class AgentProxy : ReceiveActor
 /// <summary>
 /// Limits the number of agents that a seed redirects per second, because each redirect requires a handshake. This type is thread-safe.
 /// </summary>
-internal sealed class AgentRedirectRateLimiter(TimeProvider clock)
+internal sealed class AgentRedirectRateLimiter(TimeProvider clock, IPeerActivityProvider links)
 {
     private const int MaxRedirectsPerSecond = 15;
 
@@ -122,12 +123,10 @@ internal sealed class AgentRedirectRateLimiter(TimeProvider clock)
     private long _currentSecond;
     private int _redirectCount;
 
-    /// <summary>Gets a function that returns whether the seed is behind, in which case no agent is redirected.</summary>
-    public Func<bool> IsSeedBehind { get; init; } = () => false;
-
-    public bool TryAcquire()
+    public bool TryAcquire(Address target)
     {
-        if (IsSeedBehind())
+        // A handshake adds load, which pays off only if the target has capacity to spare.
+        if (links.Load.IsBehind && links.IsPeerBehind(target))
         {
             return false;
         }

@@ -66,7 +66,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         _markMemberDown = downMember;
         _clock = clock;
         var system = Context.System;
-        var moveLimiter = new AgentRedirectRateLimiter(clock) { IsSeedBehind = () => links.Load.IsBehind };
+        var moveLimiter = new AgentRedirectRateLimiter(clock, links);
         Receive<NodeHello>(hello =>
         {
             if (HandshakeValidator.Validate(hello) is { } error)

@@ -16,6 +16,9 @@ internal interface IPeerActivityProvider
     /// </summary>
     long? GetIdleMs(Address address);
 
+    /// <summary>Returns whether another seed has just reported that it is behind.</summary>
+    bool IsPeerBehind(Address seed) => false;
+
     /// <summary>Returns true if there is no link to the address, and the reason has not been reported yet.</summary>
     bool IsLinkMissing(Address address) => GetIdleMs(address) is null;
 }

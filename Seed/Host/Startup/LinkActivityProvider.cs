@@ -13,4 +13,7 @@ internal sealed class LinkActivityProvider(ActorSystem system) : IPeerActivityPr
 
     /// <inheritdoc/>
     public long? GetIdleMs(Address address) => address.Equals(_selfAddress) ? 0 : _links.GetIdleMs(address);
+
+    /// <inheritdoc/>
+    public bool IsPeerBehind(Address seed) => _links.IsPeerBehind(seed);
 }

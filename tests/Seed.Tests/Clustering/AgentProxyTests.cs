@@ -1,5 +1,6 @@
 using Akka.Cluster.Sharding;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Fleet.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
@@ -16,7 +17,8 @@ public sealed class AgentProxyTests : AkkaTestKit
 
     public AgentProxyTests()
     {
-        (_agent, _region, _moves) = (CreateTestProbe(), CreateTestProbe(), new AgentRedirectRateLimiter(_clock));
+        (_agent, _region) = (CreateTestProbe(), CreateTestProbe());
+        _moves = new AgentRedirectRateLimiter(_clock, new SeedLinks(isBehind: false, isPeerBehind: false));
         var (singleton, region, moves) = (CreateTestProbe().Ref, _region.Ref, _moves);
         _proxy = Sys.ActorOf(Props.Create(() => new AgentProxy("web", new SeedIdentity("a", "", "", 0, 1), singleton, region, moves)));
         _proxy.Tell(new NodeHello(), _agent);
@@ -36,15 +38,18 @@ public sealed class AgentProxyTests : AkkaTestKit
     [Fact]
     public void Rate_limits_redirects()
     {
-        Assert.Equal(15, Enumerable.Range(0, 100).Count(_ => _moves.TryAcquire()));
+        Assert.Equal(15, Enumerable.Range(0, 100).Count(_ => _moves.TryAcquire(Address.AllSystems)));
         Assert.Null(MoveAfterAck(new RemoteActorRefStub()));
         _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal("10.0.0.2:4053", MoveAfterAck(new RemoteActorRefStub()));
     }
 
-    [Fact]
-    public void Does_not_redirect_while_the_seed_is_behind() =>
-        Assert.False(new AgentRedirectRateLimiter(_clock) { IsSeedBehind = () => true }.TryAcquire());
+    [Theory]
+    [InlineData(true, true, false)]
+    [InlineData(true, false, true)]
+    [InlineData(false, true, true)]
+    public void Agents_are_redirected_unless_both_seeds_are_behind(bool isBehind, bool isTargetBehind, bool isAllowed) => Assert.Equal(
+        isAllowed, new AgentRedirectRateLimiter(_clock, new SeedLinks(isBehind, isTargetBehind)).TryAcquire(Address.AllSystems));
 
     /// <summary>Returns the address that the agent is redirected to after its next sample, or null if it is not redirected.</summary>
     private string? MoveAfterAck(IActorRef nodeActor)
@@ -68,5 +73,14 @@ public sealed class AgentProxyTests : AkkaTestKit
         public override ActorPath Path { get; } = ActorPath.Parse("akka.ssl.tcp://clustermonitor@10.0.0.2:4053/user/web");
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
+    }
+
+    private sealed class SeedLinks(bool isBehind, bool isPeerBehind) : IPeerActivityProvider
+    {
+        public SeedLoad Load => new(isBehind ? 3_000 : 0, DelaysConnections: false);
+
+        public long? GetIdleMs(Address address) => 0;
+
+        public bool IsPeerBehind(Address seed) => isPeerBehind;
     }
 }
