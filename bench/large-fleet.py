@@ -108,6 +108,7 @@ class Run:
         self.memory_mib: list[float] = []
         self.slowest_board = 0.0
         self.failed_boards = 0
+        self.incomplete_boards = 0
         self.mailbox = Mailbox()
         cluster.seed("--no-agent")
         save_board(cluster)
@@ -179,8 +180,11 @@ class Run:
         """Request all panels, as a browser does."""
         began = time.monotonic()
         try:
-            body = self.seed.get("/api/v1/boards/benchmark?since=1h&" + "&".join(f"panel={index}" for index in range(len(PANELS))))
-            errors = {panel["data"]["error"] for panel in json.loads(body)["panels"] if panel["data"].get("error")}
+            panels = "&".join(f"panel={index}" for index in range(len(PANELS)))
+            body = self.seed.get(f"/api/v1/boards/benchmark?since=1h&skip_slow=true&{panels}")
+            results = [panel["data"] for panel in json.loads(body)["panels"]]
+            self.incomplete_boards += None in results
+            errors = {result["error"] for result in results if result and result.get("error")}
         except OSError as error:
             errors = {str(error)}
         self.slowest_board = max(self.slowest_board, time.monotonic() - began)
@@ -274,7 +278,8 @@ class Run:
         for record in self.read_light_records():
             print(f"light agents: {record | {'agents': len(record['agents'])}}")
         print(f"seconds for which the seed was behind: {self.read_backlog_periods()}")
-        print(f"slowest board: {self.slowest_board:.1f} s; {self.failed_boards} refreshes had errors")
+        print(f"slowest board: {self.slowest_board:.1f} s")
+        print(f"{self.failed_boards} board refreshes had errors, and {self.incomplete_boards} lacked a slow panel")
         with open(os.path.join(self.cluster.dir, "seed.log"), encoding="utf-8") as file:
             warnings = collections.Counter(" ".join(line.split()[1:8]) for line in file if " INFO " not in line)
         for text, count in warnings.most_common(10):

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Compare the cost of live monitoring: seeds with 10 s and 60 s blocks beside Prometheus and VictoriaMetrics, in one run.
 
-usage: bench/live.py [--nodes 300] [--warm 120] [--seconds 180] [--no-publish | --built Release]
+usage: bench/live.py [--nodes 300] [--warm 120] [--seconds 180] [--baseline SEED] [--no-publish | --built Release]
 
 Each system stores 120 series per node and second. A seed receives them over TLS from agents with distinct schemas, and evaluates the
-default rules. The peers scrape mock targets without TLS, compression or rules. No system compacts during the run.
+default rules. The peers scrape mock targets without TLS, compression or rules. No system compacts during the run. --baseline adds the
+seed program of another release.
 """
 
 import asyncio
@@ -75,13 +76,14 @@ def start_peers(cluster: Cluster, ports: list[int]) -> list[Server]:
     return [Server("Prometheus", prometheus.pid, first), Server("VictoriaMetrics", victoria.pid, second)]
 
 
-def start_fleet(cluster: Cluster, nodes: int, block_seconds: int) -> Server:
+def start_fleet(cluster: Cluster, nodes: int, block_seconds: int, baseline: str = "") -> Server:
     """Start a seed and its agents, and wait until all are up."""
     os.environ["MONITOR_SEED_HISTORY_BLOCK_LENGTH"] = f"{block_seconds}s"
+    cluster.seed_program = baseline or cluster.seed_program
     cluster.seed("--no-agent")
     cluster.end()
     seed = start_seed(cluster)
-    seed.name = f"ClusterMonitor, {block_seconds} s blocks"
+    seed.name = f"{'Baseline' if baseline else 'ClusterMonitor'}, {block_seconds} s blocks"
     cluster.load("--nodes", str(nodes), "--metrics", str(SERIES))
     until(f"{nodes} nodes up", lambda: list(cluster.states().values()).count("up") == nodes, 300, 2)
     return seed
@@ -129,6 +131,8 @@ def main() -> None:
     multiprocessing.Process(target=serve, args=(listeners,), daemon=True).start()
     with contextlib.ExitStack() as stack:
         servers = [start_fleet(stack.enter_context(Cluster()), nodes, block_seconds) for block_seconds in (10, 60)]
+        if "--baseline" in sys.argv:
+            servers.append(start_fleet(stack.enter_context(Cluster()), nodes, 10, sys.argv[sys.argv.index("--baseline") + 1]))
         servers += start_peers(stack.enter_context(Cluster()), [listener.getsockname()[1] for listener in listeners])
         time.sleep(option("--warm", 120))
         measure(servers, nodes, option("--seconds", 180))

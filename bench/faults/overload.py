@@ -4,10 +4,10 @@
 usage: sudo bench/faults/overload.py [--nodes 200] [--seconds 600] [--topology single|tunnel|shared] [--phases 100,75,50,20,restart,freeze]
                                      [--agents PATH] [--quick] [--logs DIR] [--no-publish | --built Release]
 
-A number is a percentage of the CPU time that the seed used at the start. In such a phase, one agent is killed and one is suspended. In
-"restart" and "freeze", the seed has 200% and is killed or suspended for 20 s. --agents is the Load program of another release. --quick runs
-a short phase at 30% without time limits. The exit code is 1 if a running node has an outage, a sample is lost, a seed exits, or a goal
-is missed.
+A numeric phase limits the seed to that percentage of the CPU time that it used at the start, then kills one agent and suspends another.
+"restart" kills and restarts the seed, and "freeze" suspends it for 20 s. Both limit it to 200%. --agents is the Load program of another
+release. --quick runs a short phase at 30%, and does not check notification or recovery times. The exit code is 1 if a running node has an
+outage, a sample is lost, a seed exits, or a notification or recovery is late.
 """
 import contextlib
 import json
@@ -116,12 +116,15 @@ class Scenario:
             until("the seed to answer", cluster.status, 60, 0.5)
 
         self.agent_options = self.create_fleet() if TOPOLOGY == "tunnel" else ["--data", cluster.data]
-        samples = Path(cluster.dir, "samples")
+
+    def start_fleet(self, nodes: int) -> None:
+        self.nodes = nodes
+        samples = Path(self.cluster.dir, "samples")
         samples.touch()
         log_options = ["--log-agents"] if "--logs" in sys.argv and "--agents" not in sys.argv else []
-        self.load = self.start_agents("load", NODES, "--samples", str(samples), *log_options)
+        self.load = self.start_agents("load", nodes, "--samples", str(samples), *log_options)
         self.truth = Truth(str(samples))
-        until("all nodes to be up", lambda: self.count_up("load") == NODES, 240, 2)
+        until("all nodes to be up", lambda: self.count_up("load") == nodes, 600, 2)
         self.started = time.time()
 
     def create_fleet(self) -> list[str]:
@@ -131,8 +134,11 @@ class Scenario:
         return ["--data", os.path.join(self.cluster.dir, "hosts"), "--token", token]
 
     def start_agents(self, prefix: str, count: int, *options: str) -> subprocess.Popen[bytes]:
-        first = self.seeds[0]
-        address = f"https://{self.cluster.host}:{first.web_port}" if TOPOLOGY == "tunnel" else f"{self.cluster.host}:{first.port}"
+        host = self.cluster.host
+        addresses = [f"https://{host}:{seed.web_port}" if TOPOLOGY == "tunnel" else f"{host}:{seed.port}" for seed in self.seeds]
+
+        # Only full agents learn the addresses of the other seeds.
+        address = ",".join(addresses) if "--light" in options else addresses[0]
         process: subprocess.Popen[bytes] = self.cluster.start(
             "env", f"MONITOR_AGENT_SEEDS={address}", option("--agents", "") or program("Load"), *self.agent_options,
             "--nodes", str(count), "--prefix", prefix, *options, prefix=self.agent_group.prefix, log=f"{prefix}.log")
@@ -180,7 +186,7 @@ class Scenario:
 
     def wait_until_up(self, phase: str, since: float, max_seconds: int) -> float:
         """Returns the time until the last node was up. Polling is rare, because each command costs the seed a handshake."""
-        until("all nodes to be up", lambda: self.count_up("load") == NODES, 600, 10)
+        until("all nodes to be up", lambda: self.count_up("load") == self.nodes, 600, 10)
         self.limit(None)
         seconds = max((at for at, _ in self.get_event_times("load", ("up",), since)), default=0.0)
         self.expect(IS_QUICK or seconds <= max_seconds, f"{phase}: the nodes were up after {seconds:.0f} s")
@@ -251,26 +257,33 @@ class Scenario:
         self.expect(not outages, f"{len(outages)} false outages, such as {outages[:3]}")
         self.expect(not self.find_titles("has failed"), "the seed declared itself failed")
         now = int(time.time())
-        until("the backlog", lambda: len(self.truth.complete(now)) == NODES, 120, 2)
+        until("the backlog", lambda: len(self.truth.complete(now)) == self.nodes, 120, 2)
         stored = history(self.cluster, int(self.started), now)
         taken = [(node, second) for node, samples in self.truth.samples.items() for second in samples if self.started <= second < now]
         lost = [(node, second) for node, second in taken if second not in stored.get(node, {})]
         self.expect(not lost, f"{len(lost)} values of {METRIC} are lost, such as {lost[:3]}")
-        self.report("total", samples=len(taken), lost=len(lost), not_sampled=NODES * (now - int(self.started) - 1) - len(taken))
+        self.report("total", samples=len(taken), lost=len(lost), not_sampled=self.nodes * (now - int(self.started) - 1) - len(taken))
 
     def expect(self, condition: bool, violation: str) -> None:
         if not condition:
             self.violations.append(violation)
+
+    def print_violations(self) -> int:
+        """Returns the exit code."""
+        for violation in self.violations:
+            print(f"VIOLATED: {violation}")
+
+        return 1 if self.violations else 0
 
     def report(self, phase: str, **figures: object) -> None:
         print(json.dumps({"phase": phase, **figures}), flush=True)
 
 
 @contextlib.contextmanager
-def create_groups() -> Iterator[dict[str, ControlGroup]]:
+def create_groups(seed_names: str) -> Iterator[dict[str, ControlGroup]]:
     groups: dict[str, ControlGroup] = {}
     try:
-        for name in ("a", "b", "agents") if TOPOLOGY == "shared" else ("a", "agents"):
+        for name in (*seed_names, "agents"):
             groups[name] = ControlGroup(name)
     except OSError as error:
         print(f"overload was not run, because it needs root and the CPU controller: {error}")
@@ -283,29 +296,17 @@ def create_groups() -> Iterator[dict[str, ControlGroup]]:
             group.path.rmdir()
 
 
-def main() -> int:
-    if TOPOLOGY == "tunnel" and "OVERLOAD_NETWORK" not in os.environ:
-        publish("Seed", "Tui", "Load")
-        command = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "-", sys.executable, *sys.argv, "--no-publish"]
-        os.execvpe(command[0], command, os.environ | {"OVERLOAD_NETWORK": "1"})
-
-    publish("Seed", "Tui", "Load")
-    with create_groups() as groups, Cluster() as cluster:
-        postgres = Postgres(os.path.join(cluster.dir, "postgres")) if TOPOLOGY == "shared" else None
+@contextlib.contextmanager
+def start_seeds(is_shared: bool) -> Iterator[Scenario]:
+    """Starts one seed on SQLite, or two on PostgreSQL."""
+    with create_groups("ab" if is_shared else "a") as groups, Cluster() as cluster:
+        postgres = Postgres(os.path.join(cluster.dir, "postgres")) if is_shared else None
         try:
             if postgres:
                 postmaster = Path(postgres.folder, "data", "postmaster.pid").read_text().split()[0]
                 (groups["agents"].path / "cgroup.procs").write_text(postmaster)
 
-            scenario = Scenario(cluster, groups, postgres.address if postgres else "")
-            scenario.measure_need()
-            for phase in PHASES:
-                if phase.isdigit():
-                    scenario.starve(int(phase))
-                else:
-                    scenario.interrupt(phase)
-
-            scenario.verify()
+            yield Scenario(cluster, groups, postgres.address if postgres else "")
         finally:
             for group in groups.values():
                 group.limit(None)
@@ -319,10 +320,26 @@ def main() -> int:
             if postgres:
                 postgres.stop()
 
-    for violation in scenario.violations:
-        print(f"VIOLATED: {violation}")
 
-    return 1 if scenario.violations else 0
+def main() -> int:
+    if TOPOLOGY == "tunnel" and "OVERLOAD_NETWORK" not in os.environ:
+        publish("Seed", "Tui", "Load")
+        command = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "-", sys.executable, *sys.argv, "--no-publish"]
+        os.execvpe(command[0], command, os.environ | {"OVERLOAD_NETWORK": "1"})
+
+    publish("Seed", "Tui", "Load")
+    with start_seeds(is_shared=TOPOLOGY == "shared") as scenario:
+        scenario.start_fleet(NODES)
+        scenario.measure_need()
+        for phase in PHASES:
+            if phase.isdigit():
+                scenario.starve(int(phase))
+            else:
+                scenario.interrupt(phase)
+
+        scenario.verify()
+
+    return scenario.print_violations()
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
     /// <summary>
     /// The load of the singleton, expressed as a number of shards. For each node, the singleton does about one seventh as much work as the
-    /// seed that hosts the node, as measured by bench/seeds-cost.py.
+    /// seed that hosts the node. bench/faults/capacity.py shows the resulting balance.
     /// </summary>
     private const int SingletonShardWeight = 15;
 
