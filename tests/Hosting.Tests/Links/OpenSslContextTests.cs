@@ -19,7 +19,7 @@ public sealed class OpenSslContextTests : IDisposable
 
     [Fact]
     public void The_runtime_lets_links_share_a_context() =>
-        Assert.Equal(SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3, OpenSslContext.CanShare);
+        Assert.Equal(OperatingSystem.IsLinux() && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3, OpenSslContext.CanShare);
 
     [Fact]
     public async Task A_client_with_a_ticket_of_the_first_connection_gets_a_full_handshake()
