@@ -192,7 +192,7 @@ public sealed class ConfigApiTests : DataFolderTestBase
         await seed.StopAsync();
 
         Assert.Contains($"operator ({user})", (await RunAsync("audit", "--action", "check")).Output, StringComparison.Ordinal);
-        Assert.EndsWith("specify its data directory with --data\n", (await RunAsync("list")).Error, StringComparison.Ordinal);
+        Assert.EndsWith($"seed run {Folder.CommandLineOption}`\n", (await RunAsync("list")).Error, StringComparison.Ordinal);
 
         Task<(int Code, string Output, string Error)> RunAsync(params string[] args) =>
             TestCli.RunSeedAsync([.. args, "--data", Folder.Path]);
