@@ -204,8 +204,13 @@ class Scenario:
 
     def compare_views(self) -> None:
         seed, name = self.seeds[0], self.names[1]
-        self.request(seed, "/api/v1/config/status-pages/default", {"title": "Shop", "groups": {"Servers": {"Web": {"node": name}}}})
+        groups = {"Servers": {"Web": {"node": name}}}
+        self.request(seed, "/api/v1/config/status-pages/default", {"title": "Shop", "groups": groups})
         self.settle()
+
+        # A status page is recalculated only once a minute, or when it changes.
+        self.request(seed, "/api/v1/config/status-pages/default", {"title": "Renamed", "groups": groups})
+        until("the status page to change", lambda: "Renamed" in self.request(seed, "/status.json"), TIMEOUT, 0.5)
         rows = csv.DictReader(self.request(seed, f"/report.csv?period={time.strftime('%Y-%m')}&table=nodes").splitlines())
         ratios = [
             float(next(row for row in rows if row["name"] == name)["availability %"]) / 100,
