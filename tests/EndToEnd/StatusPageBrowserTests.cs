@@ -11,6 +11,10 @@ public sealed class StatusPageBrowserTests : WebUiTestBase
         var logo = Path.Combine(Fleet.Folder, "logo.svg");
         await File.WriteAllTextAsync(logo, """<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><circle r="9"/></svg>""");
 
+        // The editor proposes a check only if the seed has loaded one when it opens.
+        await WaitForExpressionAsync("fetch('api/v1/checks').then(r => r.json()).then(body => body.services.length > 0)");
+        await WaitForExpressionAsync(
+            "fetch('api/v1/status-pages/preview?check=sho').then(r => r.text()).then(t => t.includes('did you mean'))");
         await NavigateAsync("status-pages");
         await WaitForTextAsync("#pages", "Website: no node matches");
         await ClickAsync("#add-page");
