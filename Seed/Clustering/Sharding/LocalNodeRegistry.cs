@@ -36,6 +36,7 @@ internal sealed class LocalNodeRegistry : ReceiveActor
         Receive<NodeRemoved>(removed => archiver.Tell(removed, Self));
         Receive<GetNodeIds>(_ => Sender.Tell(new NodeIdsResponse([.. _nodes.Keys]), Self));
         Receive<GetCompactionLimit>(request => ForwardToNode(request.NodeId, request, new NodeMoved(request.NodeId)));
+        Receive<PrepareCompaction>(request => _nodes.GetValueOrDefault(request.NodeId)?.Forward(request));
         Receive<CompactionCompleted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
         Receive<NodeHistoryFailed>(failed => _nodes.GetValueOrDefault(failed.NodeId)?.Forward(failed));
         Receive<GetHistoryContext>(request => ForwardToNode(request.NodeId, request, NodeMovedResponse));

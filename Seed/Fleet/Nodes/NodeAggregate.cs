@@ -154,6 +154,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<NodeHistoryFailed>(failed => Context.Parent.Tell(failed, Self));
         Receive<StopNode>(_ => Context.Stop(Self));
         Receive<NodeRemoved>(_ => _store.Journal.Remove());
+        Receive<PrepareCompaction>(request => _store.PrepareCompaction(request.BoundaryMs));
         Receive<GetCompactionLimit>(request => _store.RequestCompaction(request.BoundaryMs, Sender));
         Receive<CompactionCompleted>(compacted =>
         {

@@ -154,6 +154,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             new NodeIdsResponse([.. _nodes.Where(n => n.Value.Aggregate is not null).Select(n => n.Key)]), Self));
         Receive<GetCompactionLimit>(q => Sender.Tell(new NodeMoved(q.NodeId), Self), q => FindAggregate(q.NodeId) is null);
         Receive<GetCompactionLimit>(request => FindAggregate(request.NodeId)?.Forward(request));
+        Receive<PrepareCompaction>(request => FindAggregate(request.NodeId)?.Forward(request));
         Receive<CompactionCompleted>(c => FindAggregate(c.NodeId)?.Forward(c));
         Receive<AgentTerminated>(gone =>
         {

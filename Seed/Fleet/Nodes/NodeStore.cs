@@ -233,11 +233,7 @@ internal sealed class NodeStore(
     public void RequestCompaction(long boundaryMs, IActorRef compactor)
     {
         _compactor = compactor;
-
-        // A block with a timestamp far in the future is caused by an incorrect clock and does not belong to the current hour.
-        var hasOnlyCurrentHour = Index.FirstTimestampMs >= boundaryMs
-            && (Index.BlockCount == 0 || Index.FirstTimestampMs < NowMs + ArchiveIntervals.HourMs);
-        if (!Journal.IsOpen || hasOnlyCurrentHour || _snapshotPolicy.IsArchived(boundaryMs))
+        if (!HasBlocksToCompact(boundaryMs))
         {
             SendCompactionLimit(0);
             return;
@@ -250,6 +246,15 @@ internal sealed class NodeStore(
         }
         else
         {
+            SaveSnapshotIfDue();
+        }
+    }
+
+    public void PrepareCompaction(long boundaryMs)
+    {
+        if (HasBlocksToCompact(boundaryMs))
+        {
+            _snapshotPolicy.RequestSnapshotOfNewEvents();
             SaveSnapshotIfDue();
         }
     }
@@ -279,6 +284,14 @@ internal sealed class NodeStore(
         _snapshotPolicy.OnSnapshotFailed();
         SendCompactionLimit(_snapshotPolicy.SnapshotSequenceNr);
         _log.Warning("Failed to save a snapshot for node {Node}; recovery will take longer: {Error}", Name, failure.Cause.Message);
+    }
+
+    private bool HasBlocksToCompact(long boundaryMs)
+    {
+        // A block with a timestamp far in the future is caused by an incorrect clock and does not belong to the current hour.
+        var hasOnlyCurrentHour = Index.FirstTimestampMs >= boundaryMs
+            && (Index.BlockCount == 0 || Index.FirstTimestampMs < NowMs + ArchiveIntervals.HourMs);
+        return Journal.IsOpen && !hasOnlyCurrentHour && !_snapshotPolicy.IsArchived(boundaryMs);
     }
 
     private void EvictSchemasIfDue()

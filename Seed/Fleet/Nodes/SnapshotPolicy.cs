@@ -43,6 +43,14 @@ internal sealed class SnapshotPolicy(int blocksPerSnapshot)
 
     public void RequestSnapshot() => _blocksSinceSnapshot = blocksPerSnapshot;
 
+    public void RequestSnapshotOfNewEvents()
+    {
+        if (SnapshotSequenceNr < LastSequenceNr && !_isSaving)
+        {
+            RequestSnapshot();
+        }
+    }
+
     public void OnSnapshotStarted()
     {
         _blocksSinceSnapshot = 0;

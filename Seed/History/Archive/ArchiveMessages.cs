@@ -9,6 +9,9 @@ internal sealed record NodeIdsResponse(IReadOnlyList<string> Ids);
 /// <summary>Published on the event stream to have all blocks of a node compacted next, including those of the current hour.</summary>
 internal sealed record CompactionRequested(string NodeId);
 
+/// <summary>Makes an aggregate save the snapshot that <see cref="GetCompactionLimit"/> would wait for. There is no reply.</summary>
+internal sealed record PrepareCompaction(string NodeId, long BoundaryMs);
+
 /// <summary>
 /// Asks an aggregate how far its journal can be compacted. The aggregate replies with <see cref="CompactionLimit"/> once a snapshot covers
 /// the requested blocks.

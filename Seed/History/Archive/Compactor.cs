@@ -204,6 +204,12 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(nameof(RequestTimedOut), new RequestTimedOut(), ResponseTimeout);
             _nodeRegistry.Tell(new GetCompactionLimit(id, _isUrgent ? long.MaxValue : CompactionBoundaryMs), Self);
         }
+
+        // On a busy seed, waiting for a snapshot takes longer than compacting the node.
+        if (_isPassLate && _pendingNodeIds.TryPeek(out var nextId))
+        {
+            _nodeRegistry.Tell(new PrepareCompaction(nextId, CompactionBoundaryMs), Self);
+        }
     }
 
     private void StartCompaction(CompactionLimit limit)

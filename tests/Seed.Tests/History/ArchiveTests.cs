@@ -249,6 +249,35 @@ public sealed class ArchiveTests : ArchiveTestBase
     }
 
     [Fact]
+    public void A_late_pass_prepares_the_next_node_while_it_compacts_one()
+    {
+        var settings = new ArchiveSettings(() => Retention);
+        var (nodes, history, clock, problems) = (Harness.Kit.CreateTestProbe(), History, Harness.Clock, Harness.Problems);
+        var compactor = Harness.Kit.Sys.ActorOf(
+            Props.Create(() => new Compactor(settings, nodes.Ref, ActorRefs.Nobody, history, new ClockMonitor(clock), problems)));
+        compactor.Tell(new NodeIdsResponse(["first", "second", "third"]));
+        nodes.FishForMessage<GetCompactionLimit>(request => request.NodeId == "first");
+
+        clock.Advance(settings.CompactionInterval);
+        compactor.Tell(new CompactionLimit("first", 0, SchemaLog.Create([])));
+
+        Assert.Equal("third", nodes.FishForMessage<PrepareCompaction>(_ => true).NodeId);
+    }
+
+    [Fact]
+    public async Task A_prepared_node_saves_a_snapshot_before_its_limit_is_requested()
+    {
+        const string CountCurrentSnapshots = "SELECT COUNT(*) FROM snapshot s WHERE persistence_id = 'node-n1' "
+            + "AND sequence_number = (SELECT MAX(sequence_number) FROM journal WHERE persistence_id = s.persistence_id)";
+        Harness.Ingest(Harness.ConnectAgent(), last: 3);
+        Assert.Equal(0, Harness.QueryScalar(CountCurrentSnapshots));
+
+        Harness.Registry.Tell(new PrepareCompaction("n1", NextDayMs));
+
+        await NodeRegistryHarness.WaitUntilAsync(() => Harness.QueryScalar(CountCurrentSnapshots) == 1);
+    }
+
+    [Fact]
     public async Task A_node_whose_snapshots_fail_does_not_count_as_compacted()
     {
         var settings = new ArchiveSettings(() => Retention) { PollInterval = TimeSpan.FromMilliseconds(20) };
