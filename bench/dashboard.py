@@ -49,10 +49,10 @@ def drawing_seconds(pid):
     return total / 1e9
 
 
-def start(c, columns, rows):
+def start(c, columns, rows, node="load-"):
     began = time.time()
     screen = Screen([program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data], columns, rows)
-    while "load-" not in screen.text():
+    while node not in screen.text():
         if not screen.read():
             raise SystemExit("the dashboard ended:\n" + screen.text())
     return screen, time.time() - began
@@ -189,4 +189,5 @@ def main():
         print("first screen: median %.2f s, most %.2f s" % (percentile(first, 50), max(first)), flush=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

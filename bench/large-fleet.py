@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
 """Run a large fleet through a seed restart, a locked database and a compaction with an open board, and verify its history.
 
-usage: bench/large-fleet.py [--nodes 5000] [--minutes 75] [--lock 120] [--block 60] [--overload] [--logs DIR]
+usage: bench/large-fleet.py [--nodes 5000] [--minutes 75] [--lock 120] [--block 60] [--overload 10] [--logs DIR]
                             [--no-publish | --built Release]
 
 Fifty of the nodes are full agents, and the others are light agents. The seed restarts after a fifth of the run, and its database is locked
-after two fifths. Further agents are killed at random times. A run of at least an hour continues until all nodes have been compacted. With
---overload, the fleet is doubled instead, and the seed must report that it is behind.
+after two fifths. Further agents are killed at random times. A run of at least an hour continues until all nodes have been compacted. The
+fleet is then doubled for --overload minutes, and the seed must report that it is behind. Either part is skipped if its length is 0.
 
-The exit code is 1 if a running node is reported as failed, a kill is not notified, or a sample is lost or wrong. It is 2 if the agents were
-so short of CPU time that the run is void.
+The exit code is 1 if a running node is reported as failed, a kill is not notified, a sample is lost or wrong, or compaction takes more than
+an hour. It is 2 if the agents were so short of CPU time that the run is void.
 """
 
 import collections
@@ -28,8 +28,9 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+import dashboard
 from boards import BENCHMARKS, PANELS, option, save_board
-from cluster import BUILT, Cluster, cpu_seconds, private_mib, publish
+from cluster import BUILT, Cluster, cpu_seconds, percentile, private_mib, publish
 from rival_queries import Server, start_seed
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "faults"))
@@ -41,10 +42,16 @@ NOTIFICATION_TIMEOUT_SECONDS = 300
 MEMORY_WINDOW_MINUTES = 10
 AGENT_GEN0_SIZE = "DOTNET_GCgen0size=0x8000000"  # Fewer collections leave more CPU time for the seed.
 FAILED_STATES = {"unreachable", "down"}
-GEN0_BUDGET = ["DOTNET_GCgen0size=0x8000000", "DOTNET_GCGen0MaxBudget=0x10000000"]  # See "Capacity planning" in docs/dev/performance.md.
+# See "Capacity planning" in docs/dev/performance.md.
+LARGE_FLEET_NODES = 2000
+LARGE_FLEET_GC_SETTINGS = ["DOTNET_GCgen0size=0x8000000", "DOTNET_GCGen0MaxBudget=0x10000000", "DOTNET_gcConcurrent=1"]
+HOUR = 3600
+COMPACTION_DELAY_SECONDS = 360  # The default of history.compact-after.
+LIST_RUNS = 5
 RAW_TIER = 1
 REFRESH_SECONDS = 5
 START_TIMEOUT_SECONDS = 900
+UNWATCHED_SECONDS = 120
 MAX_SUM_ERROR = 0.5  # A logged value is at least 100.
 
 
@@ -115,8 +122,9 @@ class Run:
         cluster.end()
         Path(cluster.data, "rules.conf").write_text(f'receivers.ops {{ type = webhook, url = "{self.mailbox.address}" }}\n')
         hook = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks.dll")
+        gc_settings = LARGE_FLEET_GC_SETTINGS if nodes > LARGE_FLEET_NODES else []
         # Linux divides CPU time evenly between sessions, so the many threads of the agents cannot starve the seed.
-        self.seed_prefix = ["setsid", "env", *GEN0_BUDGET, f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_GC_LOG={self.gc_log}"]
+        self.seed_prefix = ["setsid", "env", *gc_settings, f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_GC_LOG={self.gc_log}"]
         with self.logging_collections():
             self.seed: Server = start_seed(cluster)
         cluster.load("--nodes", str(FULL_AGENTS), "--prefix", "full", "--samples", self.sample_log)
@@ -204,10 +212,26 @@ class Run:
             usage = f"{cores:.2f} cores, {self.memory_mib[-1]:.0f} MiB, {self.count_compacted()} nodes compacted"
             print(f"{time.strftime('%H:%M:%S')}: {usage}, load average {os.getloadavg()[0]:.1f}", flush=True)
 
+    def measure_without_board(self) -> None:
+        """Print the seed's usage while nobody is watching."""
+        cpu = cpu_seconds(self.seed.pid)
+        time.sleep(UNWATCHED_SECONDS)
+        cores = (cpu_seconds(self.seed.pid) - cpu) / UNWATCHED_SECONDS
+        print(f"without the board: {cores:.2f} cores, {private_mib(self.seed.pid):.0f} MiB", flush=True)
+
     def count_compacted(self) -> int:
         """Return the number of nodes that have raw samples in the archive."""
         with contextlib.closing(sqlite3.connect(f"file:{self.database}?mode=ro", uri=True)) as database:
             return int(database.execute("SELECT COUNT(DISTINCT node_id) FROM history_row WHERE tier = ?", (RAW_TIER,)).fetchone()[0])
+
+    def wait_for_compaction(self, began: float) -> list[str]:
+        """Wait until the first hour of all nodes is archived, and return an error if the next pass is due first."""
+        deadline = (began // HOUR + 2) * HOUR + COMPACTION_DELAY_SECONDS
+        while (compacted := self.count_compacted()) < self.nodes:
+            if time.time() > deadline:
+                return [f"only {compacted} nodes were compacted in an hour"]
+            self.watch(time.time() + 60)
+        return []
 
     def read_sent_sums(self, end: int) -> dict[tuple[str, int], float]:
         """Return the sum of the values that each node sent in each minute. A minute is identified by its end."""
@@ -265,6 +289,24 @@ class Run:
                 start = None
         return periods | ({f"{start:%H:%M:%S}": round(time.time() - start.timestamp())} if start else {})
 
+    def measure_clients(self) -> None:
+        """Print how long `node list` and the keys of the dashboard take."""
+        durations = []
+        for _ in range(LIST_RUNS):
+            began = time.monotonic()
+            self.cluster.tui("--unified-cli", "node", "list", timeout=300).check_returncode()
+            durations.append(time.monotonic() - began)
+        print(f"node list: median {percentile(durations, 50):.1f} s, slowest {max(durations):.1f} s", flush=True)
+
+        screen, seconds = dashboard.start(self.cluster, 120, 40, "-0001")
+        print(f"first screen of the dashboard: {seconds:.1f} s", flush=True)
+        for name, keys in dashboard.KEY_SEQUENCES.items():
+            times = dashboard.answers(screen, keys)
+            print(f"{name}: median {percentile(times, 50) * 1e3:.0f} ms, p95 {percentile(times, 95) * 1e3:.0f} ms", flush=True)
+        screen.send("q")
+        while screen.read():
+            pass
+
     def report(self) -> None:
         """Print the garbage collector's figures, and the most frequent warnings of the seed."""
         with open(self.gc_log, encoding="utf-8") as file:
@@ -272,9 +314,6 @@ class Run:
         print(f"longest garbage collection pause: {max(report['longest_pause_ms'] for report in reports)} ms; last report: {reports[-1]}")
         first, last = max(self.memory_mib[:MEMORY_WINDOW_MINUTES]), max(self.memory_mib[-MEMORY_WINDOW_MINUTES:])
         print(f"peak private memory: {first:.0f} MiB in the first and {last:.0f} MiB in the last {MEMORY_WINDOW_MINUTES} minutes")
-        began = time.monotonic()
-        self.cluster.tui("status", timeout=300)
-        print(f"listing the nodes took {time.monotonic() - began:.1f} s")
         for record in self.read_light_records():
             print(f"light agents: {record | {'agents': len(record['agents'])}}")
         print(f"seconds for which the seed was behind: {self.read_backlog_periods()}")
@@ -288,6 +327,7 @@ class Run:
 
 def run_faults(run: Run, seconds: int) -> list[str]:
     """Take the fleet through the faults, and return what went wrong."""
+    run.measure_without_board()
     killer = Killer(run.cluster, run.mailbox, min(MEAN_KILL_INTERVAL_SECONDS, seconds / 10))
     killer.start()
     began = time.time()
@@ -296,9 +336,10 @@ def run_faults(run: Run, seconds: int) -> list[str]:
     run.watch(began + 2 * seconds / 5)
     run.lock(option("--lock", 120))
     run.watch(began + seconds)
-    while seconds >= 3600 and run.count_compacted() < run.nodes:
-        run.watch(time.time() + 60)
-    return killer.finish() + run.verify_states() + run.verify_samples()
+    errors = run.wait_for_compaction(began) if seconds >= HOUR else []
+    errors += killer.finish()
+    run.measure_clients()
+    return errors + run.verify_states() + run.verify_samples()
 
 
 def run_overload(run: Run, seconds: int) -> list[str]:
@@ -311,10 +352,22 @@ def run_overload(run: Run, seconds: int) -> list[str]:
     return run.verify_states() + ([] if is_reported else ["no notification that the seed is behind"])
 
 
+def conclude(run: Run, errors: list[str]) -> int:
+    """Print the figures and the result of a part, and return its exit code."""
+    run.report()
+    if run.seed_process.poll() is not None:
+        errors.append("the seed exited")
+    if errors:
+        print(f"{len(errors)} errors:", *errors[:10], *errors[10:][-10:], sep="\n", flush=True)
+    if any(record["is_void"] for record in run.read_light_records()):
+        print("the run is void, because the light agents were short of CPU time", flush=True)
+        return 2
+    print("failed" if errors else "passed", flush=True)
+    return 1 if errors else 0
+
+
 def main() -> None:
     """Print the figures as they are measured."""
-    is_overload = "--overload" in sys.argv
-    seconds = option("--minutes", 10 if is_overload else 75) * 60
     publish("Seed", "Tui", "Load")
     if not BUILT and "--no-publish" not in sys.argv:
         subprocess.run(["dotnet", "build", BENCHMARKS, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
@@ -322,25 +375,15 @@ def main() -> None:
     with Cluster() as cluster:
         try:
             run = Run(cluster, option("--nodes", 5000))
-            errors = run_overload(run, seconds) if is_overload else run_faults(run, seconds)
-            run.report()
+            parts = [(run_faults, option("--minutes", 75)), (run_overload, option("--overload", 10))]
+            exit_codes = [conclude(run, part(run, minutes * 60)) for part, minutes in parts if minutes > 0]
         finally:
             if "--logs" in sys.argv:
                 logs = sys.argv[sys.argv.index("--logs") + 1]
                 os.makedirs(logs, exist_ok=True)
                 for log in Path(cluster.dir).glob("*.log"):
                     shutil.copy(log, logs)
-
-        if run.seed_process.poll() is not None:
-            errors.append("the seed exited")
-        if errors:
-            print(f"{len(errors)} errors:", *errors[:10], *errors[10:][-10:], sep="\n")
-        if any(record["is_void"] for record in run.read_light_records()):
-            print("the run is void, because the light agents were short of CPU time")
-            sys.exit(2)
-        if errors:
-            sys.exit(1)
-        print("passed")
+    sys.exit(max(exit_codes, default=0))
 
 
 if __name__ == "__main__":

@@ -30,7 +30,9 @@ internal sealed class GcMonitor : IDisposable
 
             _lastIndex = last.Index;
             var full = GC.GetGCMemoryInfo(GCKind.FullBlocking);
-            _longestPause = new[] { _longestPause, last.PauseDurations[0], full.PauseDurations[0] }.Max();
+            var background = GC.GetGCMemoryInfo(GCKind.Background);
+            TimeSpan[] pauses = [_longestPause, .. last.PauseDurations, .. full.PauseDurations, .. background.PauseDurations];
+            _longestPause = pauses.Max();
             onCollection(JsonSerializer.Serialize(new Dictionary<string, long>
             {
                 ["longest_pause_ms"] = (long)_longestPause.TotalMilliseconds,
