@@ -1,26 +1,22 @@
 #!/usr/bin/env python3
 """Plays alerts with real processes, and measures them.
 
-usage: bench/alerts.py page|together|kills|many|cost|replay [--rounds N] [--no-publish | --built Release]
-  page      from the moment a condition has held for `for` to the message that a mail server (Exim) has taken: percentiles. Needs root.
+usage: bench/alerts.py together|kills|many|replay [--rounds N] [--no-publish | --built Release]
   together  three agents killed at once, and a process missing on three nodes: one page each
   kills     a seed killed -9 about the time when an alert fires and its page is sent, 20 times: one page and one end after each
   many      a rule that matches everything, on 1,000 nodes: one page, and the seed goes on showing what is live
-  cost      what 50 rules with `average` cost a seed of 1,000 nodes at 1 Hz: switched on and off in turn while they stream.
-            [--queries] uses 50 query rules, each with its own range, instead
   replay    Seed rules test over 24 h of 1,000 nodes. [--folder DIR] keeps the day that was made, which takes some minutes, for the next time
 
 Exit code 1 when something did not hold.
 """
 import json
 import os
-import re
 import sqlite3
 import subprocess
 import sys
 import time
 
-from cluster import ROOT, Cluster, cpu_seconds, percentile, program, publish, rss_mib, until
+from cluster import Cluster, cpu_seconds, program, publish, rss_mib, until
 
 MISSING = "sleep 86399"
 
@@ -131,66 +127,6 @@ def play_kills():
         return held == rounds
 
 
-class Exim:
-    """A mail server of its own on loopback, whose log says to the millisecond when it had taken a message."""
-
-    def __init__(self, folder):
-        os.makedirs(folder)
-        os.chmod(os.path.dirname(folder), 0o711)
-        self.folder = folder
-        out = subprocess.run([os.path.join(ROOT, ".ci", "mail-server"), "start", folder], check=True, capture_output=True, text=True).stdout
-        self.address, self.certificate, _ = out.strip().split(";")
-
-    def taken(self):
-        """When each message was taken, Unix seconds."""
-        path = os.path.join(self.folder, "log", "mainlog")
-        if not os.path.exists(path):
-            return []
-        with open(path) as f:
-            lines = re.findall(r"^(\S+ \S+)(\.\d+) \S+ <= ", f.read(), re.M)
-        return [time.mktime(time.strptime(t, "%Y-%m-%d %H:%M:%S")) + float(ms) for t, ms in lines]
-
-    def stop(self):
-        subprocess.run([os.path.join(ROOT, ".ci", "mail-server"), "stop", self.folder], check=False)
-
-
-def play_page():
-    """`for` begins with the first sample that shows the condition: AlertInfo.since_ms."""
-    rounds, held_for = option("--rounds", 20), 2.0
-    with Alerts("") as c:
-        mail = Exim(os.path.join(c.dir, "mail"))
-        try:
-            with open(os.path.join(c.dir, "password"), "w") as f:
-                f.write("open sesame")
-            c.rules(RULES.split("\n", 2)[2] + """
-grouping.interval = 0s
-receivers.ops { type = email, server = "%s", tls-ca = "%s", user = monitor, password = "file:%s/password", from = "monitor@example.org", to = "ops@example.org" }
-""" % (mail.address, mail.certificate, c.dir))
-            c.seed("--no-agent")
-            c.agent("n1")
-            until("a first mail", mail.taken)
-            times, from_event = [], []
-            for _ in range(rounds):
-                count = len(mail.taken())
-                c.condition_ends()
-                until("the end", lambda: len(mail.taken()) > count, 30)
-                count = len(mail.taken())
-                event = time.time()
-                c.condition_begins()
-                until("the next", lambda: len(mail.taken()) > count, 30)
-                alerts = [json.loads(line) for line in c.tui("alerts", "--json").stdout.splitlines()]
-                since = next(parsed(a["since"]) for a in alerts if a["rule"] == "worker-missing" and a["state"] == "firing")
-                taken = mail.taken()[count]
-                times.append(taken - since - held_for)
-                from_event.append(taken - event - held_for)
-        finally:
-            mail.stop()
-        for what, values in (("from the first sample that shows it", times), ("from the event itself", from_event)):
-            print("%s + `for` to the message taken by the mail server: p50 %.2f s, p95 %.2f s, most %.2f s (%d rounds, load average %.1f)" % (
-                what, percentile(values, 50), percentile(values, 95), max(values), rounds, os.getloadavg()[0]))
-        return percentile(times, 95) < 1
-
-
 def parsed(iso):
     from datetime import datetime
     return datetime.fromisoformat(iso.replace("Z", "+00:00")).timestamp()
@@ -216,50 +152,6 @@ def play_many():
         print("%s after %.1f s, pages: %d; %d alerts listed; live samples at most %.1f s old; %.2f cores, %d MiB; load average %.1f" % (
             pages[0][2], paged, len(pages), len(r.stdout.splitlines()), max(late), (cpu_seconds(seed.pid) - cpu) / (time.time() - began), rss_mib(seed.pid), os.getloadavg()[0]))
         return len(pages) == 1 and max(late) < 5
-
-
-def fifty():
-    """The names of the default rules, and 50 rules with `average` that evaluate about 100 series per node."""
-    shipped = re.findall(r"^  ([a-z-]+) \{$", open(os.path.join(ROOT, "hocon", "rules.conf")).read(), re.M)
-    metrics = ["system.cpu.load_average.1m", "system.memory.utilization", "system.filesystem.utilization", "system.network.io", "system.disk.io",
-               "system.disk.operations", "system.cpu.utilization"]
-    if "--queries" in sys.argv:
-        queries = ["avg_over_time(system_cpu_load_average_1m[%dm])", "avg(avg_over_time(system_cpu_utilization_ratio[%dm]))",
-                   "max_over_time(system_memory_utilization[%dm])", "sum by (node) (rate(system_disk_io_total[%dm]))",
-                   "rate(system_network_io_total{direction='receive'}[%dm]) / on (node) group_left system_cpu_load_average_1m"]
-        return shipped, "".join('rules.more-%d { query = "%s", above = 1e15 }\n' % (i, queries[i % 5] % (i // 5 + 1)) for i in range(50))
-    return shipped, "".join("rules.more-%d { metric = %s, above = 1e15, average = 5m }\n" % (i, metrics[i % len(metrics)]) for i in range(50))
-
-
-def play_cost():
-    nodes, rounds, window = option("--nodes", 1000), option("--rounds", 4), option("--seconds", 15)
-    shipped, averages = fifty()
-    off = "rules {\n%s\n}\n" % "\n".join("  %s.enabled = off" % r for r in shipped)
-    with Alerts(off) as c:
-        seed = c.seed("--no-agent")
-        c.load("--nodes", str(nodes), "--metrics", "120", "--backlog", "300")
-        until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 300, 1)
-        time.sleep(option("--warm", 90))
-        cores, memory = {"off": [], "on": []}, {"off": [], "on": []}
-        for _ in range(rounds):
-            for name, text in (("off", off), ("on", off + averages)):
-                c.rules(text)
-                # It is read within 2 s, every node's columns are matched again, and the windows are filled from the history.
-                time.sleep(option("--settle", 30 if "--queries" in sys.argv else 15))
-                cpu, began = cpu_seconds(seed.pid), time.time()
-                time.sleep(window)
-                cores[name].append((cpu_seconds(seed.pid) - cpu) / (time.time() - began))
-                memory[name].append(rss_mib(seed.pid))
-        listed = subprocess.run([program("Seed"), "--unified-cli", "rule", "list", "--json", "--data", c.data], capture_output=True, text=True).stdout
-        series = sum(json.loads(line).get("status", {}).get("series", 0) for line in listed.splitlines())
-        mean = {k: sum(v) / len(v) for k, v in cores.items()}
-        # The seed keeps freed memory, so only the first round shows the growth.
-        more_cores, more_mib = mean["on"] - mean["off"], memory["on"][0] - memory["off"][0]
-        print("%d nodes at 1 Hz, %d series: %.3f cores without the rules (%s), %.3f with them (%s): %.3f cores and %.0f MiB more; load average %.1f" % (
-            nodes, series, mean["off"], " ".join("%.3f" % v for v in cores["off"]), mean["on"], " ".join("%.3f" % v for v in cores["on"]),
-            more_cores, more_mib, os.getloadavg()[0]))
-        max_cores, max_mib = (0.05, 100) if "--queries" in sys.argv else (0.02, 64)
-        return series > 0 and more_cores <= max_cores and more_mib <= max_mib
 
 
 def make_day(c, nodes):
@@ -323,7 +215,7 @@ def play_replay():
         return held
 
 
-PLAYS = {"page": play_page, "together": play_together, "kills": play_kills, "many": play_many, "cost": play_cost, "replay": play_replay}
+PLAYS = {"together": play_together, "kills": play_kills, "many": play_many, "replay": play_replay}
 if len(sys.argv) < 2 or sys.argv[1] not in PLAYS:
     sys.exit(__doc__)
 publish()

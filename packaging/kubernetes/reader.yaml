@@ -38,7 +38,7 @@ spec:
             - {name: MONITOR_CONFIG, value: /etc/clustermonitor/reader.conf}
           resources:
             requests: {cpu: 20m, memory: 64Mi}
-            # Sized for an outage of every workload in the largest supported cluster. See docs/dev/performance.md.
+            # Sized for an outage of every workload in the largest supported cluster: with 150,000 pending pods, the RSS is about 155 MiB.
             limits: {memory: 256Mi}
           # The data directory is in the container, because an emptyDir volume would block `kubectl drain`. Each container joins again.
           securityContext:

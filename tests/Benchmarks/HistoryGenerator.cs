@@ -16,20 +16,18 @@ namespace ClusterMonitor.Benchmarks;
 /// only as rollups, are sampled every ten seconds. Samples since the last full hour are written to the journals, and the availability
 /// history shows every node as up for the whole period.
 /// </summary>
-/// <param name="blockSeconds">The length of the blocks in the journals.</param>
-internal sealed class HistoryGenerator(string database, int blockSeconds)
+internal sealed class HistoryGenerator(string database)
 {
     private const string TemplateNodeId = "model";
     private const int MetricCount = 120;
+    private const int SamplesPerBlock = 10;
 
     private static readonly ArchiveRetention Retention = new(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730));
 
     private readonly HistoryDatabase _database = HistoryDatabase.CreateSqlite($"Data Source={database}");
 
     /// <param name="days">The number of days of hourly rollups. Second and minute resolution is available for the last day only.</param>
-    /// <param name="lastHourOnly">Whether to copy raw samples for the last full hour only, so that a large fleet fits on disk.</param>
-    /// <param name="withJournal">Whether to copy the samples since the last full hour.</param>
-    public void Run(int days, bool lastHourOnly, bool withJournal)
+    public void Run(int days)
     {
         var stopwatch = Stopwatch.StartNew();
         var end = ArchiveIntervals.Floor(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ArchiveIntervals.HourMs);
@@ -50,8 +48,8 @@ internal sealed class HistoryGenerator(string database, int blockSeconds)
 
         Console.WriteLine(
             FormattableString.Invariant($"Generated a {days}-day history for one node in {stopwatch.Elapsed.TotalSeconds:0} s"));
-        session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), blockSeconds);
-        CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveIntervals.HourMs), withJournal ? session.Blocks : []);
+        session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        CopyToAllNodes(end - (28 * ArchiveIntervals.HourMs), session.Blocks);
         Backdate(days);
         Console.WriteLine(FormattableString.Invariant(
             $"Generated history for all nodes in {stopwatch.Elapsed.TotalSeconds:0} s, {new FileInfo(database).Length / 1e9:0.0} GB"));
@@ -178,15 +176,14 @@ internal sealed class HistoryGenerator(string database, int blockSeconds)
         public IReadOnlyList<BlockStored> Blocks => _blocks;
 
         /// <summary>Generates the blocks for one hour, stopping early at <paramref name="nowMs"/>.</summary>
-        public void GenerateHour(
-            SyntheticSampleSource source, long hourMs, int stepSeconds, long nowMs = long.MaxValue, int samplesPerBlock = 10)
+        public void GenerateHour(SyntheticSampleSource source, long hourMs, int stepSeconds, long nowMs = long.MaxValue)
         {
             _blocks.Clear();
             for (var blockStartMs = hourMs; blockStartMs < Math.Min(
-                hourMs + ArchiveIntervals.HourMs, nowMs - (samplesPerBlock * 1000L)); blockStartMs += samplesPerBlock * stepSeconds * 1000L)
+                hourMs + ArchiveIntervals.HourMs, nowMs - (SamplesPerBlock * 1000L)); blockStartMs += SamplesPerBlock * stepSeconds * 1000L)
             {
                 var samples = new List<Sample>();
-                for (var i = 0; i < samplesPerBlock; i++)
+                for (var i = 0; i < SamplesPerBlock; i++)
                 {
                     var collected = source.Collect();
                     SchemasByHash[collected.Schema.Hash] = collected.Schema;

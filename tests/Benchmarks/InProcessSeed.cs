@@ -20,12 +20,12 @@ namespace ClusterMonitor.Benchmarks;
 internal sealed class InProcessSeed
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly ArchiveRetention Retention = new(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730));
 
     private readonly ActorSystem _system;
     private readonly List<IActorRef> _agents = [];
 
-    private InProcessSeed(
-        ActorSystem system, string database, ManualWallClock clock, Action<string> log, ArchiveSettings archiveSettings, int blockSeconds)
+    private InProcessSeed(ActorSystem system, string database, ManualWallClock clock, Action<string> log)
     {
         _system = system;
         Clock = clock;
@@ -44,20 +44,16 @@ internal sealed class InProcessSeed
             Problems = problems,
             ProxyFactory = null,
         };
-        var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6), BlockSeconds = blockSeconds };
+        var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
         var nodes = system.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);
+        var archiveSettings = new ArchiveSettings(() => Retention) { PollInterval = TimeSpan.FromSeconds(1), TargetCpuFraction = 1 };
         system.ActorOf(
             Props.Create(() => new Compactor(archiveSettings, nodes, fleet, journal, clock.Monitor, problems)), SeedPaths.Archive);
         Nodes = nodes;
-        Problems = problems;
         History = new NodeHistory(nodes, journal, log);
     }
 
-    public static ArchiveRetention DefaultRetention { get; } = new(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730));
-
     public ManualWallClock Clock { get; }
-
-    public SeedProblemRegistry Problems { get; }
 
     public SqlHistoryStore Journal { get; }
 
@@ -65,15 +61,8 @@ internal sealed class InProcessSeed
 
     public NodeHistory History { get; }
 
-    /// <param name="archiveSettings">The compactor's settings, or null to compact without pauses.</param>
-    public static InProcessSeed Start(
-        string database,
-        ManualWallClock clock,
-        Action<string> log,
-        ArchiveSettings? archiveSettings = null,
-        int blockSeconds = BlockLength.DefaultSeconds)
+    public static InProcessSeed Start(string database, ManualWallClock clock, Action<string> log)
     {
-        archiveSettings ??= new ArchiveSettings(() => DefaultRetention) { PollInterval = TimeSpan.FromSeconds(1), TargetCpuFraction = 1 };
         var history = HistoryDatabase.CreateSqlite($"Data Source={database}");
         history.ValidateAndInitialize(log);
 
@@ -92,7 +81,7 @@ internal sealed class InProcessSeed
             """);
         var system = ActorSystem.Create("clustermonitor", ActorSystemFactory.CreateSetup(config));
         JournalSchema.Prepare(system, history);
-        return new InProcessSeed(system, database, clock, log, archiveSettings, blockSeconds);
+        return new InProcessSeed(system, database, clock, log);
     }
 
     /// <summary>Starts one agent per node ID and waits until each agent has joined.</summary>
@@ -113,9 +102,6 @@ internal sealed class InProcessSeed
     /// <summary>Sends one batch from each agent. The task completes when all blocks are acknowledged.</summary>
     public Task Send(IReadOnlyList<AgentBatch> batches) =>
         Task.WhenAll(_agents.Zip(batches, (agent, batch) => agent.Ask<string>(batch, Timeout)));
-
-    /// <summary>Sends a batch from one agent. The task completes when the block is acknowledged.</summary>
-    public Task Send(int agent, AgentBatch batch) => _agents[agent].Ask<string>(batch, Timeout);
 
     public Task Stop() => _system.Terminate();
 

@@ -3,12 +3,10 @@ using ClusterMonitor.Benchmarks;
 // Usage: dotnet run -c Release --project tests/Benchmarks COMMAND
 //
 //   history REC.csv [nodes=50] [seconds=all]         storage size, cost and latency (bench/history.sh)
-//   large-fleet [nodes=10000] [block-seconds=10]     whether compaction keeps up with a large fleet
 //   series REC.csv nodes seconds start prefix influx|remote-write  exports the samples for other databases (bench/rivals.py)
 //   query-fleet REC.csv JOURNAL.DB END_MS BLOCK_S URL URL ID=NAME...  loads a seed and two peers (bench/rivals.py --queries)
-//   past JOURNAL.DB [days=30] [last-hour [journal [long-blocks]]]  generates history for a stopped seed (bench/past.py, boards.py)
+//   past JOURNAL.DB DAYS                             generates history for a stopped seed (bench/memory-cap.py)
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
-//   churn WORKLOAD churn|steady STEP...             generates history with series churn (bench/churn.py)
 //   promql-suite DIR                                 runs PromQL test scripts (bench/promql-suite.sh)
 //   outbox [metrics=120] [hours=24]                  outbox retention during a seed outage
 //   collectors [root]                                CPU time per collector
@@ -16,10 +14,8 @@ using ClusterMonitor.Benchmarks;
 var invariant = System.Globalization.CultureInfo.InvariantCulture;
 switch (args)
 {
-    case ["past", var database, ..]:
-        var lastHourOnly = args.Contains("last-hour");
-        new HistoryGenerator(database, args.Contains("long-blocks") ? 60 : 10)
-            .Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, lastHourOnly, !lastHourOnly || args.Contains("journal"));
+    case ["past", var database, var days]:
+        new HistoryGenerator(database).Run(int.Parse(days, invariant));
         return;
     case ["query-fleet", var samples, var database, var endMs, var blockLength, var first, var second, .. var nodes]:
         var generator = new QueryFleetGenerator(
@@ -32,9 +28,6 @@ switch (args)
         return;
     case ["changes", var database]:
         await ChangesBenchmark.MeasureLatencyAsync(database);
-        return;
-    case ["churn", var workload, var mode, .. var step]:
-        ChurnGenerator.Run(workload, mode == "churn", step);
         return;
     case ["promql-suite", var folder]:
         Environment.ExitCode = await PromQLScript.RunFolderAsync(folder, Console.Out);
@@ -62,23 +55,6 @@ switch (args)
         Action<Stream> write = format == "influx" ? exporter.WriteInflux : exporter.WriteRemoteWrite;
         write(Console.OpenStandardOutput());
         return;
-}
-
-if (args is ["large-fleet", ..])
-{
-    var folder = Directory.CreateTempSubdirectory("large-fleet-bench-");
-    try
-    {
-        var nodes = args.Length > 1 ? int.Parse(args[1], invariant) : 10_000;
-        var blockSeconds = args.Length > 2 ? int.Parse(args[2], invariant) : 10;
-        Environment.ExitCode = await new LargeFleetBenchmark(folder.FullName, nodes, blockSeconds).RunAsync() ? 0 : 1;
-    }
-    finally
-    {
-        folder.Delete(recursive: true);
-    }
-
-    return;
 }
 
 if (args is ["history", var recording, ..])
