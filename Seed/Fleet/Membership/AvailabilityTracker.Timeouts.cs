@@ -11,6 +11,8 @@ internal sealed partial class AvailabilityTracker
     /// </summary>
     private const long MaxSampleAgeMs = 15_000;
 
+    private long _lastTickMonotonicMs;
+
     /// <summary>
     /// True if all nodes were up with recent contact at the last tick. In that case, no node can become suspect within half of the suspect
     /// timeout.
@@ -29,6 +31,10 @@ internal sealed partial class AvailabilityTracker
         }
 
         var load = evidence.Load;
+        var backlog = load.IsBehind
+            ? new NodeInput.MonitoringResumed(now.MonotonicMs - _lastTickMonotonicMs, load.DelaysConnections)
+            : null;
+        _lastTickMonotonicMs = now.MonotonicMs;
         AreAllNodesHealthy = true;
         foreach (var node in state.Nodes.Values)
         {
@@ -41,7 +47,7 @@ internal sealed partial class AvailabilityTracker
 
             if (!IsHealthy(node.Observations, now))
             {
-                EvaluateTimeouts(node, evidence, load.IsBehind, now, effects);
+                EvaluateTimeouts(node, evidence, backlog, now, effects);
                 AreAllNodesHealthy &= IsHealthy(node.Observations, now);
             }
 
@@ -72,10 +78,15 @@ internal sealed partial class AvailabilityTracker
     private bool IsHealthy(NodeObservations node, ClockReading now) => node is { State: AvailabilityUp, IsSameAgentProcess: true }
         && now.MonotonicMs - node.LastContactMonotonicMs <= stateMachine.Timing.SuspectAfterMs / 2;
 
+    /// <param name="backlog">The time since the previous tick if the seed is behind; otherwise, null.</param>
     private void EvaluateTimeouts(
-        NodeRecord node, IPeerActivityProvider evidence, bool isBehind, ClockReading now, MembershipEffects effects)
+        NodeRecord node, IPeerActivityProvider evidence, NodeInput.MonitoringResumed? backlog, ClockReading now, MembershipEffects effects)
     {
-        if (isBehind && MayBeWaitingForSeed(node, evidence))
+        if (backlog is not null && node.Observations.EvaluatedState == AvailabilityUnknown)
+        {
+            ApplyInput(node, backlog, now, effects);
+        }
+        else if (backlog is not null && MayBeWaitingForSeed(node, evidence))
         {
             SuspendTimeouts(node, now, effects);
         }
@@ -102,7 +113,6 @@ internal sealed partial class AvailabilityTracker
     /// <summary>A link that is silent, or that closed without an announcement, is evidence of an outage at any load.</summary>
     private static bool MayBeWaitingForSeed(NodeRecord node, IPeerActivityProvider evidence) => node.Observations switch
     {
-        { EvaluatedState: AvailabilityUnknown } => true,
         { EvaluatedState: not (AvailabilityUp or AvailabilitySuspect or AvailabilityJoining) } or { ObservingSeed: not null } => false,
         { DisconnectedMonotonicMs: not NodeObservations.UnsetTimestamp } => IsExpectedBack(node.Observations),
         _ => node.Observations.IsAwaitingContact || (node.Address is { } address && evidence.IsLinkMissing(address)),
@@ -111,16 +121,12 @@ internal sealed partial class AvailabilityTracker
     private static bool IsExpectedBack(NodeObservations node) =>
         node is { WillReconnect: true, ObservingSeed: null, EvaluatedState: AvailabilityUp or AvailabilitySuspect or AvailabilityJoining };
 
-    /// <summary>Shows a node as unknown until the seed has caught up. Its time to reconnect starts only then.</summary>
+    /// <summary>Shows a node as unknown. Its time to reconnect runs only while the seed keeps up.</summary>
     private void SuspendTimeouts(NodeRecord node, ClockReading now, MembershipEffects effects)
     {
         var observed = node.Observations;
         var silentMs = now.MonotonicMs - observed.InactiveSinceMonotonicMs;
-        if (observed.EvaluatedState == AvailabilityUnknown)
-        {
-            ApplyInput(node, new NodeInput.MonitoringResumed(0), now, effects);
-        }
-        else if (observed.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
+        if (observed.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
             || silentMs >= FailureDetectionTimeouts.FailoverGraceMs)
         {
             // A silent node keeps its state during the grace period, because the event for its closed link may still be queued.

@@ -35,7 +35,8 @@ internal abstract record NodeInput
     /// <summary>
     /// Indicates that the seed process was briefly suspended or starved of CPU. The pause does not count toward node timeouts.
     /// </summary>
-    internal sealed record MonitoringResumed(long PauseDurationMs) : NodeInput;
+    /// <param name="HasRejectedAgents">Whether the seed turned away agents that tried to connect.</param>
+    internal sealed record MonitoringResumed(long PauseDurationMs, bool HasRejectedAgents = false) : NodeInput;
 
     /// <summary>Indicates that no seed could observe the node during the specified wall-clock interval.</summary>
     /// <param name="Reason">The reason, or null if no seed was running.</param>

@@ -231,7 +231,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         NodeInput.ShutdownAnnounced => current with { HasLeft = true, ReconnectedMonotonicMs = NodeObservations.UnsetTimestamp },
         NodeInput.MaintenanceScheduled m =>
             current with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceReason = m.Reason },
-        NodeInput.MonitoringResumed r => ApplyPause(current, r.PauseDurationMs, now),
+        NodeInput.MonitoringResumed r => ApplyPause(current, r, now),
         NodeInput.PeerObservation e => ApplyPeerObservation(current, e, now),
         _ => current,
     };
@@ -239,15 +239,25 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
     /// <summary>
     /// Restarts the timeouts of available nodes and extends the timeouts of unavailable nodes by the duration of the pause.
     /// </summary>
-    private static NodeObservations ApplyPause(NodeObservations current, long pauseDurationMs, ClockReading now) =>
-        current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable
-            or AvailabilityState.AvailabilityDown
-            ? current with
+    private static NodeObservations ApplyPause(NodeObservations current, NodeInput.MonitoringResumed pause, ClockReading now)
+    {
+        var durationMs = pause.PauseDurationMs;
+        if (current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable
+            or AvailabilityState.AvailabilityDown)
+        {
+            return current with
             {
-                MonitoredSinceMonotonicMs = current.InactiveSinceMonotonicMs + pauseDurationMs,
-                EvaluatedSinceMonotonicMs = current.EvaluatedSinceMonotonicMs + pauseDurationMs,
-            }
+                MonitoredSinceMonotonicMs = current.InactiveSinceMonotonicMs + durationMs,
+                EvaluatedSinceMonotonicMs = current.EvaluatedSinceMonotonicMs + durationMs,
+            };
+        }
+
+        // If every short delay restarted the time to reconnect, a seed that is often briefly behind would never report the outage.
+        var isShortDelay = durationMs < FailureDetectionTimeouts.FailoverGraceMs && !pause.HasRejectedAgents;
+        return isShortDelay && current is { EvaluatedState: AvailabilityState.AvailabilityUnknown, IsDevice: false }
+            ? current with { MonitoredSinceMonotonicMs = Math.Min(now.MonotonicMs, current.MonitoredSinceMonotonicMs + durationMs) }
             : current with { MonitoredSinceMonotonicMs = now.MonotonicMs };
+    }
 
     /// <summary>
     /// Applies evidence from a peer seed. Peer evidence counts as contact, so timeouts start when the peer stops receiving samples.

@@ -57,6 +57,28 @@ public sealed class SeedImpairmentTests
         Assert.Equal(AvailabilityDown, Status.State);
     }
 
+    [Theory]
+    [InlineData(false, AvailabilityDown)]
+    [InlineData(true, AvailabilityUnknown)]
+    public void Short_backlogs_after_a_restart_hide_an_outage_only_if_agents_are_rejected(bool rejectsAgents, AvailabilityState expected)
+    {
+        Close("a", willReconnect: false);
+        Run(5);
+        StartSeed();
+        Connect("b");
+
+        for (var round = 0; round < 3; round++)
+        {
+            Assert.Equal(AvailabilityUnknown, Status.State);
+            _links.Load = Behind with { DelaysConnections = rejectsAgents };
+            Run(15);
+            _links.Load = default;
+            Run(10);
+        }
+
+        Assert.Equal(expected, Status.State);
+    }
+
     [Fact]
     public void An_announced_reconnect_is_unknown_without_waiting_for_a_tick()
     {
