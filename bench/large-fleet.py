@@ -5,11 +5,12 @@ usage: bench/large-fleet.py [--nodes 5000] [--minutes 75] [--lock 120] [--block 
                             [--no-publish | --built Release]
 
 Fifty of the nodes are full agents, and the others are light agents. The seed restarts after a fifth of the run, and its database is locked
-after two fifths. Further agents are killed at random times. A run of at least an hour continues until all nodes have been compacted. The
-fleet is then doubled for --overload minutes, and the seed must report that it is behind. Either part is skipped if its length is 0.
+after two fifths. Further agents are killed at random times. A run of at least an hour continues until the first, partial hour of all nodes
+has been compacted, and for ten minutes into the compaction of the first whole hour. The fleet is then doubled for --overload minutes, and
+the seed must report that it is behind. Either part is skipped if its length is 0.
 
-The exit code is 1 if a running node is reported as failed, a kill is not notified, a sample is lost or wrong, or compaction takes more than
-an hour. It is 2 if the agents were so short of CPU time that the run is void.
+The exit code is 1 if a running node is reported as failed, a kill is not notified, a sample is lost or wrong, or compaction is too slow to
+finish in an hour. It is 2 if the agents were so short of CPU time that the run is void.
 """
 
 import collections
@@ -47,12 +48,18 @@ LARGE_FLEET_NODES = 2000
 LARGE_FLEET_GC_SETTINGS = ["DOTNET_GCgen0size=0x8000000", "DOTNET_GCGen0MaxBudget=0x10000000", "DOTNET_gcConcurrent=1"]
 HOUR = 3600
 COMPACTION_DELAY_SECONDS = 360  # The default of history.compact-after.
+COMPACTION_RATE_SECONDS = 600
 LIST_RUNS = 5
 RAW_TIER = 1
 REFRESH_SECONDS = 5
 START_TIMEOUT_SECONDS = 900
 UNWATCHED_SECONDS = 120
 MAX_SUM_ERROR = 0.5  # A logged value is at least 100.
+
+
+def get_compaction_time(hour: int) -> int:
+    """Return the time at which the compaction of an hour is due."""
+    return (hour + 1) * HOUR + COMPACTION_DELAY_SECONDS
 
 
 class Killer(threading.Thread):
@@ -130,6 +137,7 @@ class Run:
         cluster.load("--nodes", str(FULL_AGENTS), "--prefix", "full", "--samples", self.sample_log)
         self.add_light_agents(nodes - FULL_AGENTS)
         self.wait_until_up("start")
+        self.up_time = time.time()
 
     @property
     def seed_process(self) -> subprocess.Popen[bytes]:
@@ -209,7 +217,8 @@ class Run:
                 time.sleep(REFRESH_SECONDS - time.time() % REFRESH_SECONDS)
             cores = (cpu_seconds(self.seed.pid) - cpu) / (time.time() - began)
             self.memory_mib.append(private_mib(self.seed.pid))
-            usage = f"{cores:.2f} cores, {self.memory_mib[-1]:.0f} MiB, {self.count_compacted()} nodes compacted"
+            compacted = self.count_compacted(int(time.time() - COMPACTION_DELAY_SECONDS) // HOUR - 1)
+            usage = f"{cores:.2f} cores, {self.memory_mib[-1]:.0f} MiB, {compacted} nodes compacted"
             print(f"{time.strftime('%H:%M:%S')}: {usage}, load average {os.getloadavg()[0]:.1f}", flush=True)
 
     def measure_without_board(self) -> None:
@@ -219,19 +228,29 @@ class Run:
         cores = (cpu_seconds(self.seed.pid) - cpu) / UNWATCHED_SECONDS
         print(f"without the board: {cores:.2f} cores, {private_mib(self.seed.pid):.0f} MiB", flush=True)
 
-    def count_compacted(self) -> int:
-        """Return the number of nodes that have raw samples in the archive."""
+    def count_compacted(self, hour: int) -> int:
+        """Return the number of nodes whose raw samples of an hour are in the archive. Hours are counted from the Unix epoch."""
+        # The previous pass archives the first seconds of the hour, because blocks span the boundary.
+        min_samples = min(HOUR, (hour + 1) * HOUR - self.up_time) // 2
+        query = "SELECT COUNT(*) FROM history_row WHERE tier = ? AND start_ms = ? AND samples >= ?"
         with contextlib.closing(sqlite3.connect(f"file:{self.database}?mode=ro", uri=True)) as database:
-            return int(database.execute("SELECT COUNT(DISTINCT node_id) FROM history_row WHERE tier = ?", (RAW_TIER,)).fetchone()[0])
+            return int(database.execute(query, (RAW_TIER, hour * HOUR * 1000, min_samples)).fetchone()[0])
 
-    def wait_for_compaction(self, began: float) -> list[str]:
-        """Wait until the first hour of all nodes is archived, and return an error if the next pass is due first."""
-        deadline = (began // HOUR + 2) * HOUR + COMPACTION_DELAY_SECONDS
-        while (compacted := self.count_compacted()) < self.nodes:
-            if time.time() > deadline:
+    def wait_for_compaction(self, hour: int) -> list[str]:
+        """Wait until an hour of all nodes is archived, and return an error if the next pass is due first."""
+        while (compacted := self.count_compacted(hour)) < self.nodes:
+            if time.time() > get_compaction_time(hour + 1):
                 return [f"only {compacted} nodes were compacted in an hour"]
             self.watch(time.time() + 60)
         return []
+
+    def measure_compaction_rate(self, hour: int) -> list[str]:
+        """Watch the start of an hour's compaction, and return an error if the pass is too slow to end before the next one."""
+        due = get_compaction_time(hour)
+        self.watch(due + COMPACTION_RATE_SECONDS)
+        per_hour = self.count_compacted(hour) * HOUR / (time.time() - due)
+        print(f"compaction of a whole hour: {per_hour / 60:.0f} nodes per minute", flush=True)
+        return [] if per_hour >= self.nodes else [f"compaction manages only {per_hour:.0f} nodes per hour"]
 
     def read_sent_sums(self, end: int) -> dict[tuple[str, int], float]:
         """Return the sum of the values that each node sent in each minute. A minute is identified by its end."""
@@ -336,10 +355,15 @@ def run_faults(run: Run, seconds: int) -> list[str]:
     run.watch(began + 2 * seconds / 5)
     run.lock(option("--lock", 120))
     run.watch(began + seconds)
-    errors = run.wait_for_compaction(began) if seconds >= HOUR else []
-    errors += killer.finish()
+    errors = []
+    if seconds >= HOUR:
+        first_hour = int(began) // HOUR
+        errors += run.wait_for_compaction(first_hour)
+        errors += run.measure_compaction_rate(first_hour + 1)
+    errors += killer.finish() + run.verify_states() + run.verify_samples()
+    print(f"{len(errors)} errors so far", flush=True)
     run.measure_clients()
-    return errors + run.verify_states() + run.verify_samples()
+    return errors
 
 
 def run_overload(run: Run, seconds: int) -> list[str]:
