@@ -14,13 +14,15 @@ public sealed partial class PeerLinkManager
             .Select(link => link.CloseAsync(GoodbyeCode.Restarting, "seed is shutting down; other seeds are available")));
     }
 
-    /// <summary>Closes all inbound links from tunnels and non-loopback addresses.</summary>
+    /// <summary>Closes the inbound links from non-loopback addresses, and the tunnels unless <see cref="AllowsTunnels"/> is set.</summary>
     public void DisconnectRemotePeers(string reason)
     {
-        foreach (var link in _links.Values.Where(
-            l => !l.IsOutbound && (l.Peer.IsTunneled || (l.Peer.Address is { } address && !IPAddress.IsLoopback(address)))))
+        foreach (var link in _links.Values.Where(l => !l.IsOutbound))
         {
-            _ = link.CloseAsync(GoodbyeCode.Rejected, reason);
+            if (link.Peer.IsTunneled ? !AllowsTunnels : link.Peer.Address is { } address && !IPAddress.IsLoopback(address))
+            {
+                _ = link.CloseAsync(GoodbyeCode.Rejected, reason);
+            }
         }
     }
 

@@ -5,7 +5,10 @@ namespace ClusterMonitor.Hosting.Links;
 public sealed partial class PeerLinkManager
 {
     /// <summary>Gets a value indicating whether the seed is limited to its own host, in which case it accepts no tunnels either.</summary>
-    public bool IsLocalOnly => _listener?.Current is { IsLocalOnly: true };
+    public bool IsLocalOnly => !AllowsTunnels && _listener?.Current is { IsLocalOnly: true };
+
+    /// <summary>Gets or sets a value indicating whether tunnels are accepted even if the seed listens only on loopback.</summary>
+    public bool AllowsTunnels { get; set; }
 
     /// <summary>Gets the local address of the listener, or null if the system is not listening.</summary>
     public string? ListenHost => _listener?.Current?.Host;
@@ -18,7 +21,7 @@ public sealed partial class PeerLinkManager
     public async Task AcceptTunnelAsync(WebSocket socket, IPAddress remoteAddress, Socket? transport = null)
     {
         using var connection = new TunnelConnection(socket, remoteAddress, transport);
-        if (_listener?.Current is { IsLocalOnly: false } listener && _authorizer is { } authorizer)
+        if (!IsLocalOnly && _listener?.Current is { } listener && _authorizer is { } authorizer)
         {
             await listener.HandleConnectionAsync(connection, _tls, authorizer, HandleInboundAsync).ConfigureAwait(false);
             await connection.Closed.ConfigureAwait(false);

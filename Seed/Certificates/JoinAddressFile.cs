@@ -1,16 +1,25 @@
 namespace ClusterMonitor.Seed.Certificates;
 
+/// <param name="Address">The address to use in join commands.</param>
+/// <param name="IsPortOpen">False if remote agents can connect only through the web server.</param>
+internal sealed record RemoteAccess(HostPort Address, bool IsPortOpen);
+
 /// <summary>
 /// Stores the address to use in join commands, so that <c>Seed token create</c> can read it from a separate process. The file exists only
 /// while remote agents are enabled by a stored setting.
 /// </summary>
 internal static class JoinAddressFile
 {
-    public static HostPort? Read(DataFolder folder)
+    private const string ClosedPortMarker = "port-closed";
+
+    public static RemoteAccess? Read(DataFolder folder)
     {
         try
         {
-            return HostPort.TryParseSeed(File.ReadAllText(GetPath(folder)).Trim(), null, out var address, out _) ? address : null;
+            var lines = File.ReadAllLines(GetPath(folder));
+            return lines is [var first, ..] && HostPort.TryParseSeed(first.Trim(), null, out var address, out _)
+                ? new RemoteAccess(address, IsPortOpen: !lines.Contains(ClosedPortMarker))
+                : null;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -22,18 +31,19 @@ internal static class JoinAddressFile
         }
     }
 
-    /// <param name="address">The address, or null to delete the file.</param>
-    public static void Write(DataFolder folder, HostPort? address)
+    /// <param name="access">The setting, or null to delete the file.</param>
+    public static void Write(DataFolder folder, RemoteAccess? access)
     {
         try
         {
-            if (address is null)
+            if (access is null)
             {
                 File.Delete(GetPath(folder));
             }
-            else if (address != Read(folder))
+            else if (access != Read(folder))
             {
-                FileModes.WriteAtomically(GetPath(folder), Encoding.UTF8.GetBytes(address + "\n"), FileModes.OwnerFile);
+                var text = access.IsPortOpen ? $"{access.Address}\n" : $"{access.Address}\n{ClosedPortMarker}\n";
+                FileModes.WriteAtomically(GetPath(folder), Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -42,11 +42,12 @@ internal static class JoinCommandFactory
         // address itself must not be a loopback address.
         var isSeed = request.Role == PeerRoles.Seed;
         var advertised = SeedLock.ReadAddress(folder);
-        var stored = JoinAddressFile.Read(folder);
-        if (stored is { IsTunnel: true } && request.Role != PeerRoles.Agent)
+        var access = JoinAddressFile.Read(folder);
+        var stored = access?.Address;
+        if (access is { Address.IsTunnel: true } && request.Role != PeerRoles.Agent)
         {
             // Only agents can use a tunnel. The wildcard is replaced by the primary address of this host.
-            stored = new HostPort("0.0.0.0", advertised?.Port ?? settings.GetPort("monitor.seed.port"));
+            stored = access.IsPortOpen ? new HostPort("0.0.0.0", advertised?.Port ?? settings.GetPort("monitor.seed.port")) : null;
         }
 
         var (address, loopback, warning) = JoinAddressResolver.GetJoinAddress(

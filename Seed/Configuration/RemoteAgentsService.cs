@@ -25,7 +25,7 @@ internal sealed class RemoteAgentsService(
 
     private readonly Lock _lock = new();
     private (ConfigEntry? Entry, long Timestamp, string? Error)? _lastAttempt;
-    private HostPort? _joinAddress;
+    private RemoteAccess? _access;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -48,7 +48,7 @@ internal sealed class RemoteAgentsService(
             string? error = null;
             try
             {
-                Listen(kind.GetJoinAddress(snapshot, configured.Port));
+                Listen(kind.GetRemoteAccess(snapshot, configured.Port));
             }
             catch (Exception e) when (e is UserError or HoconException)
             {
@@ -69,22 +69,29 @@ internal sealed class RemoteAgentsService(
         }
     }
 
-    private void Listen(HostPort? joinAddress)
+    private void Listen(RemoteAccess? access)
     {
-        if (joinAddress is { } address)
+        links.AllowsTunnels = access is not null;
+        if (access is { IsPortOpen: true, Address: var address })
         {
             // The IPv6 wildcard also accepts IPv4, but cannot be bound on hosts without IPv6.
             links.ListenOn(address.Host.Contains(':', StringComparison.Ordinal) ? "::" : "0.0.0.0");
             logger.LogInformation("Accepting remote agents on all interfaces; join commands use {Address}", address);
         }
-        else if (_joinAddress is not null)
+        else if (access is not null)
+        {
+            links.ListenOn(configured.Host);
+            links.DisconnectRemotePeers($"the seed now accepts remote agents only at {access.Address}");
+            logger.LogInformation("Accepting remote agents through the web server only; join commands use {Address}", access.Address);
+        }
+        else if (_access is not null)
         {
             links.ListenOn(configured.Host);
             links.DisconnectRemotePeers("the seed no longer accepts remote connections");
             logger.LogInformation("No longer accepting remote agents; listening on {Address} only", configured);
         }
 
-        _joinAddress = joinAddress;
-        JoinAddressFile.Write(folder, joinAddress);
+        _access = access;
+        JoinAddressFile.Write(folder, access);
     }
 }

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.NetworkInformation;
+
 namespace ClusterMonitor.EndToEnd;
 
 /// <summary>Connects agents to the web server of a seed. tests/install-command.sh adds nginx and an outbound proxy.</summary>
@@ -17,6 +20,8 @@ public sealed class TunnelTests
         await fleet.RunSeedCommandAsync("config", "set", "listeners", "remote-agents", "address = \"https://monitor.example/a/\"");
         await fleet.WaitForStateAsync("web-1", "up");
         Assert.Contains("join https://monitor.example/a --token", await fleet.RunSeedCommandAsync("token", "create"));
+        var listener = Assert.Single(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), l => l.Port == fleet.Port);
+        Assert.Equal(IPAddress.Loopback, listener.Address);
 
         var local = fleet.Start(Programs.NodeAgent, "--seed", url, "--name", "local", "--data", fleet.Data);
         await local.WaitForOutputAsync("only valid for agents on the seed host");

@@ -14,6 +14,7 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
     public const string RemoteAgents = "remote-agents";
 
     private const string HostKey = "monitor.seed.host";
+    private const string OpenPortKey = "open-port";
 
     public string Name => Kind;
 
@@ -36,27 +37,31 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
             throw new HoconException(body.Origin, $"unknown listener \"{name}\": must be {RemoteAgents}");
         }
 
-        if (body is not null)
+        var port = settings.GetPort("monitor.seed.port");
+        if (body is not null && ReadAccess(body, port) is { Address.IsTunnel: true } && !body.TryGet(OpenPortKey, out _))
         {
-            _ = ReadAddress(body, settings.GetPort("monitor.seed.port"));
+            // A URL does not open the port, but agents may already be using it.
+            var isOpen = new HoconScalar(IsPortOpen(snapshot, port) ? "true" : "false", quoted: false, body.Origin);
+            body = new HoconObject([.. body.Fields, new(OpenPortKey, isOpen)], body.Origin);
         }
 
         return KindHelpers.CreateChange(Kind, name, body);
     }
 
-    /// <summary>
-    /// Returns the address that remote agents connect to, or null if the stored entry is missing, disabled or overridden.
-    /// </summary>
+    /// <summary>Returns how remote agents connect, or null if the stored entry is missing, disabled or overridden.</summary>
     /// <param name="port">The port that the seed listens on.</param>
     /// <exception cref="HoconException">The stored entry is invalid.</exception>
-    public HostPort? GetJoinAddress(ConfigSnapshot snapshot, int port) =>
-        settings.IsDefault(HostKey) && snapshot.Find(Kind, RemoteAgents) is { } entry ? ReadAddress(entry.ParseBody(), port) : null;
+    public RemoteAccess? GetRemoteAccess(ConfigSnapshot snapshot, int port) =>
+        settings.IsDefault(HostKey) && snapshot.Find(Kind, RemoteAgents) is { } entry ? ReadAccess(entry.ParseBody(), port) : null;
 
-    private static HostPort? ReadAddress(HoconObject body, int defaultPort)
+    private static RemoteAccess? ReadAccess(HoconObject body, int defaultPort)
     {
         var block = new ConfigBlock(body, RemoteAgents);
         var isEnabled = block.GetBoolean("enabled", defaultValue: true);
         HostPort? address = block.Contains("address") ? block.GetSeedAddress("address", defaultPort) : null;
+
+        // Earlier releases opened the port for every address, and their entries lack this key.
+        var isPortOpen = block.GetBoolean(OpenPortKey, defaultValue: true);
         block.RejectUnknownKeys();
         if (!isEnabled)
         {
@@ -73,7 +78,25 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
             throw block.CreateInvalidValueError("address", "a host name or IP address that other hosts can reach");
         }
 
-        return address;
+        if (!isPortOpen && !address.Value.IsTunnel)
+        {
+            throw block.CreateInvalidValueError(OpenPortKey, "true unless the address is an https:// URL");
+        }
+
+        return new RemoteAccess(address.Value, isPortOpen);
+    }
+
+    private bool IsPortOpen(ConfigSnapshot snapshot, int port)
+    {
+        try
+        {
+            return GetRemoteAccess(snapshot, port) is { IsPortOpen: true };
+        }
+        catch (HoconException)
+        {
+            // An invalid entry is not applied, and it must be possible to replace it.
+            return false;
+        }
     }
 
     private Dictionary<string, HoconObject> CreateEntries(bool isEnabled)

@@ -14,12 +14,27 @@ public sealed class NodeSettingsKindTests : ConfigTestBase
     public void The_stored_listener_sets_the_join_address(string body, string? expected)
     {
         var kind = CreateListeners("");
-        Assert.Null(kind.GetJoinAddress(Store.Current, 4053));
+        Assert.Null(kind.GetRemoteAccess(Store.Current, 4053));
         Save(kind, ListenersKind.RemoteAgents, body);
-        Assert.Equal(expected, kind.GetJoinAddress(Store.Current, 4053)?.ToString());
+        Assert.Equal(expected, kind.GetRemoteAccess(Store.Current, 4053)?.Address.ToString());
     }
 
     [Theory]
+    [InlineData("enabled = false", "", false)]
+    [InlineData("enabled = false", "open-port = true", true)]
+    [InlineData("address = \"https://old.example\"", "", false)]
+    [InlineData("address = seed.example", "", true)]
+    [InlineData("address = seed.example", "open-port = false", false)]
+    public void A_URL_leaves_the_port_as_it_was(string previous, string option, bool isOpen)
+    {
+        var kind = CreateListeners("");
+        Save(kind, ListenersKind.RemoteAgents, previous);
+        Save(kind, ListenersKind.RemoteAgents, $"address = \"https://monitor.example\"\n{option}");
+        Assert.Equal(isOpen, kind.GetRemoteAccess(Store.Current, 4053)?.IsPortOpen);
+    }
+
+    [Theory]
+    [InlineData("remote-agents", "address = seed.example, open-port = false", "unless the address is an https:// URL")]
     [InlineData("remote-agents", "address = localhost", "other hosts can reach")]
     [InlineData("remote-agents", "address = \"0.0.0.0\"", "other hosts can reach")]
     [InlineData("remote-agents", "address = \"a b\"", "valid host")]
@@ -35,7 +50,7 @@ public sealed class NodeSettingsKindTests : ConfigTestBase
         Save(CreateListeners(""), ListenersKind.RemoteAgents, "address = seed.example");
         var kind = CreateListeners("monitor.seed.host = \"127.0.0.1\"");
 
-        Assert.Null(kind.GetJoinAddress(Store.Current, 4053));
+        Assert.Null(kind.GetRemoteAccess(Store.Current, 4053));
         var error = Assert.Throws<ConfigError>(() => Save(kind, ListenersKind.RemoteAgents, "address = other.example"));
         Assert.Contains("defined in seed.conf:1", error.Message, StringComparison.Ordinal);
     }

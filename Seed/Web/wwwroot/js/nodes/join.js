@@ -120,7 +120,7 @@ export function createJoinPanel(fleet) {
       required: true,
       options,
       hint: 'The seed will listen on all interfaces. Agents need a join token or a certificate. Allow the TCP port in the firewall, '
-        + 'or enter the https:// URL of this web UI to connect through it.',
+        + 'or enter the https:// URL of this web UI to connect through it without opening the port.',
     }, { address: options[0] });
     const button = renderButton('Allow remote agents', async () => {
       await putEntry(KIND, ENTRY_NAME, readFields(field), { revision: entry.revision });
