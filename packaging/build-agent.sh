@@ -26,6 +26,7 @@ if [[ -z $program ]]; then
         -v quiet --nologo --disable-build-servers)
 fi
 
+echo 'packing the agent'
 work=$(mktemp -d)
 trap 'rm -rf -- "$work" "$archive.$$"' EXIT
 mkdir -p "$2" "$work"/{programs,hocon,packaging}

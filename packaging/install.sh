@@ -3,6 +3,7 @@
 #
 # usage: packaging/install.sh [--prefix /usr/local] [--root DIR] [--self-contained] [--programs DIR] [--only PART]…
 #        packaging/install.sh --uninstall [--prefix /usr/local] [--root DIR] [--only PART]…
+#        packaging/install.sh --purge --only agent [--prefix /usr/local] [--root DIR]
 #
 #   --prefix          where programs live (units and commands name it)          default /usr/local
 #   --root            stage into this folder instead of / (nothing outside is touched, no user is made)
@@ -12,10 +13,10 @@
 #   --only            seed, agent or tui; may be repeated                       default all three
 #   --self-contained  publish programs that need no .NET on the machine; the agent never does
 #
-# Uninstalling leaves configuration and state, and says where they are.
+# Uninstalling leaves configuration and state, and says where they are. --purge also deletes the agent's key, config and account.
 set -euo pipefail
 
-prefix=/usr/local root='' programs='' self=false uninstall=false help_from='' commands=()
+prefix=/usr/local root='' programs='' self=false uninstall=false purge=false help_from='' commands=()
 while (($#)); do
     case $1 in
         --prefix) prefix=${2:?--prefix needs a folder}; shift 2 ;;
@@ -34,11 +35,16 @@ while (($#)); do
             ;;
         --native) echo "install.sh: --native has no meaning any more: the agent is installed as always" >&2; shift ;;
         --uninstall) uninstall=true; shift ;;
+        --purge) uninstall=true purge=true; shift ;;
         -h | --help) sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 0 ;;
         *) echo "install.sh: unknown option '$1'; see --help" >&2; exit 2 ;;
     esac
 done
 [[ $prefix == /* ]] || { echo "install.sh: --prefix must be an absolute path, units and commands name it" >&2; exit 2; }
+if $purge && [[ ${commands[*]-} != agent:NodeAgent ]]; then
+    echo 'install.sh: --purge requires --only agent' >&2
+    exit 2
+fi
 # The prefix is written into shell scripts and unit files, which have different quoting rules.
 if [[ $prefix == *[[:space:][:cntrl:]\'\"\\\$\`%\&\|\;]* ]]; then
     echo "install.sh: --prefix must not contain whitespace, quotes or any of \\ \$ \` % & | ;" >&2
@@ -99,11 +105,70 @@ install_docs() {
     rm -rf -- "$root$doc"
     bash "$here/packaging/copy-docs.sh" "$root$doc" "$images"
 }
+# install_entry_point PROGRAM: SELinux confines a service that starts in a library directory, and denies it network access. Fedora's
+# policy labels an sbin directory below /usr/local/lib or /opt as bin_t, which lets the service run unconfined. It does not do so for bin.
+install_entry_point() {
+    local file=$root$lib/$1/sbin/$1
+    install -d "${file%/*}"
+    printf '#!/bin/sh\nexec %s "$@"\n' "'$lib/$1/$1'" >"$file"
+    chmod 0755 "$file"
+    # A new file inherits the label of its directory instead.
+    if $real && [[ -e /sys/fs/selinux/enforce ]] && ! chcon -t bin_t "$file"; then
+        echo "install.sh: cannot label $file as bin_t, so SELinux may deny the service network access" >&2
+    fi
+}
+# `clustermonitor agent uninstall` runs this copy of the script, which needs the names of the units.
+install_uninstaller() {
+    install -D -m 0755 -t "$lib/NodeAgent/packaging" "$here/packaging/install.sh"
+    install -m 0644 -t "$lib/NodeAgent/packaging" "$here"/packaging/clustermonitor-{agent,helper}*
+}
+# The owner of the state directory could redirect root with a symbolic link.
+as_state_owner() {
+    if $real; then chroot --userspec="$(stat --dereference --format %u:%g "$state")" / "$@"; else "$@"; fi
+}
+purge_agent() {
+    local joined
+    rm -f "$root$config"/{agent.conf,agent.env,token}
+    if [[ -e $root$config/seed.conf || -e $root$config/tui.conf || -d $root$state/seed ]]; then
+        # The agent that is embedded in a seed has not joined.
+        for joined in "$root$state"/agents/*/joined; do
+            if [[ -e $joined ]]; then as_state_owner rm -rf -- "${joined%/*}"; fi
+        done
+        echo "deleted the agent's key and config; the seed or dashboard on this host keeps the account and $root$state"
+        return
+    fi
+    if [[ -d $root$state ]]; then
+        find "$root$state/" -mindepth 1 -delete
+        # The directory itself may be a mount point or a link to another disk.
+        rm -rf -- "$root$state" 2>/dev/null || true
+    fi
+    if [[ -d $root$config ]]; then rmdir --ignore-fail-on-non-empty "$root$config"; fi
+    if $real; then
+        rm -rf /run/clustermonitor /run/clustermonitor-{helper,product-uuid,install.lock}
+        if getent passwd clustermonitor >/dev/null && ! userdel clustermonitor; then
+            echo 'install.sh: end the processes of the account (pgrep -lu clustermonitor), and run: userdel clustermonitor' >&2
+            exit 1
+        fi
+        if getent group clustermonitor >/dev/null; then groupdel clustermonitor; fi
+    fi
+    echo "deleted the agent's key, config and account"
+    if [[ -d $root$config ]]; then echo "kept the other files in $root$config"; fi
+}
+# finish_uninstall TEXT: the text says what is kept.
+finish_uninstall() {
+    if $purge; then purge_agent; else echo "$1"; fi
+    if $real && [[ ${commands[*]} == agent:NodeAgent ]]; then
+        echo 'to remove the node from the cluster, run on the seed host: clustermonitor node remove NODE'
+    fi
+    exit 0
+}
 
 if $uninstall; then
     for c in "${commands[@]}"; do
         part=${c%%:*} name=${c#*:}
         if [[ -e $root$units/clustermonitor-$part.service ]]; then systemd disable --now "clustermonitor-$part" 2>/dev/null || true; fi
+        # A seed also starts the helper's socket.
+        if [[ $part == agent && -e $root$units/clustermonitor-helper.socket ]]; then systemd stop clustermonitor-helper.socket || true; fi
         rm -f "$root$bin/$name" "$root$bin/clustermonitor-$part"
         for unit in $(units_of "$part"); do rm -f "$root$units/$unit"; done
         while read -r file _; do rm -f "$root$file"; done < <(help_files "$part" "$name")
@@ -113,8 +178,7 @@ if $uninstall; then
     update_links
     systemd daemon-reload || true
     if ! rmdir "$root$lib" 2>/dev/null && [[ -d $root$lib ]]; then
-        echo "removed; what else is installed stays, and so do $root$config and $root$state"
-        exit 0
+        finish_uninstall "removed; what else is installed stays, and so do $root$config and $root$state"
     fi
     rm -rf -- "$root$doc"
     case $prefix in
@@ -126,8 +190,7 @@ if $uninstall; then
             fi
             ;;
     esac
-    echo "removed; configuration stays in $root$config, history and keys in $root$state"
-    exit 0
+    finish_uninstall "removed; configuration stays in $root$config, history and keys in $root$state"
 fi
 
 if [[ -z $programs && -d $here/programs ]]; then programs=$here/programs; fi
@@ -167,6 +230,8 @@ for c in "${commands[@]}"; do
     find "$root$lib/$name" \( -name '*.xml' -o -name '*.dbg' \) -delete
     # Libraries and data have a suffix, programs none.
     find "$root$lib/$name" -type f -name '*.*' -exec chmod 0644 {} + -o -type f -exec chmod 0755 {} +
+    if [[ $part != tui ]]; then install_entry_point "$name"; fi
+    if $real && [[ $part == agent ]]; then install_uninstaller; fi
     ln -sfn "$lib/$name/$name" "$root$bin/$name"
     fill command.sh "$part" "$name" >"$root$bin/clustermonitor-$part"
     install -d "$root$lib/$name/cli"

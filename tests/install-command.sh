@@ -85,7 +85,10 @@ refuses_unsupported_hosts() {
     is_refused 'systemd is not running' "mount -t tmpfs tmpfs /run; $line"
     is_refused 'free up disk space' "mount -t tmpfs -o size=20m tmpfs /usr/local; $line"
     is_refused_with_stub 'not Linux riscv64' uname 'echo Linux riscv64'
+    is_refused 'cannot write to /usr/local; to install elsewhere' "mount -t tmpfs -o ro tmpfs /usr/local; $line"
+    is_refused 'mounted noexec; to install elsewhere' "mount -t tmpfs -o noexec,size=1g tmpfs /usr/local; $line"
     is_refused_with_stub 'musl' getconf 'exit 1'
+    is_refused_with_stub 'requires a 64-bit system' getconf 'echo 32'
 }
 
 refuses_interrupted_downloads() {
@@ -106,6 +109,18 @@ refuses_other_key() { is_refused 'pinned public key' "$(sed 's|sha256//......|sh
 installs() {
     prints 'Node web-1 is up' on host env https_proxy=http://10.99.0.1:9 sh -c "$line -s -- --name web-1 --label rack=r1 --allow-logs"
     is_up web-1
+}
+
+reports_status() {
+    local code=0
+    on host clustermonitor agent status | tee "$work/output" || code=$?
+    # A collector may fail in a container.
+    [[ $code == @(0|3) ]]
+    grep '^web-1: connected' "$work/output"
+    grep 'Seed: .*(10.99.0.1:4053), connected since' "$work/output"
+    prints 'run this command as root' not on host runuser -u nobody -- env -C / clustermonitor agent status
+    prints '  agent ' on host clustermonitor --help
+    not grep -E '^  (node|dashboard) ' "$work/output"
 }
 
 read_identity() { on host cat $state/agents/web-1/{node-id,agent.pfx,joined} /etc/clustermonitor/agent.conf | sha256sum; }
@@ -155,9 +170,23 @@ moves_to_another_cluster() {
 }
 
 uninstalls() {
-    on host /usr/local/lib/clustermonitor/NodeAgent/packaging/install.sh --uninstall --only agent
+    on host clustermonitor agent uninstall
     not on host systemctl is-active clustermonitor-agent
     [[ -z $(on host find /usr/local /etc/systemd -maxdepth 3 -name '*clustermonitor*') ]]
+    on host test -e $state/agents/web-1/agent.pfx
+}
+
+purges_from_another_prefix() {
+    local command
+    cli cert revoke web-1
+    command=$(cli node add --install --address 10.99.0.1)
+    prints 'Node web-1 is up' on host sh -c "$command -s -- --prefix /opt/clustermonitor/ --label rack=r2"
+    prints 'installed in /opt/clustermonitor; omit --prefix' not on host sh -c "$fleet_line -s -- --prefix /opt/other"
+    on host /opt/clustermonitor/bin/clustermonitor agent uninstall --purge
+    not on host getent passwd clustermonitor
+    not on host getent group clustermonitor
+    [[ -z $(on host find /opt /usr/local /etc /var/lib -maxdepth 4 -name '*clustermonitor*' | tee /dev/stderr) ]]
+    [[ -z $(on host find /run -maxdepth 1 -name 'clustermonitor*' | tee /dev/stderr) ]]
 }
 
 keeps_package() {
@@ -169,6 +198,7 @@ keeps_package() {
     not prints web-2 cli cert list
     prints 'Node web-2 is up' on web-2 sh -c "$fleet_line"
     on web-2 test ! -e /usr/local/lib/clustermonitor
+    prints 'apt purge clustermonitor-agent' not on web-2 clustermonitor agent uninstall --purge
 }
 
 waits_for_the_seed() {
@@ -323,6 +353,7 @@ check 'a rejected join is rolled back' is_refused 'does not match the pattern' "
 check 'the name of the seed host is refused' is_refused 'in use by the seed host' "$line -s -- --name seed"
 if [[ $origin == packages ]]; then check 'a changed download is refused' refuses_changed_download; fi
 check 'the command installs the agent and joins' installs
+check 'the host reports its status, and lists only its own commands' reports_status
 check 'an upgrade keeps the identity and config' upgrades
 check 'an upgrade does not follow the links of the agent' ignores_links_of_the_agent
 check 'a fleet command waits for an unreachable seed' waits_for_the_seed
@@ -362,6 +393,7 @@ fi
 check 'a revoked host needs a new token' rejoins_after_revocation
 check 'the command of another cluster moves the host and says so' moves_to_another_cluster
 check 'the agent is uninstalled' uninstalls
+check 'an agent in another prefix is installed and purged' purges_from_another_prefix
 check 'seed stop stops the service' stops_service
 echo "$passed passed, $failed failed"
 ((failed == 0))

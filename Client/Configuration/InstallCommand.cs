@@ -48,7 +48,9 @@ internal static partial class InstallCommand
 
         var credentials = DownloadCredentials.FromSecretHash(token.SecretHash);
         var variables = $"u={JoinCommand.QuoteAddress(url.ToString())} t={token.ToSecretString()} k={credentials.Key}";
-        var download = $"s=$(curl -q -sSm60 \"$u\"/install/{credentials.Id}); {Verify} && {Print}";
+
+        // With -f, curl reports the status of an error page.
+        var download = $"s=$(curl -q -fsSm60 \"$u\"/install/{credentials.Id}); {Verify} && {Print}";
         return shouldRetry ? $"{variables}; {Retry(download, Fail)}" : $"{variables}; {download} || {Fail}";
     }
 

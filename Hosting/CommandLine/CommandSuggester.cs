@@ -45,6 +45,7 @@ internal static class CommandSuggester
         ["snmp"] = ["check add"],
         ["status"] = ["node list"],
         ["top"] = ["metric top"],
+        ["uninstall"] = ["agent uninstall"],
         ["version"] = ["--version"],
         ["web"] = ["user", "token", "incident"],
         ["web incident"] = ["incident"],

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ClusterMonitor.Hosting.CommandLine;
 
-/// <summary>Adds the <c>clustermonitor</c> commands that the running program does not contain, so that they name their package.</summary>
+/// <summary>Adds hidden commands for those that the running program does not contain, so that running one names its package.</summary>
 internal static class UnavailableCommands
 {
     /// <summary>The verbs that require the seed, although the client provides the other verbs of their noun.</summary>
@@ -20,7 +20,7 @@ internal static class UnavailableCommands
         {
             if (root.Subcommands.FirstOrDefault(command => command.Name == entry.Name) is not { } noun)
             {
-                root.Add(Create(entry.Name, entry.Description, entry.Package));
+                root.Add(Create(entry.Name, entry.Package));
                 continue;
             }
 
@@ -28,15 +28,15 @@ internal static class UnavailableCommands
             {
                 if (noun.Subcommands.All(verb => path != $"{noun.Name} {verb.Name}"))
                 {
-                    noun.Add(Create(path, "Not installed", CommandCatalog.SeedPackage));
+                    noun.Add(Create(path, CommandCatalog.SeedPackage));
                 }
             }
         }
     }
 
-    private static Command Create(string path, string description, string package)
+    private static Command Create(string path, string package)
     {
-        var command = new Command(path.Split(' ')[^1], $"{description} (requires {package})") { TreatUnmatchedTokensAsErrors = false };
+        var command = new Command(path.Split(' ')[^1]) { Hidden = true, TreatUnmatchedTokensAsErrors = false };
         command.SetAction(int (arguments) =>
             throw (arguments.UnmatchedTokens is [var verb, ..] && SeedVerbs.Contains($"{path} {verb}")
                 ? CreateError($"`{UnifiedCli.Name} {path} {verb}`", CommandCatalog.SeedPackage)

@@ -34,9 +34,18 @@ internal static class HelpCommands
 
         // Hidden because this command is only used to generate the man page for packages.
         var manual = new Command("manual", "Generate the man page") { Hidden = true };
-        manual.SetAction(_ => context.Out.Write(ManPageRenderer.Render(names, ProgramContext.Version, CommandHelp.GetAll(root), examples)));
+        manual.SetAction(_ => context.Out.Write(
+            ManPageRenderer.Render(names, ProgramContext.Version, CommandHelp.GetAll(root), SelectAvailable(root, examples))));
         root.Add(manual);
     }
+
+    /// <summary>Omits the examples of commands that are not installed.</summary>
+    public static List<CommandExample> SelectAvailable(Command root, IEnumerable<CommandExample> examples) =>
+        [.. examples.Where(example => IsAvailable(root, example.CommandLine.Split(' ')[1..]))];
+
+    private static bool IsAvailable(Command parent, string[] words) =>
+        parent.Subcommands.FirstOrDefault(command => command.Name == words.FirstOrDefault()) is not { } subcommand
+        || (!subcommand.Hidden && IsAvailable(subcommand, words[1..]));
 
     /// <summary>Prints the standard System.CommandLine help, followed by the examples for the selected command.</summary>
     private sealed class HelpWithExamplesAction(HelpAction help, string programName, IReadOnlyList<CommandExample> examples)
@@ -60,7 +69,8 @@ internal static class HelpCommands
                 path = path.Insert(programName.Length, " " + command.Command.Name);
             }
 
-            var matching = examples.Where(e => (e.CommandLine + " ").StartsWith(path + " ", StringComparison.Ordinal)).ToList();
+            var matching = SelectAvailable(parseResult.RootCommandResult.Command, examples)
+                .FindAll(e => (e.CommandLine + " ").StartsWith(path + " ", StringComparison.Ordinal));
             var output = parseResult.InvocationConfiguration.Output;
             if (matching.Count > 0)
             {

@@ -11,7 +11,8 @@ internal static class RootHelpWriter
         output.WriteLine();
         output.WriteLine("Usage:");
         output.WriteLine($"  {root.Name} [COMMAND [SUBCOMMAND]] [options]");
-        foreach (var section in CommandCatalog.Entries.GroupBy(entry => entry.Section))
+        var entries = CommandCatalog.Entries.Where(entry => root.Subcommands.Any(command => command.Name == entry.Name && !command.Hidden));
+        foreach (var section in entries.GroupBy(entry => entry.Section))
         {
             WriteSection(output, section.Key, section.Select(entry => (entry.Name, entry.Description)));
         }
@@ -22,7 +23,8 @@ internal static class RootHelpWriter
 
         output.WriteLine();
         output.WriteLine("Examples:");
-        foreach (var example in UnifiedExamples.FirstSteps)
+        var firstSteps = HelpCommands.SelectAvailable(root, UnifiedExamples.FirstSteps);
+        foreach (var example in firstSteps.Count > 0 ? firstSteps : HelpCommands.SelectAvailable(root, UnifiedExamples.All))
         {
             output.WriteLine($"  {example.CommandLine}");
         }

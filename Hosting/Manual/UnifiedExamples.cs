@@ -19,6 +19,7 @@ internal static class UnifiedExamples
         .. FirstSteps,
         Create("seed run --headless --config seed.conf", "Run a seed without the dashboard"),
         Create("agent join seed.example:4053 --token TOKEN --label rack=r12", "Join a cluster and start reporting"),
+        Create("agent status", "Show whether the agent on this host is connected"),
         Create("agent job backup -- /usr/local/bin/backup /srv", "Monitor a cron job and alert if it fails or is late"),
         Create("login seed.example:4053 --token TOKEN", "Use a remote seed for all subsequent commands"),
         Create("node list --at 20:15", "Show the state of all nodes at a specific point in time"),

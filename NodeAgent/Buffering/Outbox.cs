@@ -189,6 +189,17 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
+    /// <summary>Returns the number of buffered samples, including those of the pending block, and the time of the oldest one.</summary>
+    public (long Samples, long FirstMs) GetBacklog()
+    {
+        lock (SyncRoot)
+        {
+            var firstPendingMs = _pendingSamples.Count > 0 ? _pendingSamples[0].TimeMs : 0;
+            var samples = Blocks.Sum(block => (long)block.Samples) + _pendingSamples.Count;
+            return (samples, Blocks is [var first, ..] ? first.FirstMs : firstPendingMs);
+        }
+    }
+
     /// <summary>Seals any pending samples and returns the complete outbox state.</summary>
     public OutboxState CreateSnapshot()
     {

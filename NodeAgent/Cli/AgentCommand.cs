@@ -55,6 +55,11 @@ internal static class AgentCommand
         var agent = root.GetOrAddGroup("agent", SeedLookup.None);
         ConfigureRun(agent.AddCommand("run", "Start an agent that has already joined a cluster"));
         AddCommands(agent);
+        if (OperatingSystem.IsLinux())
+        {
+            AgentStatusCommand.AddTo(agent);
+            UninstallAgentCommand.AddTo(agent);
+        }
     }
 
     private static void ConfigureRun(ProgramCommand command)

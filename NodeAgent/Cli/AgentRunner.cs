@@ -16,11 +16,7 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
     /// <summary>The delay before reconnecting if the seeds do not agree yet that the certificate is retired.</summary>
     private static readonly TimeSpan ReplicationDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time without a sample after which the systemd watchdog is no longer notified.</summary>
-    private static readonly TimeSpan SamplerStallTimeout = TimeSpan.FromSeconds(30);
-
     private readonly string _directory = options.Data.GetAgentDirectory(identity.Name);
-    private readonly AgentEnroller _enroller = new(options, identity, context, text => log.Warning(AgentHost.LogSource, text));
     private bool _isCertificateRejected;
 
     public static async Task<int> RunAsync(ProgramContext context, AgentOptions options, AgentIdentity identity)
@@ -48,7 +44,9 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
         {
             var outboxFile = new OutboxFile(_directory, identity.NodeId, LogWarning);
             using var state = AgentCommand.CreateState(options, identity, context.Time, LogWarning, outboxFile.Restore());
-            systemdNotifier.IsHealthy = () => context.Time.GetElapsedTime(state.LastSampleTimestamp) < SamplerStallTimeout;
+            using var statusSocket = AgentStatusReport.Serve(state, options.Data, context.Time, LogWarning);
+            systemdNotifier.IsHealthy = () =>
+                context.Time.GetElapsedTime(state.LastSampleTimestamp) < AgentStatusReport.SamplerStallTimeout;
             if (isFirstRun)
             {
                 context.OnReady();
@@ -65,12 +63,17 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
     private async Task RunIncarnationAsync(AgentState state, OutboxFile outboxFile, CancellationToken stoppingToken)
     {
         using var runSource = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        var enroller = new AgentEnroller(options, identity, context, error =>
+        {
+            LogWarning(error);
+            state.Connections.SetDisconnected(options.Seeds, error, context.Time.GetUtcNow());
+        });
         var environment = new AgentEnvironment(context.Time, context.Random, log)
         {
             SeedsFile = Path.Combine(_directory, "seeds"),
             OnConnectionFailed = error =>
             {
-                if (_enroller.ShouldEnrollAgain(error))
+                if (enroller.ShouldEnrollAgain(error))
                 {
                     _isCertificateRejected = true;
                     runSource.Cancel();
@@ -80,10 +83,10 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
         var hasReplacedHost = false;
         try
         {
-            if (_isCertificateRejected || _enroller.IsEnrollmentRequired)
+            if (_isCertificateRejected || enroller.IsEnrollmentRequired)
             {
                 var incarnation = identity.Incarnation;
-                await state.SampleWhileWaitingAsync(EnrollAsync(stoppingToken), context.Time).ConfigureAwait(false);
+                await state.SampleWhileWaitingAsync(EnrollAsync(enroller, stoppingToken), context.Time).ConfigureAwait(false);
                 hasReplacedHost = identity.Incarnation != incarnation;
                 if (hasReplacedHost)
                 {
@@ -113,7 +116,7 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
         }
     }
 
-    private async Task EnrollAsync(CancellationToken stoppingToken)
+    private async Task EnrollAsync(AgentEnroller enroller, CancellationToken stoppingToken)
     {
         if (_isCertificateRejected)
         {
@@ -121,7 +124,7 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
             _isCertificateRejected = false;
         }
 
-        if (await _enroller.EnrollAsync(wait: true, stoppingToken).ConfigureAwait(false))
+        if (await enroller.EnrollAsync(wait: true, stoppingToken).ConfigureAwait(false))
         {
             LogInfo($"Joined the cluster as {options.Name}");
             return;

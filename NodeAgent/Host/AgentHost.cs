@@ -67,8 +67,10 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
         }
 
         state.Outbox.RetainCursors(seeds);
+        state.Connections.Retain(seeds);
         foreach (var seed in seeds.Where(s => !_sessions.ContainsKey(s)))
         {
+            state.Connections.SetDisconnected(seed, error: null, environment.Time.GetUtcNow());
             var leaveSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             var seedSession = new SeedSession(seed, options, state, environment) { OnCertificateRenewed = OnCertificateRenewed };
             _sessions[seed] = new ActiveSession(
@@ -122,6 +124,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             }
             catch (UserError e) when (e.InnerException is FileNotFoundException or DirectoryNotFoundException)
             {
+                state.Connections.SetDisconnected(options.Seeds, e.Message, environment.Time.GetUtcNow());
                 if (!hasLogged)
                 {
                     hasLogged = true;

@@ -16,6 +16,9 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     private (HostPort Address, long At)? _failedRedirect;
     private HostPort? _unresponsiveAddress;
 
+    /// <summary>Invoked with the errors of all addresses after each failed attempt.</summary>
+    public Action<string> OnAttemptFailed { get; init; } = _ => { };
+
     /// <summary>The address of the most recent successful connection.</summary>
     public HostPort? LastAddress { get; private set; }
 
@@ -109,6 +112,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
                 return found;
             }
 
+            OnAttemptFailed(error);
             if (error != lastLoggedError)
             {
                 environment.LogInfo($"{error}; retrying");

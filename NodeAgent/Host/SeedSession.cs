@@ -27,7 +27,10 @@ internal sealed class SeedSession
         _options = options;
         _state = state;
         _environment = environment;
-        _connector = new SeedConnector(() => Addresses, state, environment);
+        _connector = new SeedConnector(() => Addresses, state, environment)
+        {
+            OnAttemptFailed = error => state.Connections.SetDisconnected(seed, error, environment.Time.GetUtcNow()),
+        };
     }
 
     /// <summary>Invoked after a renewed certificate has been written to disk.</summary>

@@ -11,6 +11,9 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     private const string LockFileName = "lock";
     private const int IdLength = 32;
 
+    /// <summary><see cref="IsLocked"/> holds the lock for a moment, which must not keep an agent from starting.</summary>
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromMilliseconds(250);
+
     /// <summary>The node ID, as 32 hexadecimal digits.</summary>
     public string NodeId { get; private set; } = nodeId;
 
@@ -56,6 +59,33 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
         return previousDirectories is [var single] ? Path.GetFileName(single) : hostName;
     }
 
+    /// <summary>Determines whether a process is running with the agent directory.</summary>
+    public static bool IsLocked(string directory)
+    {
+        try
+        {
+            File.OpenHandle(Path.Combine(directory, LockFileName)).Dispose();
+            return false;
+        }
+        catch (IOException e)
+        {
+            return e is not FileNotFoundException;
+        }
+    }
+
+    /// <exception cref="UserError">The file does not contain a node ID.</exception>
+    public static string ReadNodeId(string path)
+    {
+        using var file = File.OpenRead(path);
+        Span<byte> content = stackalloc byte[IdLength + 2];
+        var id = Encoding.Latin1.GetString(content[..file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)]).TrimEnd('\n');
+        return id.Length == IdLength && id.All(char.IsAsciiHexDigitLower)
+            ? id
+            : throw new UserError(
+                $"invalid node ID in {path}: expected {IdLength} lowercase hexadecimal digits; restore the file, "
+                    + "or delete it to register as a new node");
+    }
+
     public static bool IsContainerId(string name) => name.Length == 12 && name.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Returns a random nonzero 64-bit number.</summary>
@@ -90,7 +120,7 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     {
         try
         {
-            return FileModes.AcquireLock(path);
+            return FileModes.AcquireLock(path, LockTimeout);
         }
         catch (IOException e) when (File.Exists(path))
         {
@@ -114,16 +144,7 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
                 return newId;
             }
 
-            using var file = File.OpenRead(path);
-            Span<byte> content = stackalloc byte[IdLength + 2];
-            var id = Encoding.Latin1
-                .GetString(content[..file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)])
-                .TrimEnd('\n');
-            return id.Length == IdLength && id.All(char.IsAsciiHexDigitLower)
-                ? id
-                : throw new UserError(
-                    $"invalid node ID in {path}: expected {IdLength} lowercase hexadecimal digits; restore the file, "
-                        + $"or delete it to register as a new node");
+            return ReadNodeId(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -63,6 +63,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
 
     public SeedRosterStore Seeds { get; init; } = new(SeedRoster.Empty);
 
+    public SeedConnectionTracker Connections { get; } = new();
+
     /// <summary>Whether sampling has stopped for shutdown, which guarantees that no samples follow the final block.</summary>
     public bool IsStopped { get; private set; }
 

@@ -126,6 +126,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Unsubscribe(Self);
         _state.Detach(Self);
+        RecordDisconnection(null);
         _state.ScrapeTargets?.OnDisconnected(_settings.SeedKey);
         _outboxCursor.EndSession();
     }
@@ -156,6 +157,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             {
                 _onReport(UplinkReport.HandshakeDelayed);
                 _log.LogOnce($"The seed at {SeedLocation} is busy; retrying less often");
+                RecordDisconnection("the seed is busy");
                 SendHello();
             }
         }
@@ -163,6 +165,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             _onReport(HasPeerSeeds && idleMs is null ? UplinkReport.SeedUnresponsive : UplinkReport.HandshakeUnanswered);
             _log.LogOnce($"No response from {SeedLocation}; retrying");
+            RecordDisconnection("the seed is not responding");
             _registryIndex++;
             _helloAttempts = 1;
             SendHello();
@@ -220,6 +223,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Timers.Cancel(TimerKind.Hello);
         _log.Reset();
         _log.LogOnce($"Connected to {accepted.SeedName} at {SeedLocation}");
+        _state.Connections.SetConnected(_settings.SeedKey, _settings.DialedAddress, accepted.SeedName, _time.GetUtcNow());
         _onReport(UplinkReport.Accepted);
         _state.Seeds.Update(seeds => seeds.WithName(_settings.SeedKey, accepted.SeedName));
 
@@ -293,6 +297,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         Disconnect(null);
+        RecordDisconnection($"rejected: {refused.Text}");
         _onReport(UplinkReport.Refused);
         _registryIndex++;
         _helloAttempts = 0;
@@ -305,6 +310,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             Context.Unwatch(_seed);
             _seed = null;
+            RecordDisconnection(reason);
             _state.ScrapeTargets?.OnDisconnected(_settings.SeedKey);
             _onReport(UplinkReport.ConnectionLost);
             if (reason is not null)
@@ -323,6 +329,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         ScheduleHello(_settings.HelloInterval * (0.1 + (0.3 * _random.NextDouble())));
     }
 
+    private void RecordDisconnection(string? error) => _state.Connections.SetDisconnected(_settings.SeedKey, error, _time.GetUtcNow());
+
     private void HandleAssociationError(AssociationErrorEvent e)
     {
         var cause = e.Cause.GetBaseException();
@@ -331,6 +339,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         if (IsSeedAddress(e.RemoteAddress))
         {
             Disconnect("link failed");
+        }
+
+        if (_seed is null)
+        {
+            RecordDisconnection(cause.Message);
         }
 
         if (_session.SeedIncarnation != 0

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs or upgrades the ClusterMonitor agent, joins the cluster and waits until the node is up. The seed serves this script.
 #
-# usage: … | sh -s -- [--name NODE] [--label KEY=VALUE]… [--allow-logs]
+# usage: … | sh -s -- [--name NODE] [--label KEY=VALUE]… [--allow-logs] [--prefix DIR]
 #
 # The braces prevent the shell from running a partially downloaded script.
 {
@@ -14,10 +14,28 @@ seed='' token='' pin='' key='' id=''
 # @VARIABLES@
 unit=clustermonitor-agent.service config=/etc/clustermonitor state=/var/lib/clustermonitor
 work='' name='' new_paths='' is_new_user=false has_joined=false should_roll_back=false should_restart=false should_restore=false
+requested_prefix='' new_prefix='' progress=''
 
 fail() {
+    end_progress
     printf 'clustermonitor: %s\n' "$*" >&2
     exit 1
+}
+
+# show_progress TEXT: a terminal shows one line that is updated. Elsewhere, a change of the part in parentheses prints no new line.
+show_progress() {
+    if [ -t 1 ]; then
+        # A wrapped line could not be overwritten, so wrapping is turned off while the text is written.
+        printf '\r\033[?7l%s\033[K\033[?7h' "$1"
+    elif [ "${1% (*}" != "${progress% (*}" ]; then
+        echo "$1"
+    fi
+    progress=$1
+}
+
+end_progress() {
+    if [ -t 1 ] && [ -n "$progress" ]; then echo; fi
+    progress=''
 }
 
 # request PATH [OPTION…]: the pinned public key authenticates the seed. --insecure disables only the CA and host name checks.
@@ -77,11 +95,14 @@ save_proxy_settings() {
 
 # download PATH FILE SECONDS: retries while the seed responds with 503, and returns 1 if the time is up.
 download() {
-    deadline=$(($(date +%s) + $3)) progress=''
+    deadline=$(($(date +%s) + $3))
     while [ "$(date +%s)" -lt "$deadline" ]; do
         result=$(request "$1" --output "$2" --write-out '%{http_code} %{content_type}') || result=interrupted
         case $result in
-            200*) return 0 ;;
+            200*)
+                end_progress
+                return 0
+                ;;
             interrupted) message="the download from $seed was interrupted; check the connection and run this command again" ;;
             *text/plain*) message=$(cat "$2") ;;
             *) message="the proxy responded with status ${result%% *}; check that it can reach the seed" ;;
@@ -95,23 +116,24 @@ download() {
                 ;;
             *) fail "$message" ;;
         esac
-        if [ "$message" != "$progress" ]; then echo "$message"; fi
-        progress=$message
+        show_progress "$message"
         sleep 1
     done
+    end_progress
     return 1
 }
 
 parse_options() {
     while [ $# -gt 0 ]; do
         case $1 in
-            --name | --label)
+            --name | --label | --prefix)
                 [ $# -gt 1 ] || fail "$1 requires a value"
                 if [ "$1" = --name ]; then name=$2; fi
+                if [ "$1" = --prefix ]; then requested_prefix=$(realpath --canonicalize-missing --no-symlinks -- "$2"); fi
                 shift
                 ;;
             --allow-logs) ;;
-            *) fail "unknown option $1; expected --name NODE, --label KEY=VALUE or --allow-logs" ;;
+            *) fail "unknown option $1; expected --name NODE, --label KEY=VALUE, --allow-logs or --prefix DIR" ;;
         esac
         shift
     done
@@ -125,6 +147,8 @@ check_platform() {
     esac
     getconf GNU_LIBC_VERSION >/dev/null 2>&1 ||
         fail 'the agent requires glibc and does not support musl; run it in a container (see "Containers" in docs/install.md)'
+    [ "$(getconf LONG_BIT)" = 64 ] ||
+        fail 'the agent requires a 64-bit system, but only the kernel of this host is 64-bit; monitor it with a check or a scrape target'
     [ -d /run/systemd/system ] ||
         fail 'systemd is not running; install the agent manually (see "Other Linux distributions" in docs/install.md)'
     for tool in bash tar gzip sha256sum find flock setsid chroot useradd; do
@@ -155,6 +179,27 @@ require_space() {
     while [ ! -d "$directory" ]; do directory=$(dirname "$directory"); done
     available=$(($(stat --file-system --format '%a * %S' "$directory") / 1048576))
     [ "$available" -ge "$2" ] || fail "$directory has $available MiB free, but needs $2 MiB; free up disk space and run this command again"
+}
+
+select_prefix() {
+    prefix=$(systemctl cat "$unit" 2>/dev/null | sed -n 's|^ExecStart=\(/.*\)/lib/clustermonitor/NodeAgent/.*|\1|p' | tail -n 1)
+    if [ -n "$prefix" ] && [ "${requested_prefix:-$prefix}" != "$prefix" ]; then
+        fail "the agent is installed in $prefix; omit --prefix, or first run: $prefix/bin/clustermonitor agent uninstall"
+    fi
+    prefix=${prefix:-${requested_prefix:-/usr/local}}
+}
+
+# /tmp is avoided because it is often mounted noexec.
+create_work_directory() {
+    advice='to install elsewhere, end the command with: | sh -s -- --prefix /opt/clustermonitor'
+    [ -e "$prefix" ] || new_prefix=$prefix
+    if ! mkdir -p "$prefix" || ! work=$(mktemp -d "$prefix/clustermonitor-install.XXXXXX"); then
+        fail "cannot write to $prefix; $advice"
+    fi
+    # The space is for the archive, its contents and the installed copy.
+    require_space "$prefix" 200
+    install -m 755 /dev/null "$work/probe"
+    "$work/probe" 2>/dev/null || fail "cannot run programs in $prefix, which is probably mounted noexec; $advice"
 }
 
 # as_agent COMMAND…: the agent's account can replace any file in $state with a symbolic link, so root never accesses these files.
@@ -193,12 +238,18 @@ install_agent() {
     echo "Installing $version in $prefix"
     bash "$work/packaging/install.sh" --only agent --prefix "$prefix" >/dev/null ||
         fail 'the installation failed; fix the error above and run this command again'
-    # The host has no other copy of the script that uninstalls the agent.
-    cp -r "$work/packaging" "$prefix/lib/clustermonitor/NodeAgent/"
+    case $prefix in /usr | /usr/local) ;; *) echo "The command on this host is $prefix/bin/clustermonitor" ;; esac
 }
 
 # If the host has a valid certificate, the agent keeps it and does not use the token.
 join_cluster() {
+    # The join command has no --prefix option.
+    previous=''
+    for argument; do
+        shift
+        if [ "$argument" != --prefix ] && [ "$previous" != --prefix ]; then set -- "$@" "$argument"; fi
+        previous=$argument
+    done
     if [ -n "$joined_name" ]; then
         # The equals sign keeps a saved value from being parsed as an option.
         if [ -z "$name" ]; then set -- --name="$joined_name" "$@"; fi
@@ -277,6 +328,7 @@ clean_up() {
     if $should_restore; then restore_address; fi
     if $should_restart; then systemctl start "$unit"; fi
     if [ -n "$work" ]; then rm -rf "$work"; fi
+    if [ -d "$new_prefix" ]; then rmdir --ignore-fail-on-non-empty "$new_prefix"; fi
 }
 
 main() {
@@ -308,11 +360,9 @@ main() {
         prefix=/usr is_packaged=true
         work=$(mktemp -d)
     else
-        prefix=$(systemctl cat "$unit" 2>/dev/null | sed -n 's|^ExecStart=\(/.*\)/lib/clustermonitor/NodeAgent/.*|\1|p' | tail -n 1)
-        prefix=${prefix:-/usr/local} is_packaged=false
-        # The space is for the archive, its contents and the installed copy. /tmp is avoided because it is often mounted noexec.
-        require_space "$prefix" 200
-        work=$(mktemp -d "$prefix/clustermonitor-install.XXXXXX")
+        is_packaged=false
+        select_prefix
+        create_work_directory
         download_agent
     fi
 

@@ -22,6 +22,7 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
     private readonly AgentOptions _agentOptions;
     private readonly AgentIdentity _identity;
     private readonly AgentState _state;
+    private readonly IDisposable? _statusSocket;
     private readonly TaskCompletionSource _startupCompleted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stoppingCts = new();
     private Task _startupSamplingTask = Task.CompletedTask;
@@ -38,6 +39,7 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
         _agentOptions = new AgentOptions([], options.Name, AgentOptions.GetLabels(options.Settings), options.Folder, options.Settings);
         _identity = AgentIdentity.Open(options.Folder, options.Name, options.Random);
         _state = AgentCommand.CreateState(_agentOptions, _identity, options.Time, text => logger.LogInformation("{Text}", text));
+        _statusSocket = AgentStatusReport.Serve(_state, options.Folder, options.Time, text => logger.LogWarning("{Text}", text));
     }
 
     /// <summary>Collects samples while the actor system starts, because replaying a large journal can be slow.</summary>
@@ -81,6 +83,7 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
         _startupCompleted.TrySetResult();
         await _startupSamplingTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stoppingCts.Dispose();
+        _statusSocket?.Dispose();
         _state.Dispose();
         _identity.Dispose();
     }

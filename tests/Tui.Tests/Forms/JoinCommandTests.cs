@@ -44,7 +44,7 @@ public sealed class JoinCommandTests : IDisposable
         Assert.Contains(_commands, join => join.Seed is { IsTunnel: false, Host: "fd00::1%eth0" });
         Assert.Equal(
             _commands.Select(join => join.Seed.IsTunnel
-                ? $"-q -sSm60 {join.Seed}/install/{installer.Id}"
+                ? $"-q -fsSm60 {join.Seed}/install/{installer.Id}"
                 : $"-q -sSkm60 --pinnedpubkey {Pin} https://{join.Seed}/install/{join.Token} --noproxy {join.Seed.Host}"),
             calls);
     }

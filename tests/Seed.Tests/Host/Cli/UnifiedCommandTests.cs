@@ -87,6 +87,23 @@ public sealed class UnifiedCommandTests
         Assert.EndsWith($"install the {package} package\n", error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("NodeAgent", "--help", "agent status", "node |seed |dashboard|Alerting")]
+    [InlineData("NodeAgent", "manual", "agent uninstall", "node list")]
+    [InlineData("Tui", "--help", "node add", "seed run|backup ")]
+    [InlineData("Tui", "seed --help", "list", "run ")]
+    public async Task The_help_lists_only_installed_commands(string program, string line, string listed, string omitted)
+    {
+        var (_, output, _) = await TestCli.RunAsync(
+            context => program == "Tui" ? ClientCommands.Build(context) : AgentCommand.Build(context with { Name = UnifiedCli.Name }),
+            line.Split(' '),
+            terminalInput: null,
+            environment: null);
+
+        Assert.Contains(listed, output, StringComparison.Ordinal);
+        Assert.DoesNotMatch($@"(?m)^\s*(\.SS )?(clustermonitor )?({omitted})", output);
+    }
+
     [Fact]
     public async Task The_dashboard_explains_how_to_get_a_seed()
     {
