@@ -29,7 +29,7 @@ internal static class StoppedSeedHints
         var start = $"start it with `{program} seed run{data}`";
 
         // Only a clone can install the service.
-        return program == UnifiedCli.Name ? [start] : [start, $"to start it at boot, run `{program} seed install{data}`"];
+        return UnifiedCli.IsRunFromClone ? [start, $"to start it at boot, run `{program} seed install{data}`"] : [start];
     }
 
     /// <summary>Only a refused connection counts. A seed that does not answer may be busy.</summary>

@@ -13,6 +13,9 @@ public static partial class UnifiedCli
     /// <summary>Gets the command as the user types it. The launcher of a clone is not on the PATH.</summary>
     public static string Invocation => ShellQuoting.QuoteIfNeeded(Environment.GetEnvironmentVariable("CLUSTERMONITOR_LAUNCHER") ?? Name);
 
+    /// <summary>Gets a value indicating whether the process was started by the launcher of a clone.</summary>
+    public static bool IsRunFromClone => Invocation != Name;
+
     /// <summary>Determines whether the process was started as <c>clustermonitor</c>, and removes <see cref="ModeArgument"/>.</summary>
     /// <param name="executablePath">The path of the process. A .NET tool shim is named after its command.</param>
     public static bool IsRequested(ref string[] args, string? executablePath)

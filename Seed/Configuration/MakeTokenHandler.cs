@@ -10,6 +10,9 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
 {
     private static readonly TimeSpan MaxTokenLifetime = TimeSpan.FromDays(30);
 
+    /// <summary>Gets the function that prepares the agent for an install command. It returns a note for the user, or null.</summary>
+    public Func<string?> PrepareAgent { get; init; } = () => null;
+
     public async Task<IMessage> CreateAsync(MakeToken request, Caller caller)
     {
         var role = request.Role.Length > 0 ? request.Role : PeerRoles.Agent;
@@ -47,6 +50,11 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
 
         var joinCommand = await JoinCommandFactory.CreateAsync(
             folder, settings, new EnrollmentStore(folder, time), time, tokenRequest, notes.Add).ConfigureAwait(false);
+        if (role == PeerRoles.Agent && joinCommand.LoopbackText is null && PrepareAgent() is { } note)
+        {
+            notes.Add(note);
+        }
+
         return new OperatorDone
         {
             Text = string.Join('\n', notes.Prepend(joinCommand.Text)),

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Certificates.Installation;
@@ -10,6 +11,15 @@ namespace ClusterMonitor.Seed.Certificates.Installation;
 internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider time, ILogger<AgentArchiveProvider> logger) : IDisposable
 {
     private readonly Dictionary<string, AgentBuild> _builds = [];
+
+    /// <summary>Starts building the agent for this host's architecture if necessary. Returns a note for the user, or null.</summary>
+    public string? StartBuild() => GetArchive(RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64") switch
+    {
+        { Status: HttpStatusCode.ServiceUnavailable } =>
+            "The seed is building the Linux agent, which takes a few minutes and requires NuGet. The install command waits for it.",
+        { Status: HttpStatusCode.InternalServerError } failure => failure.Text.TrimEnd(),
+        _ => null,
+    };
 
     public DownloadResponse GetChecksum(string architecture)
     {

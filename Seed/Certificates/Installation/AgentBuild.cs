@@ -7,18 +7,20 @@ namespace ClusterMonitor.Seed.Certificates.Installation;
 /// <summary>One run of <c>packaging/build-agent.sh</c>. Disposing the instance stops the build.</summary>
 internal sealed class AgentBuild : IDisposable
 {
-    private const int ProgressIntervalSeconds = 15;
-
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(30);
 
     /// <summary>Long enough for every waiting host to receive the error.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
+    /// <summary>The first words of the lines with which the script announces a stage.</summary>
+    private static readonly string[] Stages = ["compiling", "packing"];
 
     private readonly CancellationTokenSource _stopSource;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly long _startTimestamp;
     private volatile Outcome? _outcome;
+    private volatile string _stage = "starting";
 
     public AgentBuild(string script, string architecture, string outputDirectory, TimeProvider time, ILogger logger)
     {
@@ -40,11 +42,11 @@ internal sealed class AgentBuild : IDisposable
 
     public bool CanRetry => _outcome is { } outcome && _time.GetElapsedTime(outcome.Timestamp) > RetryDelay;
 
-    /// <summary>The elapsed time is rounded, because the client prints the text whenever it changes.</summary>
+    /// <summary>Without a terminal, <c>bootstrap.sh</c> ignores changes of the part in parentheses.</summary>
     public string DescribeProgress()
     {
-        var seconds = (int)_time.GetElapsedTime(_startTimestamp).TotalSeconds / ProgressIntervalSeconds * ProgressIntervalSeconds;
-        return $"The seed is building the agent, which takes a few minutes the first time ({seconds} s elapsed)";
+        var elapsed = Durations.Say((long)_time.GetElapsedTime(_startTimestamp).TotalMilliseconds);
+        return $"The seed is building the agent, which takes a few minutes: {_stage} ({elapsed})";
     }
 
     public void Dispose()
@@ -89,6 +91,7 @@ internal sealed class AgentBuild : IDisposable
     {
         while (await reader.ReadLineAsync().ConfigureAwait(false) is { } line)
         {
+            _stage = Array.Find(Stages, stage => line.StartsWith($"{stage} ", StringComparison.Ordinal)) ?? _stage;
             _logger.LogInformation("Agent build: {Line}", line);
         }
     }

@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
+using ClusterMonitor.Seed.Certificates.Installation;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth;
@@ -52,7 +53,12 @@ internal static class RequestServiceCollectionExtensions
         {
             // Apply any pending change to the remote agent setting first so that the join command uses the current address.
             provider.GetRequiredService<RemoteAgentsService>().Apply();
-            return new MakeTokenHandler(options.Folder, options.Settings, options.Time).CreateAsync(request, caller);
+            var handler = new MakeTokenHandler(options.Folder, options.Settings, options.Time)
+            {
+                // Tests and benchmarks run the build output without the launcher, and must not start a compiler with each token.
+                PrepareAgent = () => UnifiedCli.IsRunFromClone ? provider.GetRequiredService<AgentArchiveProvider>().StartBuild() : null,
+            };
+            return handler.CreateAsync(request, caller);
         });
 
     public static IServiceCollection AddAuditLog(this IServiceCollection services, SeedOptions options) => services

@@ -165,7 +165,7 @@ internal static class EnrollmentCommands
                 : "The seed failed to listen on all interfaces; see its log";
             var cause = request.Role == PeerRoles.Seed ? $"advertises {seed.Host} to other seeds" : $"listens only on {seed.Host}";
             PrintNote(run, $"This command works only on the seed host, because the seed {cause}. {remedy}.");
-            if (UnifiedCli.Invocation != UnifiedCli.Name)
+            if (UnifiedCli.IsRunFromClone)
             {
                 PrintNote(run, $"To run it from this clone, replace {UnifiedCli.Name} with {UnifiedCli.Invocation}.");
             }

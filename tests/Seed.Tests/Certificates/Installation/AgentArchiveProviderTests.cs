@@ -42,6 +42,28 @@ public sealed class AgentArchiveProviderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_build_that_starts_early_is_announced_until_it_ends()
+    {
+        Assert.Null(_provider.StartBuild());
+        WriteScript(SuccessfulBuild);
+
+        Assert.Contains("building the Linux agent", _provider.StartBuild());
+        await TlsTestSeed.WaitAsync(() => new[] { _provider }.Where(provider => provider.StartBuild() is null));
+        Assert.Single(File.ReadAllLines(_clone.File("artifacts/agents/builds")));
+    }
+
+    [Fact]
+    public async Task The_progress_names_the_stage()
+    {
+        WriteScript("echo 'packing the agent'; exec sleep 1000");
+        _provider.GetArchive("amd64");
+        await TlsTestSeed.WaitAsync(() => _logs);
+        _time.Advance(TimeSpan.FromSeconds(42));
+
+        Assert.EndsWith(": packing (42s)\n", _provider.GetArchive("amd64").Text);
+    }
+
+    [Fact]
     public async Task A_failed_build_is_reported_and_retried()
     {
         WriteScript("echo 'error NU1301' >&2; exit 3");
