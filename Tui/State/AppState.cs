@@ -12,7 +12,8 @@ internal enum ConnectionStatus
 
 /// <param name="ConfirmationPrompt">The yes/no confirmation to show before quitting, or null to quit immediately.</param>
 /// <param name="OnKeepRunning">Invoked before quitting if the user chooses to keep the seed running.</param>
-internal sealed record QuitDecision(string? ConfirmationPrompt, Action OnKeepRunning);
+/// <param name="OnInstallService">Invoked before quitting if the user chooses the service, or null if it cannot be installed.</param>
+internal sealed record QuitDecision(string? ConfirmationPrompt, Action OnKeepRunning, Action? OnInstallService = null);
 
 /// <summary>Holds the state of the dashboard. Must be modified only on the UI thread.</summary>
 internal sealed class AppState

@@ -141,7 +141,7 @@ internal static class InputDispatcher
     {
         if (state.Form is not QuitForm && state.ConfirmQuit?.Invoke() is { ConfirmationPrompt: { } prompt } decision)
         {
-            state.Form = new QuitForm(prompt, decision.OnKeepRunning);
+            state.Form = new QuitForm(prompt, decision.OnKeepRunning, decision.OnInstallService);
         }
         else
         {

@@ -24,7 +24,7 @@ internal static class BackgroundSeed
     }
 
     /// <summary>Repeats the current command line without a terminal. The data directory must no longer be locked.</summary>
-    public static async Task<int> StartAsync(CommandInvocation run)
+    public static async Task StartAsync(CommandInvocation run)
     {
         var logFile = run.GetDataFolder().SeedLogFile;
         string[] command = [.. DashboardProcess.GetProgramCommand(), .. Environment.GetCommandLineArgs()[1..]];
@@ -41,10 +41,14 @@ internal static class BackgroundSeed
         }
 
         await run.PrintAsync($"The seed is running in the background and logs to {logFile}.").ConfigureAwait(false);
+    }
+
+    public static async Task<int> PrintHintsAsync(CommandInvocation run)
+    {
         var program = UnifiedCli.Invocation;
-        await run.PrintAsync(program == UnifiedCli.Name
-            ? "It will not start again after a reboot."
-            : $"It will not start again after a reboot, unless you run `{program} seed install`.").ConfigureAwait(false);
+        await run.PrintAsync(UnifiedCli.IsRunFromClone
+            ? $"It will not start again after a reboot, unless you run `{program} seed install`."
+            : "It will not start again after a reboot.").ConfigureAwait(false);
         return await run.PrintAsync($"Run `{program}` to open the dashboard, or `{program} seed stop` to stop the seed.")
             .ConfigureAwait(false);
     }

@@ -57,7 +57,7 @@ internal static class InstallSeedCommand
         return config.ToString();
     }
 
-    private static async Task<int> RunAsync(CommandInvocation run)
+    public static async Task<int> RunAsync(CommandInvocation run)
     {
         var clone = SourceClone.Find(AppContext.BaseDirectory) ?? throw new UserError(
             "this command must be run as ./clustermonitor in a clone; to start an installed seed, run "

@@ -21,12 +21,20 @@ internal static class SeedRunCommand
             return await EmbeddedDashboard.RunAsync(run).ConfigureAwait(false);
         }
 
-        var isBackgroundRequested = false;
-        var exitCode = await RunSeedAsync(run, () => isBackgroundRequested = true).ConfigureAwait(false);
-        return isBackgroundRequested ? await BackgroundSeed.StartAsync(run).ConfigureAwait(false) : exitCode;
+        var choice = QuitChoice.Stop;
+        var exitCode = await RunSeedAsync(run, chosen => choice = chosen).ConfigureAwait(false);
+        if (choice == QuitChoice.Stop)
+        {
+            return exitCode;
+        }
+
+        // The seed also runs in the background while the service is built.
+        await BackgroundSeed.StartAsync(run).ConfigureAwait(false);
+        return await (choice == QuitChoice.InstallService ? InstallSeedCommand.RunAsync(run) : BackgroundSeed.PrintHintsAsync(run))
+            .ConfigureAwait(false);
     }
 
-    private static async Task<int> RunSeedAsync(CommandInvocation run, Action onBackgroundRequested)
+    private static async Task<int> RunSeedAsync(CommandInvocation run, Action<QuitChoice> onQuit)
     {
         var context = run.Context;
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
@@ -105,9 +113,9 @@ internal static class SeedRunCommand
             return log.Flush() ? throw error : error.ExitCode;
         }
 
-        if (dashboard is { IsBackgroundRequested: true })
+        if (dashboard is { Choice: { } choice })
         {
-            onBackgroundRequested();
+            onQuit(choice);
         }
 
         if (await host.StopAsync().ConfigureAwait(false) is { } backupPath)

@@ -16,7 +16,6 @@ internal sealed class DashboardProcess : IDisposable
 {
     public const string PipesEnvironmentVariable = "CLUSTERMONITOR_DASHBOARD_PIPES";
     public const string FirstAdminLinkPrefix = "first-admin-link ";
-    public const int BackgroundExitCode = 3;
 
     private static readonly TimeSpan LinkPollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
@@ -36,8 +35,8 @@ internal sealed class DashboardProcess : IDisposable
         _writer = new StreamWriter(_responsePipe) { AutoFlush = true };
     }
 
-    /// <summary>Gets a value indicating whether the user quit the dashboard and chose to keep the seed running.</summary>
-    public bool IsBackgroundRequested { get; private set; }
+    /// <summary>Gets the user's choice, or null unless the user has quit the dashboard.</summary>
+    public QuitChoice? Choice { get; private set; }
 
     /// <summary>Returns the command that starts the current program, without its arguments.</summary>
     public static string[] GetProgramCommand() => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
@@ -84,8 +83,8 @@ internal sealed class DashboardProcess : IDisposable
         }
 
         await _process.WaitForExitAsync().ConfigureAwait(false);
-        IsBackgroundRequested = _process.ExitCode == BackgroundExitCode;
-        return _process.ExitCode == ExitCodes.Success || IsBackgroundRequested;
+        Choice = Enum.IsDefined((QuitChoice)_process.ExitCode) ? (QuitChoice)_process.ExitCode : null;
+        return Choice is not null;
     }
 
     /// <summary>Stops the process and waits for it to restore the terminal.</summary>

@@ -1,5 +1,6 @@
 using System.IO.Pipes;
 using System.Threading.Channels;
+using ClusterMonitor.Seed.Certificates.Installation;
 using ClusterMonitor.Tui.Commands;
 using ClusterMonitor.Tui.State;
 using ClusterMonitor.Tui.Terminal;
@@ -16,7 +17,7 @@ internal sealed class EmbeddedDashboard : IDisposable
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly CancellationTokenSource _seedExitedCts = new();
     private volatile string _firstAdminLink = "";
-    private bool _isBackgroundRequested;
+    private QuitChoice _choice;
 
     private EmbeddedDashboard(string[] pipes)
     {
@@ -42,9 +43,9 @@ internal sealed class EmbeddedDashboard : IDisposable
 
         var exitReason = await DashboardCommand.RunDashboardAsync(run, seed, dashboard.ConfigureOptions, dashboard._seedExitedCts.Token)
             .ConfigureAwait(false);
-        if (dashboard._isBackgroundRequested)
+        if (dashboard._choice != QuitChoice.Stop)
         {
-            return DashboardProcess.BackgroundExitCode;
+            return (int)dashboard._choice;
         }
 
         return exitReason == ExitReason.Quit ? ExitCodes.Success : ExitCodes.Failure;
@@ -75,8 +76,13 @@ internal sealed class EmbeddedDashboard : IDisposable
             !response.Wait(ResponseTimeout) ? "Stop the seed? The list of connected peers is unavailable."
             : response.Result.Length > 0 ? response.Result
             : null,
-            () => _isBackgroundRequested = true);
+            () => _choice = QuitChoice.RunInBackground,
+            CanInstallService() ? () => _choice = QuitChoice.InstallService : null);
     }
+
+    /// <summary>The directory exists only if the host was booted with systemd. See sd_booted(3).</summary>
+    private static bool CanInstallService() =>
+        SourceClone.Find(AppContext.BaseDirectory) is not null && Directory.Exists("/run/systemd/system");
 
     private async Task ListenAsync()
     {

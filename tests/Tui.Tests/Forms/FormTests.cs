@@ -320,6 +320,21 @@ public sealed class FormTests : WindowTestBase
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_quit_form_offers_the_service_only_if_it_can_be_installed(bool canInstall)
+    {
+        var isChosen = false;
+        _state.Form = new QuitForm("Stop the seed?", () => Assert.Fail("kept running"), canInstall ? () => isChosen = true : null);
+        _window.Post(_ => { });
+        Assert.Equal(canInstall, ScreenText.Contains("Install service", StringComparison.Ordinal));
+
+        Type("s");
+
+        Assert.Equal((canInstall, canInstall), (isChosen, _state.QuitRequested));
+    }
+
     [Fact]
     public void Form_text_contains_only_ASCII()
     {
