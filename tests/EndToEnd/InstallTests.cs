@@ -175,7 +175,8 @@ public sealed class InstallTests : IDisposable
         Assert.Contains("linked file of root", output, StringComparison.Ordinal);
         const string state = "/var/lib/clustermonitor";
         Assert.Contains(
-            $"ExecStart=/opt/cm/lib/clustermonitor/Seed/sbin/Seed --headless --data {state} --config /etc/clustermonitor/seed.conf", output);
+            $"ExecStart=/opt/cm/lib/clustermonitor/Seed/sbin/Seed --headless --data {state} --config /etc/clustermonitor/seed.conf",
+            output);
         Assert.Contains($"removed; configuration stays in /etc/clustermonitor, history and keys in {state}", output);
         Assert.Contains("left: 0 files, 2 own lines, state /var/lib/clustermonitor", output, StringComparison.Ordinal);
     }
