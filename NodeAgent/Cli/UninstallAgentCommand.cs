@@ -39,9 +39,11 @@ internal static partial class UninstallAgentCommand
         }
 
         var prefix = programDirectory[..^ProgramDirectorySuffix.Length];
+        var mode = shouldPurge ? "--purge" : "--uninstall";
+        string?[] arguments = [script, mode, "--only", "agent", "--prefix", prefix, null];
 
         // The script replaces this process, because the runtime cannot continue once its files are deleted.
-        _ = Execute(script, [script, shouldPurge ? "--purge" : "--uninstall", "--only", "agent", "--prefix", prefix, null]);
+        _ = Execute(script, arguments);
         throw new UserError($"cannot run {script}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
