@@ -85,6 +85,15 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         await WaitForExpressionAsync("document.querySelector('#avatar')?.textContent");
     }
 
+    /// <summary>Leaves the page before deleting the cookies, because its next poll would otherwise be rejected and log an error.</summary>
+    protected async Task ClearSessionAsync()
+    {
+        var cookies = await Page.GetCookiesAsync();
+        await Page.GoToAsync("about:blank");
+        await Page.DeleteCookieAsync(cookies);
+        Assert.Empty(await Page.GetCookiesAsync([.. cookies.Select(cookie => $"https://{cookie.Domain}{cookie.Path}")]));
+    }
+
     protected async Task<IPage> OpenPageAsync(string initScript = "")
     {
         var page = await _browser!.NewPageAsync();

@@ -73,7 +73,7 @@ public sealed partial class FirstHourTests : WebUiTestBase
         await ClickAsync("dialog .primary");
         await WaitForTextAsync("dialog .command", "/signin?k=");
         var invitation = await Page.EvaluateExpressionAsync<string>("document.querySelector('dialog .command pre').textContent");
-        await Page.DeleteCookieAsync(await Page.GetCookiesAsync());
+        await ClearSessionAsync();
         await Page.GoToAsync(invitation);
         await FillAsync(("password", Password), ("confirm", Password));
         await Page.Keyboard.PressAsync("Enter");

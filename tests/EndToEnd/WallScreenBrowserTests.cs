@@ -33,7 +33,7 @@ public sealed class WallScreenBrowserTests : WebUiTestBase
         await WaitForTextAsync("dialog pre", "wall#");
         var url = await Page.EvaluateExpressionAsync<string>("document.querySelector('dialog pre').textContent");
         Assert.Matches(@"lobby +shop +5m", await Fleet.RunSeedCommandAsync("--unified-cli", "wall", "list"));
-        await Page.DeleteCookieAsync(await Page.GetCookiesAsync());
+        await ClearSessionAsync();
 
         Page = await OpenPageAsync(FaultScript);
         await Page.GoToAsync(url);
