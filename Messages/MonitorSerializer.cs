@@ -195,6 +195,11 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d411", typeof(Rollout), () => Rollout.Parser),
         ("d412", typeof(LabelNodes), () => LabelNodes.Parser),
 
+        // Node names and seed addresses
+        ("d470", typeof(RenameNode), () => RenameNode.Parser),
+        ("d471", typeof(AnnounceAddress), () => AnnounceAddress.Parser),
+        ("d472", typeof(AddressAnnouncement), () => AddressAnnouncement.Parser),
+
         // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), () => ChecksPull.Parser),
         ("d61", typeof(ChecksFrame), () => ChecksFrame.Parser),

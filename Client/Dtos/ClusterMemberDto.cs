@@ -12,11 +12,11 @@ internal sealed record ClusterMemberDto(string Address, string? Node, string Rol
     /// <summary>Lists the members that are not up first, followed by the seeds.</summary>
     public static IEnumerable<ClusterMemberDto> From(FleetFrame frame, FleetState fleet)
     {
-        var names = fleet.Rows.Where(row => !row.Identity.IsDevice).ToLookup(row => row.Identity.Address, row => row.Name);
+        var nodes = fleet.GetNodesByAddress();
         return frame.Members
             .Select(member => new ClusterMemberDto(
                 Json.GetHostAndPort(member.Address),
-                names[member.Address].FirstOrDefault(),
+                nodes.GetValueOrDefault(member.Address)?.Name,
                 string.Join(", ", member.Roles),
                 member.Unreachable ? "unreachable" : ReasonFormatter.FormatMemberStatus(member.Status),
                 member.HasHeartbeatAgeMs ? Json.ToTimestamp(frame.TimeMs - member.HeartbeatAgeMs) : null))

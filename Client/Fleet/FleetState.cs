@@ -36,6 +36,14 @@ internal sealed class FleetState
     /// <summary>Gets the number of checks that are down, or 0 if there is no <see cref="Status"/>.</summary>
     public int ChecksDown { get; private set; }
 
+    /// <summary>
+    /// Returns the node that uses each cluster address. A stopped node keeps its last address, which the new host of a moved seed reuses.
+    /// </summary>
+    public Dictionary<string, FleetRow> GetNodesByAddress() => Rows
+        .Where(row => !row.Identity.IsDevice)
+        .GroupBy(row => row.Identity.Address, StringComparer.Ordinal)
+        .ToDictionary(rows => rows.Key, rows => rows.MaxBy(row => (row.IsReporting, row.Identity.StartedMs))!, StringComparer.Ordinal);
+
     public static FleetState From(FleetAt past) =>
         From(new FleetFrame { Full = true, TimeMs = past.TimeMs, Seed = past.Seed, Status = past.Status, Nodes = { past.Nodes } });
 

@@ -13,11 +13,13 @@ internal static class ReportTableWriter
         var columns = SummaryColumn.All.Where(c => c.ListRank is not null).ToList();
         string[] headers = ["NODE", "STATE", "SINCE", .. columns.Select(c => c.Heading), "24h", "MEMBER", "VERSION", "REASON"];
         var members = fleet.Members.ToDictionary(m => m.Address, StringComparer.Ordinal);
+        var nodesByAddress = fleet.GetNodesByAddress();
         var rows = new List<string[]>();
         var buffer = new char[Quantity.BufferSize];
         foreach (var row in fleet.GetRowsByUrgency())
         {
-            var memberText = members.Remove(row.Identity.Address, out var member) ? FormatMember(member) : "";
+            var usesAddress = nodesByAddress.GetValueOrDefault(row.Identity.Address) == row;
+            var memberText = usesAddress && members.Remove(row.Identity.Address, out var member) ? FormatMember(member) : "";
             if (filter?.Matches(row) == false)
             {
                 continue;

@@ -26,6 +26,8 @@ internal static class UnifiedExamples
         Create("node changes web-1 --at 20:15", "Show changes on a node in the ten minutes before the specified time"),
         Create("node action web-1", "List the actions that a node allows"),
         Create("node label web-1 rack=r12", "Set a label"),
+        Create("node rename web-1 shop-1", "Rename a node"),
+        Create("seed announce monitor.example", "Tell the agents where the seed is about to move"),
         Create("application add shop http://localhost:8080/metrics --node role=web", "Scrape an endpoint on all web nodes"),
         Create("metric history web-1 memory --since 1h --csv", "Export the memory usage of a node"),
         Create("metric history 'web-*' 'system.disk.io{device=sda}'", "Show the same time series for multiple nodes"),

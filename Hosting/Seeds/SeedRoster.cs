@@ -9,6 +9,9 @@ public sealed record KnownSeed(string Name, ImmutableArray<HostPort> Addresses)
     /// <summary>Gets a stable identifier for the seed that does not depend on its name.</summary>
     public string Key => Addresses[0].ToString();
 
+    /// <summary>Gets the addresses that the seed has announced, newest first. They are tried before <see cref="Addresses"/>.</summary>
+    public ImmutableArray<HostPort> Announced { get; init; } = [];
+
     /// <summary>
     /// Adds addresses. Of the existing addresses, only the first, the most recently added and the tunnels are kept. Seeds that share a
     /// database are treated as one seed.
@@ -78,6 +81,25 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         return this with { Seeds = Seeds.Replace(first, first.WithAddresses(second.Addresses) with { Name = name }).Remove(second) };
     }
 
+    /// <summary>Records the address that the seed with the given key has announced.</summary>
+    /// <param name="current">The address in use. It is kept if it was announced earlier, because the new one may be wrong.</param>
+    public SeedRoster WithAnnouncedAddress(string key, HostPort address, HostPort? current)
+    {
+        if (Seeds.FirstOrDefault(s => s.Key == key) is not { } seed || seed.Announced.FirstOrDefault() == address)
+        {
+            return this;
+        }
+
+        var fallback = seed.Announced.Where(previous => previous == current && previous != address);
+        return this with { Seeds = Seeds.Replace(seed, seed with { Announced = [address, .. fallback] }) };
+    }
+
+    public SeedRoster WithoutAnnouncedAddresses() => this with { Seeds = [.. Seeds.Select(seed => seed with { Announced = [] })] };
+
+    /// <summary>Returns the latest address that the seed with the given key has announced, or an empty string if there is none.</summary>
+    public string GetAnnouncedAddress(string key) =>
+        Seeds.FirstOrDefault(s => s.Key == key) is { Announced: [var address, ..] } ? address.ToString() : "";
+
     /// <summary>Parses the names and addresses that a seed reported, skipping invalid addresses.</summary>
     public static IEnumerable<(string Name, HostPort Address)> ParseAddresses(IEnumerable<SeedPlace> reported)
     {
@@ -136,16 +158,18 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
 
     /// <summary>
     /// Returns the addresses to try for the seed with the given key. Addresses of revoked seeds are excluded unless no others remain. A
-    /// seed that is reached through a tunnel is never dialed directly.
+    /// seed that is reached through a tunnel is never dialed directly, unless it has announced such an address.
     /// </summary>
     public IReadOnlyList<HostPort> GetAddresses(string key)
     {
-        var all = Seeds.FirstOrDefault(s => s.Key == key)?.Addresses ?? [];
+        var seed = Seeds.FirstOrDefault(s => s.Key == key);
+        var all = seed?.Addresses ?? [];
         if (all.Any(address => address.IsTunnel))
         {
             all = all.RemoveAll(address => !address.IsTunnel);
         }
 
+        all = [.. (seed?.Announced ?? []).Union(all)];
         var usable = all.RemoveAll(address => Removed.Any(s => s.Addresses.Contains(address)));
         return usable.IsEmpty ? all : usable;
     }
@@ -175,9 +199,13 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         ? this with { Seeds = Seeds.Remove(seed).Insert(0, seed) }
         : this;
 
-    /// <summary>Serializes the roster with one line per seed.</summary>
+    /// <summary>Serializes the roster with one line per seed. Announced addresses have their own line, which 0.4.0 skips.</summary>
     public IEnumerable<string> ToLines() =>
-        Seeds.Where(s => s.Name.Length > 0).Select(s => FormatLine("seed", s)).Concat(Removed.Select(s => FormatLine("gone", s)));
+    [
+        .. Seeds.Where(s => s.Name.Length > 0).Select(s => FormatLine("seed", s.Name, s.Addresses)),
+        .. Seeds.Where(s => s.Name.Length > 0 && !s.Announced.IsEmpty).Select(s => FormatLine("announced", s.Name, s.Announced)),
+        .. Removed.Select(s => FormatLine("gone", s.Name, s.Addresses)),
+    ];
 
     /// <summary>Parses the output of <see cref="ToLines"/>, skipping invalid lines.</summary>
     public static SeedRoster Parse(IEnumerable<string> lines)
@@ -196,6 +224,10 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
             if (addresses.Length > 0 && fields[0] is "seed" or "gone")
             {
                 (fields[0] == "seed" ? seeds : removed).Add(new KnownSeed(fields[1], addresses));
+            }
+            else if (fields[0] == "announced" && seeds.FindIndex(s => s.Name == fields[1]) is >= 0 and var index)
+            {
+                seeds[index] = seeds[index] with { Announced = addresses };
             }
         }
 
@@ -218,5 +250,6 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
             : new SeedRoster(Seeds.Replace(known, updated), removed);
     }
 
-    private static string FormatLine(string keyword, KnownSeed seed) => $"{keyword} {seed.Name} {string.Join(' ', seed.Addresses)}";
+    private static string FormatLine(string keyword, string name, ImmutableArray<HostPort> addresses) =>
+        $"{keyword} {name} {string.Join(' ', addresses)}";
 }

@@ -267,6 +267,7 @@ internal static class AgentCommand
             Runs = new RunRecorder(runFile.Load(), profile.Machine, profile.StartedMs, runFile.Save),
             LastSampleTimeMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
             LastSampleTimestamp = timeProvider.GetTimestamp(),
+            SeedAddressSource = options.SeedAddressSource,
             WatchList = watchedCommands,
             LogRules = logRules,
             ScrapeTargets = applications.AssignedTargets,

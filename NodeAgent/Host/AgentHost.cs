@@ -21,6 +21,11 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var savedSeeds = environment.SeedsFile is { } file ? SeedRosterStore.Read(file) : SeedRoster.Empty;
+        if (state.SeedAddressSource == SeedAddressSource.Configured)
+        {
+            savedSeeds = savedSeeds.WithoutAnnouncedAddresses();
+        }
+
         state.Seeds.Update(known => options.Seeds.Count > 0 ? SeedRoster.Create(options.Seeds, savedSeeds) : known);
         var certificate = await WaitForCertificateAsync(cancellationToken).ConfigureAwait(false);
         using var shutdownSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

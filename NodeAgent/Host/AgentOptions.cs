@@ -30,6 +30,13 @@ internal sealed record AgentOptions(
     public ImmutableSortedDictionary<string, string> SavedLabels { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    public SeedAddressSource SeedAddressSource => this switch
+    {
+        { Seeds.Count: 0 } => SeedAddressSource.Embedded,
+        _ when Settings.GetSeedAddresses("monitor.agent.seeds", DefaultSeedPort).Count > 0 => SeedAddressSource.Configured,
+        _ => SeedAddressSource.Joined,
+    };
+
     /// <summary>Returns one warning for each obsolete setting that is configured but ignored.</summary>
     public static IEnumerable<string> GetObsoleteSettingWarnings(MonitorSettings settings)
     {

@@ -63,6 +63,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
 
     public SeedRosterStore Seeds { get; init; } = new(SeedRoster.Empty);
 
+    public SeedAddressSource SeedAddressSource { get; init; }
+
     public SeedConnectionTracker Connections { get; } = new();
 
     /// <summary>Whether sampling has stopped for shutdown, which guarantees that no samples follow the final block.</summary>
@@ -171,6 +173,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             TakesActions = ActionRunner is not null,
             PollsDevices = CheckRunner is not null,
             SupportsScrapeTargets = ScrapeTargets is not null,
+            SeedAddressSource = SeedAddressSource,
         };
         hello.CheckKinds.Add(CheckRunner is null ? [] : ProbeDispatcher.SupportedKinds);
         hello.CheckTaskVersion = ProbeDispatcher.TaskVersion;

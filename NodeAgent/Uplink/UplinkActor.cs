@@ -69,25 +69,18 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         });
         Receive<ChecksAssigned>(assigned => _state.CheckRunner?.Assign(_settings.SeedKey, assigned.Tasks.Concat(assigned.Peers)));
         Receive<ScrapeAssignment>(assignment => _state.ScrapeTargets?.Assign(_settings.SeedKey, assignment));
+        var seedList = new SeedListHandler(state, settings, _log);
         Receive<SeedsKnown>(known =>
         {
-            _state.Seeds.Update(seeds => seeds.Apply(known));
-            if (_state.Seeds.Current.IsMissingTunnels(known))
-            {
-                _log.LogOnce(
-                    "This agent connects through a URL and may not reach the other seeds; list the URL of each seed in monitor.agent.seeds",
-                    isWarning: true);
-            }
-
             _session.HasPeerSeeds = known.Together;
             if (HasPeerSeeds)
             {
                 _onReport(UplinkReport.PeerSeedsAvailable);
             }
 
-            if (HostPort.TryParse(known.MoveTo, null, out var address, out _))
+            if (seedList.Apply(known))
             {
-                _settings.OnRedirect(address);
+                _lastSentProfile = null; // The next hello message confirms the address.
             }
         });
         var requests = new SeedRequestHandler(state, Context, time);
@@ -180,7 +173,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         // The seed derives the uptime from the boot time, which changes when the clock is set.
         _state.RefreshMachineInfo();
         _lastSentProfile = _state.Profile;
-        Context.ActorSelection(CurrentRegistryPath).Tell(_state.CreateHello(_settings.SelfAddress, GetNowMs()), Self);
+        var hello = _state.CreateHello(_settings.SelfAddress, GetNowMs());
+        hello.AnnouncedAddress = _state.Seeds.Current.GetAnnouncedAddress(_settings.SeedKey);
+        Context.ActorSelection(CurrentRegistryPath).Tell(hello, Self);
     }
 
     private void ScheduleHello(TimeSpan delay) => Timers.StartSingleTimer(TimerKind.Hello, TimerKind.Hello, delay);

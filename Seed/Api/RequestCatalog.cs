@@ -88,6 +88,12 @@ internal static class RequestCatalog
             RequestTarget.Local,
             r => r.DryRun ? null : new(r.Retire ? "node.retire" : "node.remove", string.Join(", ", r.Nodes))),
         Command<LabelNodes>(Administer, RequestTarget.Local, CommandDescriptions.Describe),
+        Command<RenameNode>(
+            Administer, RequestTarget.Local, r => r.DryRun ? null : new("node.rename", r.Node, $"to {r.Name}") { Node = r.Node }),
+        Command<AnnounceAddress>(
+            r => r.Address.Length > 0 ? Administer : ManageNodes,
+            RequestTarget.Local,
+            r => r.Address.Length > 0 ? new("seed.announce", r.Address) : null),
         Query<ListJoinTokens>(ManageNodes, RequestTarget.Local),
         Command<RevokeJoinToken>(ManageNodes, RequestTarget.Local, r => new("join-token.revoke", r.Id)),
         Query<ListCertificates>(ManageNodes, RequestTarget.Local),

@@ -32,7 +32,7 @@ internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings setti
     public CertificateList ListCertificates()
     {
         var now = time.GetUtcNow();
-        var items = store.Read().Certificates.Values.OrderBy(c => c.Name, StringComparer.Ordinal).ThenBy(c => c.Issued)
+        var items = store.Read().NamedCertificates.OrderBy(c => c.Name, StringComparer.Ordinal).ThenBy(c => c.Issued)
             .Select(c => new CertificateInfo
             {
                 Name = c.Name,

@@ -105,7 +105,7 @@ internal sealed partial class SeedTrustManager : IDisposable
 
     public CertificateCallerResolver Callers { get; }
 
-    public IEnumerable<CertificateEntry> Certificates => _registry.Certificates.Values;
+    public IEnumerable<CertificateEntry> Certificates => _registry.NamedCertificates;
 
     /// <summary>Gets or sets the resolver for denied requests. Config kinds are available only after the pipeline has started.</summary>
     public RequestDefinitionResolver ResolveDefinition { get; set; } = (definition, _) => definition;

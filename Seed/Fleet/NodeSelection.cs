@@ -4,8 +4,29 @@ namespace ClusterMonitor.Seed.Fleet;
 internal static class NodeSelection
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     public static Func<Task<IMessage>> CreateReader(ICanTell fleet) => () => fleet.Ask<IMessage>(new FleetPull(), Timeout);
+
+    /// <exception cref="UserError">The nodes are not available.</exception>
+    public static async Task<FleetState> ReadAsync(ICanTell fleet) => ToState(await CreateReader(fleet)().ConfigureAwait(false));
+
+    /// <summary>Returns the first state that satisfies the condition, or the last one if none does within 10 seconds.</summary>
+    public static async Task<FleetState> WaitAsync(ICanTell fleet, TimeProvider time, Func<FleetState, bool> condition)
+    {
+        var start = time.GetTimestamp();
+        while (true)
+        {
+            var state = await ReadAsync(fleet).ConfigureAwait(false);
+            if (condition(state) || time.GetElapsedTime(start) >= WaitTimeout)
+            {
+                return state;
+            }
+
+            await Task.Delay(PollInterval, time).ConfigureAwait(false);
+        }
+    }
 
     public static string[] SplitTerms(IEnumerable<string> selectors) =>
         [.. selectors.SelectMany(text => text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))];
@@ -21,9 +42,7 @@ internal static class NodeSelection
             throw new UserError("\"nodes\" must not be empty; enter names, patterns such as web-*, or labels such as role=db");
         }
 
-        var response = await getFleet().ConfigureAwait(false);
-        var frame = response as FleetFrame ?? throw new UserError($"cannot list the nodes: {(response as QueryRefused)?.Text}");
-        var rows = FleetState.From(frame).Rows.Where(isCandidate).ToList();
+        var rows = ToState(await getFleet().ConfigureAwait(false)).Rows.Where(isCandidate).ToList();
         if (terms is [var id] && rows.Find(row => row.Id == id) is { } node)
         {
             return [node];
@@ -36,4 +55,7 @@ internal static class NodeSelection
             ? [.. rows.Where(row => names.Contains(row.Name)).OrderBy(row => row.Name, NaturalOrder.Comparer)]
             : throw new UserError(problem);
     }
+
+    private static FleetState ToState(IMessage response) =>
+        FleetState.From(response as FleetFrame ?? throw new UserError($"cannot list the nodes: {(response as QueryRefused)?.Text}"));
 }

@@ -242,6 +242,7 @@ internal sealed class AlertEngine
         Evaluator.CheckRuleHealth(now);
         Evaluator.RemoveStaleInstances(now);
         _inhibitions.RemoveResolvedAlerts();
+        AlertRenamer.DetectMissedRenames(State, Evaluator);
         foreach (var alert in State.OpenAlerts.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
         {
             var isEvaluated = Evaluator.IsEvaluated(AlertsState.GetKey(alert), alert.Attributes.GetValueOrDefault("mountpoint"));
@@ -273,6 +274,7 @@ internal sealed class AlertEngine
     {
         Evaluator.Tick(now);
         ApplyResults(now);
+        _hasChanges |= AlertRenamer.Apply(State, Evaluator, Lifecycle, now);
         if (now.MonotonicMs >= _nextTextUpdateMs)
         {
             UpdateTexts(now);

@@ -260,6 +260,11 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _leader.Tick(canWrite: JournalError is null);
         });
         Receive<TimerKind>(timer => timer == TimerKind.Refresh, _ => RefreshLeader());
+        Receive<NodeStatusChanged>(change => change.Identity is not null, change =>
+        {
+            ApplyStoredChanges(); // A renamed node must not be evaluated before its overrides have moved.
+            _leader.Handle(change, Sender, canWrite: JournalError is null);
+        });
         ReceiveAny(message => _leader.Handle(message, Sender, canWrite: JournalError is null));
     }
 

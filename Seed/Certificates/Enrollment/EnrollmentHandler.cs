@@ -318,7 +318,9 @@ internal sealed class EnrollmentHandler(
         predecessor.NodeId == request.NodeId && (predecessor.Serial == request.PreviousSerial || predecessor.Revoked is not null);
 
     private static CertificateEntry? FindPredecessor(EnrollmentRegistry registry, EnrolmentRequest request) =>
-        request.Role == PeerRoles.Agent ? registry.FindPredecessor(request.Name) : null;
+        request.Role == PeerRoles.Agent
+            ? registry.FindPredecessor(registry.NodeNames.GetValueOrDefault(request.NodeId, request.Name))
+            : null;
 
     private static bool IsRoleAllowed(string tokenRole, string requestedRole) =>
         tokenRole == requestedRole || (tokenRole is PeerRoles.Operator or PeerRoles.Admin && requestedRole == PeerRoles.Dashboard);

@@ -20,6 +20,12 @@ internal sealed record EnrollmentRegistry(
 
     public IReadOnlyList<NameConflict> NameConflicts { get; init; } = [];
 
+    /// <summary>Gets the names of the renamed nodes by node ID. Their certificates keep the name with which they joined.</summary>
+    public IReadOnlyDictionary<string, string> NodeNames { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>Gets the certificates with the current names of their nodes.</summary>
+    public IEnumerable<CertificateEntry> NamedCertificates => Certificates.Values.Select(WithCurrentName);
+
     public bool HasJoinedPeers => Retired.Ranges.Count > 0 || Certificates.Values.Any(c => c.Token.Length > 0);
 
     /// <summary>Returns the pool of each ephemeral node, keyed by node ID.</summary>
@@ -66,6 +72,16 @@ internal sealed record EnrollmentRegistry(
             return Reject(entry, $"the name must be {NodeName.ExpectedFormat}; specify a different name with --name");
         }
 
+        // A renamed node gets its assigned name back, so the token must permit that name.
+        if (NodeNames.TryGetValue(nodeId, out var assignedName))
+        {
+            name = assignedName;
+            if (FindPredecessor(name) is { } other && other.NodeId != nodeId)
+            {
+                return Reject(entry, $"this node was renamed to {name}, which another node has used since; specify a name with --name");
+            }
+        }
+
         if (!NamePattern.MatchesHost(entry.Pattern, name))
         {
             return Reject(
@@ -94,7 +110,7 @@ internal sealed record EnrollmentRegistry(
     /// <summary>Returns a certificate that has the name or node ID and that the token cannot replace, or null if there is none.</summary>
     private CertificateEntry? FindConflict(TokenEntry token, string name, string nodeId, DateTimeOffset now)
     {
-        var holders = Certificates.Values.Where(c => c.Role == token.Role && c.Revoked is null && token.Role switch
+        var holders = NamedCertificates.Where(c => c.Role == token.Role && c.Revoked is null && token.Role switch
         {
             PeerRoles.Agent => c.NodeId.Length > 0 && (c.HasName(name) || c.NodeId == nodeId),
             PeerRoles.Seed => c.HasName(name),
@@ -120,11 +136,11 @@ internal sealed record EnrollmentRegistry(
     /// <summary>Returns the certificate of the node that a host joining with this name replaces, or null if the node is new.</summary>
     public CertificateEntry? FindPredecessor(string name)
     {
-        var latest = Certificates.Values
+        var latest = NamedCertificates
             .Where(c => c.Role == PeerRoles.Agent && c.NodeId.Length > 0 && c.HasName(name))
             .MaxBy(c => (c.Revoked is null, c.Issued));
         var isRenamed = latest is not null
-            && Certificates.Values.Any(c => c.NodeId == latest.NodeId && c.Revoked is null && !c.HasName(name));
+            && NamedCertificates.Any(c => c.NodeId == latest.NodeId && c.Revoked is null && !c.HasName(name));
         return isRenamed ? null : latest;
     }
 
@@ -142,9 +158,9 @@ internal sealed record EnrollmentRegistry(
         string serialOrName, DateTimeOffset now)
     {
         var updated = Merge(Certificates.Values
-            .Where(c => c.Revoked is null && (c.Serial == serialOrName || c.HasName(serialOrName)))
+            .Where(c => c.Revoked is null && (c.Serial == serialOrName || WithCurrentName(c).HasName(serialOrName)))
             .Select(c => c with { Revoked = now, RevokedByName = c.HasName(serialOrName) }));
-        return (updated, updated.Certificates.Values.Where(c => c.Revoked != Certificates[c.Serial].Revoked).ToList());
+        return (updated, updated.NamedCertificates.Where(c => c.Revoked != Certificates[c.Serial].Revoked).ToList());
     }
 
     /// <summary>
@@ -248,7 +264,11 @@ internal sealed record EnrollmentRegistry(
     {
         Retired = Retired.RemoveExpired(now - retention),
         NameConflicts = GetActiveNameConflicts(),
+        NodeNames = NodeNames,
     };
+
+    private CertificateEntry WithCurrentName(CertificateEntry certificate) =>
+        NodeNames.TryGetValue(certificate.NodeId, out var name) ? certificate with { Name = name } : certificate;
 }
 
 /// <param name="SecretHash">The hex-encoded SHA-256 hash of the token secret.</param>

@@ -60,7 +60,8 @@ internal sealed record EnrollmentDocument(
     IReadOnlyList<TokenEntry> Tokens,
     IReadOnlyList<CertificateEntry> Certificates,
     IReadOnlyList<SerialRange>? Retired = null,
-    IReadOnlyList<NameConflict>? NameConflicts = null) : IVersionedDocument
+    IReadOnlyList<NameConflict>? NameConflicts = null,
+    IReadOnlyDictionary<string, string>? NodeNames = null) : IVersionedDocument
 {
     [JsonIgnore]
     public EnrollmentRegistry Registry => field ??= new EnrollmentRegistry(
@@ -69,10 +70,16 @@ internal sealed record EnrollmentDocument(
     {
         Retired = SerialRangeSet.Empty.Union(Retired ?? []),
         NameConflicts = NameConflicts ?? [],
+        NodeNames = NodeNames ?? EnrollmentRegistry.Empty.NodeNames,
     };
 
-    public static EnrollmentDocument FromRegistry(EnrollmentRegistry registry) =>
-        new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values], registry.Retired.Ranges, registry.NameConflicts);
+    public static EnrollmentDocument FromRegistry(EnrollmentRegistry registry) => new(
+        1,
+        [.. registry.Tokens.Values],
+        [.. registry.Certificates.Values],
+        registry.Retired.Ranges,
+        registry.NameConflicts,
+        registry.NodeNames);
 }
 
 [JsonSourceGenerationOptions(

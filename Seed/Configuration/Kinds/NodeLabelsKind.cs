@@ -43,7 +43,8 @@ internal sealed class NodeLabelsKind : IConfigKind
     public AssignedLabels GetLabels(ConfigSnapshot snapshot, SeedProblemRegistry problems)
     {
         var entries = snapshot.GetAll(Kind);
-        if (_cache is { } cache && ReferenceEquals(cache.Entries, entries))
+        var names = AssignedNames.From(snapshot);
+        if (_cache is { } cache && ReferenceEquals(cache.Entries, entries) && cache.Labels.Names == names)
         {
             return cache.Labels;
         }
@@ -52,7 +53,7 @@ internal sealed class NodeLabelsKind : IConfigKind
         var parsed = new ParsedEntryCache<ImmutableSortedDictionary<string, string>>(Kind, Read)
             .GetAll(snapshot, GetFileEntries(snapshot), errors);
         problems.SetAndLog(SeedProblemKind.General, Kind, string.Join("; ", errors));
-        var labels = new AssignedLabels(parsed.ToDictionary(StringComparer.Ordinal));
+        var labels = new AssignedLabels(parsed.ToDictionary(StringComparer.Ordinal)) { Names = names };
         _cache = new Cache(entries, labels);
         return labels;
     }

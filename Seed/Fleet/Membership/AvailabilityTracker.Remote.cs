@@ -30,14 +30,14 @@ internal sealed partial class AvailabilityTracker
 
         foreach (var node in report.Nodes.Where(n => n.Hello is { NodeId.Length: > 0 }))
         {
-            var hello = node.Hello;
+            var hello = WithAssignedName(node.Hello);
             observations[hello.NodeId] = (node.Sight, hello.Incarnation);
             if (node.Sight == NodeSight.Alive && state.Find(hello.NodeId) is null
                 && AdmissionPolicy.Evaluate(hello, null, CreateRegistration(state.FindByName(hello.Name), null, now)) is null)
             {
                 RegisterNode(hello, null, null, now, effects);
             }
-            else if (node.Sight != NodeSight.Alive && HasJoinedWhileOffline(node))
+            else if (node.Sight != NodeSight.Alive && HasJoinedWhileOffline(node, hello.Name))
             {
                 // The node must not disappear in a failover, which would resolve its alerts.
                 RaiseEvent(CreateRegisteredEvent(hello, node.Pool, now), effects);
@@ -131,11 +131,11 @@ internal sealed partial class AvailabilityTracker
     }
 
     /// <summary>Any other unknown node may have been retired by this seed while the peer was offline.</summary>
-    private bool HasJoinedWhileOffline(NodeSeen node) =>
+    private bool HasJoinedWhileOffline(NodeSeen node, string name) =>
         node.FirstSeenMs > _offlinePeriod.FromMs && node.FirstSeenMs <= _offlinePeriod.ToMs
         && !DeviceNode.IsDeviceId(node.Hello.NodeId)
         && state.Find(node.Hello.NodeId) is null
-        && state.FindByName(node.Hello.Name) is null
+        && state.FindByName(name) is null
         && !state.RemovedNodes.Any(removal => removal.NodeId == node.Hello.NodeId);
 
     private void UpdateFromPeers(string nodeId, ulong incarnation, ClockReading now, MembershipEffects effects)

@@ -27,7 +27,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private readonly MemberTable _members = new();
     private readonly RecentDepartures _departures = new();
     private readonly RecentRejections _rejections = new();
-    private AssignedLabels? _assignedLabels;
     private ClockReading _lastActivity;
     private readonly ReconnectGrace _grace = new();
 
@@ -85,6 +84,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     public MembershipEffects HandleHello(NodeHello hello, Address address, ClockReading now, out HelloRefused? rejection)
     {
         var effects = BeginUpdate(now);
+        hello = WithAssignedName(hello);
         var existing = state.Find(hello.NodeId);
         var nameOwner = CreateRegistration(state.FindByName(hello.Name), address, now);
         rejection = AdmissionPolicy.Evaluate(hello, CreateRegistration(existing, address, now), nameOwner)
@@ -246,23 +246,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                 && due.ShouldApply(node.History.MaintenanceWindows.LastOrDefault()))
             {
                 ApplyMaintenance(node, due.CreateEvent(node.Hello.NodeId, now.WallMs), now, effects);
-            }
-        }
-
-        return effects;
-    }
-
-    /// <summary>Applies the assigned labels. Nodes whose labels changed are re-registered to record the change in their history.</summary>
-    public MembershipEffects SetAssignedLabels(AssignedLabels labels, ClockReading now)
-    {
-        var effects = new MembershipEffects();
-        if (labels != _assignedLabels)
-        {
-            _assignedLabels = labels;
-            foreach (var node in state.Nodes.Values.Where(n => !n.AssignedLabels.SequenceEqual(labels.Get(n.Hello.Name))).ToList())
-            {
-                RaiseEvent(CreateRegisteredEvent(node.Hello, node.Pool, now), effects);
-                effects.MarkIdentityChanged(node.Hello.NodeId);
             }
         }
 
@@ -443,7 +426,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         Hello = hello,
         TimeMs = now.WallMs,
-        AssignedLabels = { (_assignedLabels ?? AssignedLabels.Empty).Get(hello.Name) },
+        AssignedLabels = { Assigned.Get(hello.Name) },
         Pool = pool,
     };
 

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 /// <param name="GetTiming">Returns the timeouts for state transitions, which can change at run time.</param>
 internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation, Func<FailureDetectionTimeouts> GetTiming)
 {
-    /// <summary>Returns the labels assigned on the seed. Must return the same instance until the labels change.</summary>
+    /// <summary>Returns the names and labels assigned on the seed. Must return the same instance until they change.</summary>
     public required Func<AssignedLabels> GetAssignedLabels { get; init; }
 
     /// <summary>The interval between checks for overdue nodes. Five times longer if all are healthy or the seed is behind.</summary>
@@ -167,7 +167,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         ApplyEffects(effects);
         foreach (var id in effects.IdentityChangedNodeIds)
         {
-            _dependencies.Nodes.Tell(new AssignedLabelsChanged(id, State.Find(id)!.AssignedLabels), Self);
+            var node = State.Find(id)!;
+            _dependencies.Nodes.Tell(new AssignedIdentityChanged(id, node.Hello.Name, node.AssignedLabels), Self);
         }
     }
 
@@ -301,8 +302,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
         // Do not wait for the commit. The agent repeats the handshake after a crash, and the node's events are written after this event.
         ApplyEffects(effects, announceNodes: true);
+        var hello = _tracker.WithAssignedName(request.Hello);
         Sender.Tell(rejection is null
-            ? new AgentAdmitted(request.Hello, request.Agent) { AssignedLabels = State.Find(request.Hello.NodeId)!.AssignedLabels }
+            ? new AgentAdmitted(hello, request.Agent) { AssignedLabels = State.Find(hello.NodeId)!.AssignedLabels }
             : new AgentRejected(rejection, request.Agent));
     }
 

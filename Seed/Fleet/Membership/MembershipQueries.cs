@@ -49,8 +49,13 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         var nodes = query.Node.Length > 0 ? [tracker.State.Find(query.Node)!] : tracker.State.Nodes.Values.ToList();
         nodes.RemoveAll(n => !scope.ContainsNode(n.Hello.NodeId));
         var response = new EventsAnswer();
-        response.Transitions.Add(Membership.AvailabilityHistory.Find(query, nodes.Select(n => n.History)));
+        response.Transitions.Add(Membership.AvailabilityHistory.Find(query, nodes.Select(n => n.History)).Select(WithCurrentName));
         response.AddCorrections(query, nodes.SelectMany(n => CorrectionEvents.Find(query, n.History.Transitions)));
+        foreach (var correction in response.Corrections)
+        {
+            correction.Name = GetCurrentName(correction.Correction.NodeId) ?? correction.Name;
+        }
+
         response.Maintenance.Add(nodes
             .SelectMany(n => n.History.MaintenanceWindows)
             .Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs)
@@ -111,4 +116,11 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         Text = $"node \"{node}\" not found",
         Hint = "run `clustermonitor node list` to list nodes",
     };
+
+    /// <summary>Clients group events by name, and would treat a renamed node as two nodes.</summary>
+    private StateChanged WithCurrentName(StateChanged change) =>
+        GetCurrentName(change.NodeId) is { } name && name != change.Name ? new StateChanged(change) { Name = name } : change;
+
+    private string? GetCurrentName(string nodeId) =>
+        tracker.State.Find(nodeId) is { IsDevice: false, IsReplaced: false } node ? node.Hello.Name : null;
 }

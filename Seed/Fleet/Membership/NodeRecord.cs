@@ -237,6 +237,8 @@ internal sealed class NodeRecord
             PollsDevices = Hello.PollsDevices,
             CheckKinds = { Hello.CheckKinds },
             CheckTaskVersion = Hello.CheckTaskVersion,
+            SeedAddressSource = Hello.SeedAddressSource,
+            AnnouncedAddress = Hello.AnnouncedAddress,
             IsDevice = IsDevice,
         };
         identity.Labels.Add(Hello.Labels);

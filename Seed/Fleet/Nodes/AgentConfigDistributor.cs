@@ -4,6 +4,11 @@ namespace ClusterMonitor.Seed.Fleet.Nodes;
 /// <param name="nodes">A live view of the registered nodes, keyed by ID.</param>
 internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeRegistryEntry> nodes, IActorRef registry)
 {
+    /// <summary>Each agent confirms an announced address with a handshake, so a large fleet is told in steps.</summary>
+    private const int AnnouncementsPerCall = 100;
+
+    private Queue<NodeRegistryEntry> _pendingAnnouncements = [];
+    private string _announcedAddress = "";
     private ProcessWatchListChanged _processWatches = new((_, _) => new WatchProcesses());
     private SeedsKnown? _seedList;
     private CheckAssignmentsChanged? _checkAssignments;
@@ -17,8 +22,24 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
 
     public void Apply(SeedsKnown message)
     {
-        _seedList = message;
+        _seedList = new SeedsKnown(message) { AnnouncedAddress = _announcedAddress };
         foreach (var node in nodes.Values)
+        {
+            SendSeedList(node);
+        }
+    }
+
+    /// <summary>Sends the seed's address to the next agents that have not been told. Must be called every second.</summary>
+    public void Announce(string address)
+    {
+        if (address != _announcedAddress)
+        {
+            _announcedAddress = address;
+            _seedList = new SeedsKnown(_seedList ?? new SeedsKnown()) { AnnouncedAddress = address };
+            _pendingAnnouncements = new Queue<NodeRegistryEntry>(nodes.Values.Where(node => node.Admission is not null));
+        }
+
+        for (var i = 0; i < AnnouncementsPerCall && _pendingAnnouncements.TryDequeue(out var node); i++)
         {
             SendSeedList(node);
         }
@@ -78,7 +99,7 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
         }
     }
 
-    /// <summary>Sends the seed list so that the agent can report to every seed. Does nothing in single-seed deployments.</summary>
+    /// <summary>Sends the other seeds and the announced address. Does nothing if there is neither.</summary>
     private void SendSeedList(NodeRegistryEntry node)
     {
         if (_seedList is { } message)

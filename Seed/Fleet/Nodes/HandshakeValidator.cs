@@ -5,8 +5,9 @@ namespace ClusterMonitor.Seed.Fleet.Nodes;
 /// <summary>Validates agent handshake messages before any of their fields are used.</summary>
 internal static partial class HandshakeValidator
 {
+    public const int MaxStringLength = 256;
+
     private const int MaxNameLength = 128;
-    private const int MaxStringLength = 256;
     private const int MaxCollectors = 256;
     private const int MaxInterruptions = 64;
     private const int MaxSchemaBytes = 24 << 20;
@@ -43,7 +44,7 @@ internal static partial class HandshakeValidator
         }
 
         if (hello.OldestUnackedSequence < 0 || hello.FailedCollectors.Count > MaxCollectors || hello.Interruptions.Count > MaxInterruptions
-            || new[] { hello.AgentVersion, hello.Os, hello.Kernel, hello.Address }
+            || new[] { hello.AgentVersion, hello.Os, hello.Kernel, hello.Address, hello.AnnouncedAddress }
                 .Concat(hello.FailedCollectors)
                 .Any(t => t.Length > MaxStringLength))
         {

@@ -56,7 +56,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
     {
         if (_settings.GetScrapeTargets is not null)
         {
-            RefreshScrapeTargets();
+            Refresh();
             Timers.StartPeriodicTimer(nameof(RefreshTick), new RefreshTick(), TimeSpan.FromSeconds(1));
         }
     }
@@ -96,19 +96,11 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             _agentConfig.SendAll(admission.Hello.NodeId, node);
             _scrapeTargets.SendTo(admission);
         });
-        Receive<RefreshTick>(_ => RefreshScrapeTargets());
+        Receive<RefreshTick>(_ => Refresh());
         Receive<ScrapeTargetDistributor.SendNextBatch>(_ => _scrapeTargets.SendBatch());
         Receive<SeedsKnown>(_agentConfig.Apply);
         Receive<ProcessWatchListChanged>(_agentConfig.Apply);
-        Receive<AssignedLabelsChanged>(change =>
-        {
-            if (_nodes.TryGetValue(change.NodeId, out var node) && node.Admission is { } admission)
-            {
-                node.Admission = admission with { AssignedLabels = change.Labels };
-                _scrapeTargets.SendTo(node.Admission);
-                _agentConfig.SendProcessWatches(node);
-            }
-        });
+        Receive<AssignedIdentityChanged>(HandleIdentityChanged);
         Receive<CheckAssignmentsChanged>(_agentConfig.Apply);
         Receive<BackfillStored>(backfill => _dependencies.Membership.Tell(backfill, Self));
         Receive<AgentHandshakeCompleted>(completed => _handshakes.Complete(completed.Agent));
@@ -124,6 +116,23 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
                 GetOrAddNode(hello);
             }
         });
+    }
+
+    private void HandleIdentityChanged(AssignedIdentityChanged change)
+    {
+        if (!_nodes.TryGetValue(change.NodeId, out var node))
+        {
+            return;
+        }
+
+        SetName(node, change.Name);
+        if (node.Admission is { } admission)
+        {
+            var hello = new NodeHello(admission.Hello) { Name = change.Name };
+            node.Admission = admission with { Hello = hello, AssignedLabels = change.Labels };
+            _scrapeTargets.SendTo(node.Admission);
+            _agentConfig.SendProcessWatches(node);
+        }
     }
 
     /// <summary>An agent joins once per address, so a repeated handshake does not take another slot.</summary>
@@ -290,6 +299,12 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         }
     }
 
+    private void Refresh()
+    {
+        RefreshScrapeTargets();
+        _agentConfig.Announce(_settings.GetAnnouncedAddress());
+    }
+
     private void RefreshScrapeTargets() => _scrapeTargets.Update(_settings.GetScrapeTargets?.Invoke(), _nodes.Keys);
 
     private NodeRegistryEntry GetOrAddNode(NodeHello hello)
@@ -303,13 +318,17 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             }
         }
 
-        if (node.Name != hello.Name)
-        {
-            node.Name = hello.Name;
-            node.Aggregate?.Tell(new SetNodeName(hello.Name), Self);
-        }
-
+        SetName(node, hello.Name);
         return node;
+    }
+
+    private void SetName(NodeRegistryEntry node, string name)
+    {
+        if (node.Name != name)
+        {
+            node.Name = name;
+            node.Aggregate?.Tell(new SetNodeName(name), Self);
+        }
     }
 
     private void StartAggregate(string nodeId, NodeRegistryEntry node)

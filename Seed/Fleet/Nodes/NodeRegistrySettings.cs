@@ -52,6 +52,9 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// </summary>
     public Func<ScrapeTargetSet?>? GetScrapeTargets { get; init; }
 
+    /// <summary>Returns the address that agents should use for this seed, or an empty string if none has been announced.</summary>
+    public Func<string> GetAnnouncedAddress { get; init; } = () => "";
+
     public LateSampleSignal LateSamples { get; init; } = new();
 
     /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>

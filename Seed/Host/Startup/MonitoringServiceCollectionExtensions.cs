@@ -163,6 +163,7 @@ internal static class MonitoringServiceCollectionExtensions
             IsSeedBehind = () => context.PeerActivity.Load.IsBehind,
             LateSamples = provider.GetRequiredService<LateSampleSignal>(),
             GetScrapeTargets = provider.WatchScrapeTargets(),
+            GetAnnouncedAddress = provider.GetRequiredService<Configuration.AnnouncedAddressEntry>().Read,
         })
         .AddActor(SeedPaths.Nodes, (provider, options, context) =>
         {

@@ -37,6 +37,13 @@ internal static class ActionEndpoints
             ("after", "The value of \"next\" from the previous response"));
         MapRollouts(routes);
         MapRetiredNodes(routes);
+        routes.Post<RenameNodeRequest, NodeRenamedDto>(
+            Permission.Administer, "/nodes/{name}/rename", "Rename a node", async (request, body) =>
+            {
+                var command = new RenameNode { Node = request.Name, Name = body.Name ?? "", Who = request.Caller.Name };
+                var done = await request.AskAsync<OperatorDone>(command).ConfigureAwait(false);
+                return new NodeRenamedDto(done.Text, done.Warnings);
+            });
         routes.PostCommand<LabelNodesRequest>(
             Permission.Administer, "/node-labels", "Set or remove labels on several nodes", (_, body, userName) => new LabelNodes
             {

@@ -17,6 +17,7 @@ internal static class AccessCommands
         EnrollmentCommands.AddTo(root);
         IncidentCommands.AddTo(root.GetOrAddGroup("incident"));
         StatusListCommands.AddTo(root);
+        AnnounceCommand.AddTo(root.GetOrAddGroup("seed"));
         AuditCommands.AddTo(root.GetOrAddGroup("audit"));
         ReportOptions.ConfigureCommand(root.GetOrAddGroup("report"));
     }

@@ -5,7 +5,7 @@ using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
 
-/// <summary>Implements <c>node add</c> and <c>node label</c>.</summary>
+/// <summary>Implements <c>node add</c>, <c>node rename</c> and <c>node label</c>.</summary>
 internal static class NodeCommands
 {
     private const string LabelsKind = "node-labels";
@@ -16,6 +16,7 @@ internal static class NodeCommands
             node.AddCommand("add", "Print the command that installs and enrolls the agent on a host"), _ => AkkaConfig.AgentRole);
 
         NodeRemovalCommands.AddTo(node);
+        ConfigureRename(node.AddCommand("rename", "Rename a node and keep its history, labels, alerts and silences"));
 
         var label = node.AddCommand("label", "Assign labels to nodes. These labels override those set on the agent");
         var nodeName = new Argument<string>("NAME") { Description = RolloutRunner.NodesDescription };
@@ -27,6 +28,33 @@ internal static class NodeCommands
         label.Add(nodeName, labels, unset);
         label.SetHandler(run => LabelAsync(
             run, run.Arguments.GetRequiredValue(nodeName), run.Arguments.GetValue(labels) ?? [], run.Arguments.GetValue(unset) ?? []));
+    }
+
+    private static void ConfigureRename(ProgramCommand command)
+    {
+        var oldName = new Argument<string>("OLD") { Description = "The current name" };
+        var newName = new Argument<string>("NEW") { Description = "The new name" };
+        newName.Validators.Add(OptionValidators.CreateValidator("NEW", OptionValidators.ValidateNodeName));
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only show the entries that select one of the names" };
+        command.Add(oldName, newName, dryRun);
+        command.SetHandler(async run =>
+        {
+            var request = new RenameNode
+            {
+                Node = run.Arguments.GetRequiredValue(oldName),
+                Name = run.Arguments.GetRequiredValue(newName),
+                DryRun = run.Arguments.GetValue(dryRun),
+                Who = GetUserName(run),
+            };
+            var done = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
+            await run.PrintAsync(done.Text).ConfigureAwait(false);
+            foreach (var warning in done.Warnings)
+            {
+                run.Context.WriteError($"warning: {warning}");
+            }
+
+            return ExitCodes.Success;
+        });
     }
 
     private static async Task<int> LabelAsync(CommandInvocation run, string name, string[] assignments, string[] unset)

@@ -42,7 +42,7 @@ internal sealed class NodeView : IView
             new KeyboardShortcut(Key.Enter, "board", 2, OpenBoard) { IsVisible = static state => FindBoard(state) is not null }
         },
         { "mute the node: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
-        { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(6) },
+        { "edit the node's labels or rename it", Settings.NodeKeys.Labels.WithPosition(6), Settings.NodeKeys.Rename },
         { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(5), Settings.NodeKeys.Retire.WithPosition(5) },
         { "search the node's logs", Logs.LogsView.CreateKey(4) },
         {

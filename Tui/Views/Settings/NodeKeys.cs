@@ -27,6 +27,9 @@ internal static class NodeKeys
     }) with
     { RequiresAdmin = true };
 
+    public static readonly KeyboardShortcut Rename =
+        Create(Key.F2, "rename", static (state, node) => state.Form = new RenameNodeForm(node)) with { RequiresAdmin = true };
+
     public static readonly KeyboardShortcut Remove = Create('D', "remove", static (state, node) => state.Form = CreateRemoveForm(node)) with
     {
         IsVisible = static state => GetNode(state) is { IsReporting: false },
@@ -65,7 +68,7 @@ internal static class NodeKeys
     private static FleetRow? GetNode(AppState state) =>
         state.LiveFleet.Find(Navigator.GetTargetNodeId(state));
 
-    private static KeyboardShortcut Create(char key, string label, Action<AppState, FleetRow> run) => new(key, label, 0, state =>
+    private static KeyboardShortcut Create(Key key, string label, Action<AppState, FleetRow> run) => new(key, label, 0, state =>
     {
         if (GetNode(state) is { } node)
         {

@@ -11,6 +11,19 @@ public sealed class SeedRosterTests
     private static readonly HostPort C = new("10.0.0.3", 4053);
 
     [Fact]
+    public void An_announced_address_is_tried_first_and_a_wrong_one_does_not_displace_the_one_in_use()
+    {
+        var roster = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").WithAnnouncedAddress($"{A}", B, current: A);
+        Assert.Equal([B, A], roster.GetAddresses($"{A}"));
+        Assert.Same(roster, roster.WithAnnouncedAddress($"{A}", B, current: B));
+
+        roster = roster.WithAnnouncedAddress($"{A}", A2, current: B).WithAnnouncedAddress($"{A}", C, current: B);
+        var reloaded = SeedRoster.Create([A], SeedRoster.Parse(roster.ToLines()));
+        Assert.Equal([C, B, A], reloaded.GetAddresses($"{A}"));
+        Assert.Equal([A], reloaded.WithoutAnnouncedAddresses().GetAddresses($"{A}"));
+    }
+
+    [Fact]
     public void Persists_discovered_seeds_across_a_restart()
     {
         var roster = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("b", B)], []);

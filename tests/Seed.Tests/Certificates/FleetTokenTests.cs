@@ -44,6 +44,25 @@ public sealed class FleetTokenTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_fleet_token_cannot_take_over_a_renamed_node_through_its_old_name()
+    {
+        _time.Uptime = TimeSpan.FromHours(1);
+        using var original = await JoinAsync(_token, "web-1", "old");
+        SetState("old", AvailabilityDown);
+        await _seed.Store.UpdateAsync(r => (r with { NodeNames = new Dictionary<string, string> { ["old"] = "db-1" } }, true));
+
+        await AssertRejectedAsync("\"db-1\" does not match the pattern", JoinAsync(_token, "web-1", "old"));
+        using var namesake = await JoinAsync(_token, "web-1", "new");
+        Assert.Equal(("new", false), (GetNodeId(namesake), namesake.IsReplacement));
+
+        var revoked = await _seed.Store.UpdateAsync(registry => registry.RevokeCertificates("db-1", _time.GetUtcNow()));
+        Assert.Equal([("db-1", original.Certificate.SerialNumber)], revoked.Select(entry => (entry.Name, entry.Serial)));
+        await AssertRejectedAsync("\"db-1\" does not match the pattern", JoinAsync(await CreateTokenAsync("web-*"), "web-2", "old"));
+        using var rebuilt = await JoinAsync(await _seed.CreateTokenAsync(), "db-1", "rebuilt");
+        Assert.Equal("old", GetNodeId(rebuilt));
+    }
+
+    [Fact]
     public async Task A_fleet_token_cannot_take_over_a_node_outside_its_fleet()
     {
         _time.Uptime = TimeSpan.FromHours(1);

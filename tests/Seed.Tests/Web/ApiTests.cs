@@ -322,7 +322,7 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
         return await Http.SendAsync(request);
     }
 
-    [GeneratedRegex("^/api/v1/(node-labels|sessions|invitations|password-resets|me/password)")]
+    [GeneratedRegex("^/api/v1/(node-labels|nodes/[^/]+/rename|sessions|invitations|password-resets|me/password)")]
     private static partial Regex AccountRouteRegex();
 
     [GeneratedRegex(@"\?k=[\w-]+")]

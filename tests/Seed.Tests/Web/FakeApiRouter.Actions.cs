@@ -39,6 +39,7 @@ internal sealed partial class FakeApiRouter
             Total = 1,
             Nodes = { new RetiredNode { NodeId = "id-9", Name = "web-9", FirstSeenMs = 1_000, LastSeenMs = 2_000, RetiredMs = 3_000 } },
         });
+        ReplyTo<RenameNode>(new OperatorDone { Text = "Renamed web-1 to db-1", Warnings = { "users/ann selects web-1 but not db-1" } });
         ReplyTo<LabelNodes>(new OperatorDone { Text = "Updated the labels of 1 node: web-1" });
     }
 }

@@ -351,6 +351,24 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
+    public void Renaming_a_node_shows_an_error_in_the_form_and_then_the_affected_entries()
+    {
+        var node = _state.LiveFleet.Rows.First();
+        _state.OpenNode(node.Id);
+        Press(Key.F2);
+        var form = _state.Form!;
+        form.Fields[0].Text = "shop";
+        form.Actions[0].Run(_state);
+        Respond<RenameNode>(new QueryRefused { Text = "the name shop is in use" });
+        Assert.Equal((form, "the name shop is in use"), (_state.Form, form.Message.Text));
+
+        form.Actions[0].Run(_state);
+        var request = Respond<RenameNode>(new OperatorDone { Text = "Renamed", Warnings = { "users/ann selects a but not shop" } });
+        Assert.Equal((node.Id, "shop"), (request.Node, request.Name));
+        Assert.Contains("users/ann selects a but not shop", _state.Form!.Message.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Retiring_a_node_requires_confirmation()
     {
         _state.Nodes.Select(_state.LiveFleet.Rows.First(row => row.IsUnavailable).Id);

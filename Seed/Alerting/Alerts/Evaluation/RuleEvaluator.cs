@@ -38,6 +38,9 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
 
     public QueryNodeTable QueryNodes { get; } = new();
 
+    /// <summary>The previous name of each node whose name has changed, keyed by node ID. The consumer removes the entries.</summary>
+    public Dictionary<string, string> PreviousNames { get; } = new(StringComparer.Ordinal);
+
     public RuleHealth Health => field ??= new RuleHealth(failureLog);
 
     public PoolLossSeries Pools { get; } = new();
@@ -144,13 +147,17 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         QueryRules.SetRules(rules, now);
         foreach (var node in _nodes.Values)
         {
+            SetSubject(node, node.Subject with { Name = rules.NodeNames.ApplyPendingRename(node.Subject.Id, node.Subject.Name) });
             Compiler.Recompile(node, now);
             EvaluateStateRules(node, now); // Re-evaluate the state rules now, because node states are sent only when they change.
         }
     }
 
-    public void UpdateIdentity(string nodeId, NodeIdentity identity, ClockReading now) =>
-        UpdateSubject(new AlertSubject(nodeId, identity.Name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
+    public void UpdateIdentity(string nodeId, NodeIdentity identity, ClockReading now)
+    {
+        var name = Rules.NodeNames.ApplyPendingRename(nodeId, identity.Name);
+        UpdateSubject(new AlertSubject(nodeId, name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
+    }
 
     /// <summary>Applies a check status change. The return value is the same as for <see cref="UpdateStatus"/>.</summary>
     public bool UpdateCheckStatus(CheckStatusChanged change, ClockReading now)
@@ -416,10 +423,23 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         if (!node.HasIdentity || (subject.Name, subject.HostNodeId) != (previous.Name, previous.HostNodeId)
             || !subject.Labels.SequenceEqual(previous.Labels))
         {
-            node.Subject = subject;
+            SetSubject(node, subject);
             node.HasIdentity = true;
             Revision++;
             Compiler.Recompile(node, now);
+        }
+    }
+
+    private void SetSubject(NodeEvaluationState node, AlertSubject subject)
+    {
+        if (node.HasIdentity && node.Subject.Name != subject.Name)
+        {
+            PreviousNames.TryAdd(subject.Id, node.Subject.Name);
+        }
+
+        if (node.Subject != subject)
+        {
+            node.Subject = subject;
         }
     }
 

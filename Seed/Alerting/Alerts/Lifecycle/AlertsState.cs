@@ -243,6 +243,11 @@ internal sealed partial class AlertsState : IEventSourcedState
         alert = alert.Clone();
         alert.State = changed.State;
         alert.Flapping = changed.Flapping;
+        if (changed.Node.Length > 0)
+        {
+            AlertRenamer.SetNodeName(alert, changed.Node);
+        }
+
         if (changed.Text.Length > 0)
         {
             if (alert.FiredText.Length == 0)

@@ -40,6 +40,9 @@ internal sealed record RuleSet(
     /// <summary>The names of all rules, including the paused ones.</summary>
     public ImmutableHashSet<string> DeclaredRuleNames { get; init; } = [];
 
+    /// <summary>The node names that were stored when these rules were read. A rename moves the node's overrides to its new name.</summary>
+    public AssignedNames NodeNames { get; init; } = AssignedNames.Empty;
+
     public ReceiverSet Channels { get; init; } = ReceiverSet.Empty;
     public DeadMansSwitchConfig? Heartbeat { get; init; }
 

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Maintenance;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
@@ -8,7 +9,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 internal sealed class StoredRuleMerger(ChannelDependencies channels)
 {
     private static readonly string[] Kinds =
-        [RulesDocument.RulesKey, RulesDocument.ReceiversKey, RulesDocument.RoutesKey, RulesDocument.MaintenanceKey];
+        [RulesDocument.RulesKey, RulesDocument.ReceiversKey, RulesDocument.RoutesKey, RulesDocument.MaintenanceKey, AssignedNames.Kind];
 
     private readonly ParsedEntryCache<StoredRule> _rules = new(RulesDocument.RulesKey, StoredRuleReader.ReadRule);
     private readonly ParsedEntryCache<StoredRoute> _routes = new(RulesDocument.RoutesKey, StoredRuleReader.ReadRouteOrder);
@@ -51,6 +52,7 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
             DeclaredRuleNames = fileRules.DeclaredRuleNames.Union(overridden),
             Routes = [.. fileRules.Routes.Where(route => !route.IsDefault), .. routes],
             MaintenanceSchedules = [.. fileRules.MaintenanceSchedules.Concat(schedules).OrderBy(s => s.Name, StringComparer.Ordinal)],
+            NodeNames = AssignedNames.From(snapshot),
             Warnings = [.. warnings],
         });
     }

@@ -126,6 +126,34 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
             await RunAsync("node", "label", "web1", "role=web"));
     }
 
+    [Fact]
+    public async Task A_renamed_node_keeps_its_labels_overrides_silences_and_certificate()
+    {
+        await RunSuccessfullyAsync("node", "label", "web-1", "role=web");
+        await RunSuccessfullyAsync("rule", "edit", "filesystem-nearly-full", "above=95%", "--node", "web-1");
+        await RunSuccessfullyAsync("alert", "silence", "--node", "web-1", "--for", "1h");
+        await RunSuccessfullyAsync("config", "set", "rules", "load", "metric = system.cpu.load_average.1m, above = 999, nodes = web-1");
+        const string Warning = "clustermonitor: warning: rules/load selects web-1 but not shop\n";
+
+        Assert.Equal((0, "Would rename web-1 to shop\n", Warning), await RunAsync("node", "rename", "web-1", "shop", "--dry-run"));
+        Assert.Equal((0, "Renamed web-1 to shop\n", Warning), await RunAsync("node", "rename", "web-1", "shop"));
+
+        var node = JsonNode.Parse(await RunSuccessfullyAsync("node", "list", "--json"))!;
+        Assert.Equal(("shop", "up", "web"), ((string?)node["name"], (string?)node["state"], (string?)node["labels"]!["role"]));
+        Assert.Matches("(?s)overrides.*shop.*95%", await RunSuccessfullyAsync("config", "export", "rules"));
+        Assert.Matches("shop +agent +valid", await RunSuccessfullyAsync("cert", "list"));
+        Assert.Matches("node.rename +web-1", await RunSuccessfullyAsync("audit", "list"));
+        await NodeRegistryHarness.WaitUntilAsync(
+            async () => (await RunSuccessfullyAsync("alert", "list")).Contains("shop", StringComparison.Ordinal));
+
+        await _stopAgent();
+        await NodeRegistryHarness.WaitUntilAsync(async () => await GetStateAsync() == "left");
+        Assert.Equal("Renamed shop to Shop\n", await RunSuccessfullyAsync("node", "rename", "shop", "Shop"));
+        Assert.Contains("\"role\":\"web\"", await RunSuccessfullyAsync("node", "list", "--json"), StringComparison.Ordinal);
+        Assert.Contains("is in use", (await RunAsync("node", "rename", "Shop", "SEED-1")).Error, StringComparison.Ordinal);
+        Assert.Contains("not found", (await RunAsync("node", "rename", "web-1", "web-2")).Error, StringComparison.Ordinal);
+    }
+
     private async Task<string?> GetStateAsync() =>
         await RunSuccessfullyAsync("node", "list", "--json") is { Length: > 0 } json ? (string?)JsonNode.Parse(json)!["state"] : null;
 }

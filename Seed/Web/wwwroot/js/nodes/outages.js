@@ -114,7 +114,7 @@ export function initOutageBars(fleet) {
     const pinnedTime = getPinnedTime();
     const end = Math.floor(Math.min(now(), (pinnedTime ?? Infinity) + LOOKAHEAD_MS) / BAR_MS + 1) * BAR_MS;
     const since = end - BAR_COUNT * BAR_MS;
-    const key = `${end} ${fleet.name.length}`;
+    const key = `${end} ${fleet.name.join()}`;
     const range = { since: new Date(since).toISOString(), until: new Date(Math.min(end, now())).toISOString() };
     if (key !== loaded.key || fleet.since.some(time => time > loaded.time - EVENT_DELAY_MS)) {
       loaded = { key, time: now(), events: await get('events', range, signal) };

@@ -119,6 +119,7 @@ function createView(initialNode) {
       location.assign(getPageUrl('logs', { nodes: name, ...range }, null));
     },
     labels: async () => await (await import('../nodes/manage.js')).openLabelsDialog(name) && loadLatest(),
+    rename: async () => (await import('../nodes/rename.js')).openRenameDialog(name),
     maintenance: async () => await (await import('../alerts/maintenance.js'))
       .openMaintenanceDialog(name, !find('#maintenance').hidden) && loadLatest(),
     async endMaintenance() {
@@ -148,6 +149,10 @@ function createView(initialNode) {
       find('#node-menu').hidePopover();
       commands[button.dataset.command ?? '']().catch(showErrorToast);
     });
+  }
+  if (getParam('renamed')) {
+    setParams({ renamed: null });
+    import('../nodes/rename.js').then(module => module.showRenameResult(), showErrorToast);
   }
   setTitle(name);
   changesButton.hidden = !hasHostMetrics() && !isDevice(node);

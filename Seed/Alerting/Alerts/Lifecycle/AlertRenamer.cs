@@ -1,0 +1,91 @@
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+
+/// <summary>Moves the open alerts and silences of renamed nodes to their new names.</summary>
+internal static class AlertRenamer
+{
+    private const string NodeLabel = "node";
+
+    /// <summary>Finds the renames that happened while no seed evaluated alerts. Only an open alert records the previous name.</summary>
+    public static void DetectMissedRenames(AlertsState state, RuleEvaluator evaluator)
+    {
+        foreach (var alert in state.OpenAlerts.Values.Where(alert => alert.NodeId != AlertKey.SeedNode))
+        {
+            if (evaluator.GetNodeName(alert.NodeId) is { } name && name != alert.Node)
+            {
+                evaluator.PreviousNames.TryAdd(alert.NodeId, alert.Node);
+            }
+        }
+    }
+
+    /// <returns>True if any node has been renamed since the last call.</returns>
+    public static bool Apply(AlertsState state, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
+    {
+        if (evaluator.PreviousNames.Count == 0)
+        {
+            return false;
+        }
+
+        var namesById = new Dictionary<string, string>(StringComparer.Ordinal);
+        var namesByPrevious = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (nodeId, previous) in evaluator.PreviousNames)
+        {
+            // A replaced node gets a suffix that is not valid in a name. Its silences apply to the node that has taken its name.
+            if (evaluator.GetNodeName(nodeId) is { } name && NodeName.IsValid(name))
+            {
+                namesById[nodeId] = name;
+                namesByPrevious[previous] = name;
+            }
+        }
+
+        evaluator.PreviousNames.Clear();
+        foreach (var alert in state.OpenAlerts.Values.ToList())
+        {
+            if (namesById.TryGetValue(alert.NodeId, out var name) && name != alert.Node)
+            {
+                var change = new AlertChanged
+                {
+                    Id = alert.Id,
+                    TimeMs = now.WallMs,
+                    State = alert.State,
+                    Flapping = alert.Flapping,
+                    Node = name,
+                };
+                lifecycle.Emit(change, now);
+            }
+        }
+
+        foreach (var silence in state.Silences.Values.Select(silence => silence.Info).ToList())
+        {
+            if (WithNewNames(silence, namesByPrevious) is var renamed && !renamed.Equals(silence))
+            {
+                lifecycle.Emit(new SilenceChanged { Silence = renamed }, now);
+            }
+        }
+
+        return namesById.Count > 0;
+    }
+
+    /// <summary>Also changes the alert's texts, because they are not rendered again while its node reports no data.</summary>
+    public static void SetNodeName(AlertInfo alert, string name)
+    {
+        var previous = new Regex($@"(?<![\w.-]){Regex.Escape(alert.Node)}(?![\w-]|\.\w)", RegexOptions.CultureInvariant);
+        alert.Node = name;
+        alert.Text = previous.Replace(alert.Text, name, count: 1);
+        alert.FiredText = previous.Replace(alert.FiredText, name, count: 1);
+        alert.TextParts?.Summary = previous.Replace(alert.TextParts.Summary, name, count: 1);
+    }
+
+    private static SilenceInfo WithNewNames(SilenceInfo silence, Dictionary<string, string> namesByPrevious)
+    {
+        var renamed = new SilenceInfo(silence) { Node = namesByPrevious.GetValueOrDefault(silence.Node, silence.Node) };
+        if (silence.Labels.TryGetValue(NodeLabel, out var node))
+        {
+            renamed.Labels[NodeLabel] = namesByPrevious.GetValueOrDefault(node, node);
+        }
+
+        return renamed;
+    }
+}

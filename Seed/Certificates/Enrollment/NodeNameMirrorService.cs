@@ -1,0 +1,57 @@
+using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Fleet;
+using Microsoft.Extensions.Hosting;
+
+namespace ClusterMonitor.Seed.Certificates.Enrollment;
+
+/// <summary>
+/// Copies the assigned node names to the enrollment registry, which commands use without a running seed or access to its database.
+/// </summary>
+internal sealed class NodeNameMirrorService(ConfigStore config, EnrollmentStore store, SeedProblemRegistry problems, TimeProvider time)
+    : BackgroundService
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private volatile AssignedNames? _applied;
+
+    /// <summary>Copies a pending change. A failure is reported as a seed warning, and the next poll tries again.</summary>
+    public async Task ApplyAsync()
+    {
+        if (!config.IsSynchronized || AssignedNames.From(config.Current) == _applied)
+        {
+            return;
+        }
+
+        var error = "";
+        try
+        {
+            var registry = store.Read();
+            var (updated, names) = CopyNames(registry);
+            _applied = ReferenceEquals(updated, registry) ? names : await store.UpdateAsync(CopyNames).ConfigureAwait(false);
+        }
+        catch (UserError e)
+        {
+            error = $"failed to record the names of renamed nodes: {e.Message}";
+        }
+
+        problems.SetAndLog(SeedProblemKind.General, AssignedNames.Kind, error);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = PollTimer.Create(PollInterval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        {
+            await ApplyAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads the names again under the registry's lock, so that a concurrent call cannot write older names.</summary>
+    private (EnrollmentRegistry, AssignedNames) CopyNames(EnrollmentRegistry registry)
+    {
+        var assigned = AssignedNames.From(config.Current);
+        var names = assigned.ByNodeId.ToDictionary(node => node.Key, node => node.Value.Name);
+        var isCurrent = names.Count == registry.NodeNames.Count && !names.Except(registry.NodeNames).Any();
+        return (isCurrent ? registry : registry with { NodeNames = names }, assigned);
+    }
+}

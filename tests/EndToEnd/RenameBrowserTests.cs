@@ -1,0 +1,30 @@
+namespace ClusterMonitor.EndToEnd;
+
+public sealed class RenameBrowserTests : WebUiTestBase
+{
+    [FactRequires("chromium")]
+    public async Task An_admin_renames_a_node_and_is_shown_what_selects_the_old_name()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        Fleet.StartAgent("web-1");
+        await Fleet.WaitForStateAsync("web-1", "up");
+        await Fleet.RunSeedCommandAsync(
+            "--unified-cli", "maintenance", "schedule", "web-*", "--every", "sunday", "--at", "02:00", "--for", "1h");
+        await SignInAsync("admin");
+        await NavigateAsync("node?name=web-1");
+        await WaitForExpressionAsync("document.title.includes('web-1')");
+
+        await ClickAsync("[popovertarget=node-menu]");
+        await ClickAsync("[data-command=rename]");
+        await FillAsync(("name", "seed"));
+        await ClickAsync("dialog .primary");
+        await WaitForTextAsync("dialog .error", "is in use");
+        await AssertAccessibleAsync();
+
+        await FillAsync(("name", "shop"));
+        await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
+        await WaitForTextAsync("dialog li", "selects web-1 but not shop");
+        Assert.EndsWith("node?name=shop", Page.Url, StringComparison.Ordinal);
+        await AssertNoOverflowAsync(360);
+    }
+}
