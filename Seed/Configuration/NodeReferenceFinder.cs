@@ -79,7 +79,7 @@ internal sealed partial class NodeReferenceFinder(FleetRow before, FleetRow afte
             (_, HoconArray { Items: [HoconObject, ..] } list) => list.Items.SelectMany(item => GetSelectors(kind, path, item, isInFile)),
             (["groups", _, _] or ["groups", _, _, "nodes"], HoconScalar filter) when kind == SharedKinds.StatusPages =>
                 [NodeFilter.Parse(filter.Text).Matches],
-            (["from"], _) when kind == ChecksFile.Kind => [CreateSelector(GetTexts(value))],
+            (["from" or "runs-on"], _) when kind == ChecksFile.Kind => [CreateSelector(GetTexts(value))],
             ([.., "nodes" or "node"] or [.., "nodes", "name"] or [.., "node", "default" or "values"], _) =>
                 [CreateSelector(GetTexts(value))],
             ([.., "query" or "from"], HoconScalar query) => GetQuerySelectors(query.Text),

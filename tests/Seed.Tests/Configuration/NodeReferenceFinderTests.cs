@@ -14,6 +14,7 @@ public sealed class NodeReferenceFinderTests
     [InlineData("rules", "query = \"up{node='web-1'} < 1\"")]
     [InlineData("routes", "match.node = web-1")]
     [InlineData("checks", "from = [web-1]")]
+    [InlineData("checks", "runs-on = web-1")]
     [InlineData("users", "nodes = [\"web-*\"]")]
     [InlineData("boards", "panels = [{ queries = [{ query = \"up{instance=~'web-.+'}\" }] }]")]
     [InlineData("boards", "variables.node.default = web-1")]
