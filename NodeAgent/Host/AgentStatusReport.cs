@@ -45,12 +45,26 @@ internal sealed record AgentStatusReport(string Name, string State)
         try
         {
             var directory = data.GetAgentDirectory(state.Profile.Name);
-            return StatusSocket.Listen(directory, state.Profile.NodeId, () => Encoding.UTF8.GetBytes(Create(state, time).ToJson()), time);
+            return StatusSocket.Listen(directory, state.Profile.NodeId, GetStatus, time);
         }
         catch (SocketException e)
         {
             logWarning($"Failed to listen for `clustermonitor agent status`: {e.Message}");
             return null;
+        }
+
+        byte[] GetStatus()
+        {
+            try
+            {
+                return Encoding.UTF8.GetBytes(Create(state, time).ToJson());
+            }
+            catch (Exception e)
+            {
+                // The command only sees that the connection is closed.
+                logWarning($"Failed to answer `clustermonitor agent status`: {e}");
+                throw;
+            }
         }
     }
 
