@@ -51,6 +51,8 @@ drops_old_address() {
     ip -n "$id-seed" address add "$new_address/24" dev host0
     on seed systemctl start clustermonitor-seed
     until_true 120 are_up shop-1 web-2
+    prints '"to":"up"' cli event list --json
+    not grep -E '"to":"(unreachable|down)"' "$work/output"
     uses_new_address web-1
     uses_new_address web-2
     prints "$new_address" cli node add --install

@@ -126,6 +126,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private bool HasPeerSeeds => _session.HasPeerSeeds ?? _settings.HasPeerSeeds;
 
+    private bool MayHaveMoved =>
+        _state.Seeds.Current.GetAnnouncedAddress(_settings.SeedKey) is { Length: > 0 } address && address != SeedLocation;
+
     private string CurrentRegistryPath => _settings.RegistryPaths[_registryIndex % _settings.RegistryPaths.Count];
 
     private string SeedLocation => _settings.DialedAddress?.ToString() ?? CurrentRegistryPath;
@@ -346,7 +349,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             _onReport(UplinkReport.SeedTerminated);
         }
-        else if (_session.SeedIncarnation == 0 && HasPeerSeeds)
+        else if ((_session.SeedIncarnation == 0 && HasPeerSeeds) || MayHaveMoved)
         {
             _onReport(UplinkReport.SeedUnresponsive);
         }

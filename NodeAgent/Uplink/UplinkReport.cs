@@ -24,6 +24,6 @@ internal enum UplinkReport
     /// <summary>The seed shares its database with other seeds, so failover is possible.</summary>
     PeerSeedsAvailable,
 
-    /// <summary>The seed is not responding, and other seeds are available for failover.</summary>
+    /// <summary>The seed is not responding, and other seeds or an announced address are available for failover.</summary>
     SeedUnresponsive,
 }
