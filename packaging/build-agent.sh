@@ -9,8 +9,7 @@ umask 022
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 case ${1-}:${2-} in
-    amd64:?*) runtime=linux-x64 ;;
-    arm64:?*) runtime=linux-arm64 ;;
+    amd64:?* | arm64:?*) ;;
     *) echo 'usage: build-agent.sh amd64|arm64 DIR [PROGRAM]' >&2; exit 2 ;;
 esac
 archive=$2/agent-$1.tar.gz
@@ -18,12 +17,8 @@ program=${3-}
 
 if [[ -z $program ]]; then
     echo "compiling the agent for $1"
-    # A separate build directory leaves the files of a running seed unchanged.
-    build=$here/artifacts/build/agent-$1
-    program=$build/program
-    rm -rf -- "$program"
-    (cd "$here" && dotnet publish NodeAgent -c Release -r "$runtime" --self-contained true --artifacts-path "$build" -o "$program" \
-        -v quiet --nologo --disable-build-servers)
+    program=$here/artifacts/build/agent-$1/program
+    bash "$here/packaging/publish.sh" NodeAgent "$1" "$program"
 fi
 
 echo 'packing the agent'

@@ -43,8 +43,8 @@ roll_back() {
 }
 
 case $(uname -m) in
-    x86_64) architecture=amd64 runtime=linux-x64 ;;
-    aarch64) architecture=arm64 runtime=linux-arm64 ;;
+    x86_64) architecture=amd64 ;;
+    aarch64) architecture=arm64 ;;
     *) fail "the service requires amd64 or arm64, not $(uname -m)" ;;
 esac
 [[ -d /run/systemd/system ]] || fail 'systemd is not running; configure your init system to run: clustermonitor seed run --headless'
@@ -54,10 +54,7 @@ done
 as_root true || fail 'root privileges are required; run this command as root or as a user with sudo'
 
 echo 'Building the service, which takes a few minutes. A running seed keeps monitoring in the meantime.'
-rm -rf -- "$programs/Seed"
-# Sharing the build directory of the agent avoids compiling the libraries twice.
-(cd "$here" && nice dotnet publish Seed -c Release -r $runtime --self-contained true -o "$programs/Seed" \
-    --artifacts-path "artifacts/build/agent-$architecture" -v quiet --nologo --disable-build-servers)
+nice bash "$here/packaging/publish.sh" Seed $architecture "$programs/Seed"
 nice bash "$here/packaging/build-agent.sh" $architecture "$programs/Seed/agents"
 
 # sudo may ask for the password again, which must happen before the seed is stopped.

@@ -16,7 +16,7 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
     public string? StartBuild() => GetArchive(RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64") switch
     {
         { Status: HttpStatusCode.ServiceUnavailable } =>
-            "The seed is building the Linux agent, which takes a few minutes and requires NuGet. The install command waits for it.",
+            "The seed is building the Linux agent, which takes a minute or two and requires NuGet. The install command waits for it.",
         { Status: HttpStatusCode.InternalServerError } failure => failure.Text.TrimEnd(),
         _ => null,
     };
@@ -80,7 +80,7 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
             if (!_builds.TryGetValue(architecture, out var build) || build.CanRetry)
             {
                 build?.Dispose();
-                build = new AgentBuild(script, architecture, Path.GetDirectoryName(archive)!, time, logger);
+                build = new AgentBuild(script, architecture, Path.GetDirectoryName(archive)!, programDirectory, time, logger);
                 _builds[architecture] = build;
             }
 

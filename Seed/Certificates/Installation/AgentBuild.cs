@@ -22,7 +22,7 @@ internal sealed class AgentBuild : IDisposable
     private volatile Outcome? _outcome;
     private volatile string _stage = "starting";
 
-    public AgentBuild(string script, string architecture, string outputDirectory, TimeProvider time, ILogger logger)
+    public AgentBuild(string script, string architecture, string outputDirectory, string programDirectory, TimeProvider time, ILogger logger)
     {
         _time = time;
         _logger = logger;
@@ -30,12 +30,14 @@ internal sealed class AgentBuild : IDisposable
         _stopSource = new CancellationTokenSource(Timeout, time);
 
         // The low priority keeps the compiler from delaying samples.
-        _ = RunAsync(new ProcessStartInfo("nice", ["bash", script, architecture, outputDirectory])
+        var startInfo = new ProcessStartInfo("nice", ["bash", script, architecture, outputDirectory])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        });
+        };
+        SourceClone.ShareAssemblies(startInfo, programDirectory);
+        _ = RunAsync(startInfo);
     }
 
     public string? Error => _outcome?.Error;
@@ -46,7 +48,7 @@ internal sealed class AgentBuild : IDisposable
     public string DescribeProgress()
     {
         var elapsed = Durations.Say((long)_time.GetElapsedTime(_startTimestamp).TotalMilliseconds);
-        return $"The seed is building the agent, which takes a few minutes: {_stage} ({elapsed})";
+        return $"The seed is building the agent, which takes a minute or two: {_stage} ({elapsed})";
     }
 
     public void Dispose()

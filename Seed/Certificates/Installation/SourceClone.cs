@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace ClusterMonitor.Seed.Certificates.Installation;
 
 internal static class SourceClone
@@ -8,5 +10,12 @@ internal static class SourceClone
         var root = Path.GetFullPath("../../../..", programDirectory);
         var isBuildOutput = Path.GetRelativePath(root, programDirectory).StartsWith("Seed/bin/", StringComparison.Ordinal);
         return isBuildOutput && Directory.Exists(Path.Combine(root, "packaging")) ? root : null;
+    }
+
+    /// <summary>Lets a packaging script reuse this program's assemblies, unless they were compiled without optimizations.</summary>
+    public static void ShareAssemblies(ProcessStartInfo script, string programDirectory)
+    {
+        var configuration = Path.GetFileName(Path.GetFullPath("..", programDirectory));
+        script.Environment["CompiledAssemblies"] = configuration == "Release" ? programDirectory : null;
     }
 }

@@ -70,10 +70,12 @@ internal static class InstallSeedCommand
         }
 
         // The config can contain passwords, so it is not passed as an argument.
-        using var process = Process.Start(new ProcessStartInfo("bash", [Path.Combine(clone, "packaging", "install-seed.sh"), folder.Path])
+        var startInfo = new ProcessStartInfo("bash", [Path.Combine(clone, "packaging", "install-seed.sh"), folder.Path])
         {
             Environment = { ["CLUSTERMONITOR_SEED_CONF"] = config },
-        })!;
+        };
+        SourceClone.ShareAssemblies(startInfo, AppContext.BaseDirectory);
+        using var process = Process.Start(startInfo)!;
         await process.WaitForExitAsync().ConfigureAwait(false);
         return process.ExitCode == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }

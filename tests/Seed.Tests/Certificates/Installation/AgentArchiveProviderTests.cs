@@ -52,6 +52,21 @@ public sealed class AgentArchiveProviderTests : IDisposable
         Assert.Single(File.ReadAllLines(_clone.File("artifacts/agents/builds")));
     }
 
+    [Theory]
+    [InlineData("Release", true)]
+    [InlineData("Debug", false)]
+    public async Task Only_optimized_assemblies_are_reused(string configuration, bool isReused)
+    {
+        var programDirectory = Directory.CreateDirectory(_clone.File($"Seed/bin/{configuration}/net10.0/")).FullName;
+        File.WriteAllText(Path.Combine(programDirectory, "Seed.dll"), "");
+        WriteScript("echo \"[$CompiledAssemblies]\"");
+        using var provider = new AgentArchiveProvider(programDirectory, _time, new TestLogger<AgentArchiveProvider>(_logs.Enqueue));
+
+        provider.GetArchive("amd64");
+
+        Assert.Equal($"Agent build: [{(isReused ? programDirectory : "")}]", await TlsTestSeed.WaitAsync(() => _logs));
+    }
+
     [Fact]
     public async Task The_progress_names_the_stage()
     {
