@@ -15,10 +15,10 @@ internal static class DrainCommand
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
-    public static void AddTo(ProgramCommand root)
+    public static void AddTo(ProgramCommand root, SeedLookup? lookup = null)
     {
         var drain = root.AddCommand(
-            "drain", "Move a seed's nodes to other seeds before a shutdown or upgrade. Requires a shared database");
+            "drain", "Move a seed's nodes to other seeds before a shutdown or upgrade. Requires a shared database", lookup);
         var name = new Argument<string?>("SEED")
         {
             Description = "Seed name [default: the seed using this data directory]",

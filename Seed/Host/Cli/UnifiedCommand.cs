@@ -8,7 +8,7 @@ internal static class UnifiedCommand
 {
     public static ProgramRunner Build(ProgramContext context)
     {
-        var runner = UnifiedCli.CreateRunner(context);
+        var runner = ClientCommands.CreateRunner(context);
         var root = runner.Root;
         var seed = root.GetOrAddGroup("seed");
         var run = seed.AddCommand(
@@ -24,7 +24,7 @@ internal static class UnifiedCommand
         AgentCommand.AddAgentGroup(root);
         ClientCommands.AddTo(root, new SeedEntryCommands());
         SeedEntryCommands.AddTo(root);
-        DrainCommand.AddTo(seed);
+        DrainCommand.AddTo(seed, SeedLookup.Local);
         OutputCommand.AddTestCommand(root.GetOrAddGroup("output"));
         return runner;
     }

@@ -11,15 +11,22 @@ internal static class ClientCommands
 {
     public static ProgramRunner Build(ProgramContext context)
     {
-        var runner = UnifiedCli.CreateRunner(context);
+        var runner = CreateRunner(context);
         AddTo(runner.Root);
+        return runner;
+    }
+
+    /// <summary>Creates a runner whose root has <c>--seed</c>, which only the commands that are added later can inherit.</summary>
+    public static ProgramRunner CreateRunner(ProgramContext context)
+    {
+        var runner = UnifiedCli.CreateRunner(context);
+        DashboardCommand.ConfigureRoot(runner.Root);
         return runner;
     }
 
     /// <param name="seedHost">The receiver features of the seed program, or null if this program does not contain them.</param>
     public static void AddTo(ProgramCommand root, ISeedHostReceivers? seedHost = null)
     {
-        DashboardCommand.ConfigureRoot(root);
         LoginCommand.AddTo(root);
 
         var dashboard = root.GetOrAddGroup("dashboard");

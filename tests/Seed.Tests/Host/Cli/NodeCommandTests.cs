@@ -127,6 +127,10 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Client_commands_of_the_seed_group_accept_an_address() =>
+        Assert.Contains("seed-1", await RunSuccessfullyAsync("seed", "list", "--seed", Host.Address.ToString()), StringComparison.Ordinal);
+
+    [Fact]
     public async Task A_renamed_node_keeps_its_labels_overrides_silences_and_certificate()
     {
         await RunSuccessfullyAsync("node", "label", "web-1", "role=web");

@@ -22,6 +22,7 @@ public sealed class UnifiedCommandTests
     [InlineData("xyzzy", "unknown command \"xyzzy\" (see clustermonitor --help)")]
     [InlineData("node list --jsno", "unknown option --jsno; did you mean --json?")]
     [InlineData("seed run --seed 127.0.0.1", "unknown option --seed")]
+    [InlineData("seed drain --seed 127.0.0.1", "unknown option --seed")]
     [InlineData("alert unsilence", "missing argument ID")]
     public async Task Invalid_command_lines_exit_with_2_and_suggest_a_fix(string line, string expected)
     {
