@@ -25,6 +25,10 @@ internal sealed class AssignedNames(IReadOnlyDictionary<string, AssignedName> by
     public static AssignedNames From(ConfigSnapshot snapshot) => Cache.GetValue(
         snapshot.GetAll(Kind), entries => new AssignedNames(entries.ToDictionary(entry => entry.Key, entry => Read(entry.Value))));
 
+    /// <summary>Creates an instance from the current names by node ID, without pending renames.</summary>
+    public static AssignedNames From(IReadOnlyDictionary<string, string> names) =>
+        new(names.ToDictionary(node => node.Key, node => new AssignedName(node.Value, node.Value)));
+
     public static ConfigChange CreateChange(string nodeId, AssignedName name) =>
         new(Kind, nodeId, new JsonObject { ["name"] = name.Name, ["previous"] = name.PreviousName }.ToJsonString());
 

@@ -14,6 +14,9 @@ internal sealed class NodeNameMirrorService(ConfigStore config, EnrollmentStore 
 
     private volatile AssignedNames? _applied;
 
+    /// <summary>Gets the names that were last copied. They apply until the settings can be read.</summary>
+    public AssignedNames RecordedNames => field ??= ReadNames();
+
     /// <summary>Copies a pending change. A failure is reported as a seed warning, and the next poll tries again.</summary>
     public async Task ApplyAsync()
     {
@@ -43,6 +46,19 @@ internal sealed class NodeNameMirrorService(ConfigStore config, EnrollmentStore 
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
             await ApplyAsync().ConfigureAwait(false);
+        }
+    }
+
+    private AssignedNames ReadNames()
+    {
+        try
+        {
+            return AssignedNames.From(store.Read().NodeNames);
+        }
+        catch (UserError e)
+        {
+            problems.SetAndLog(SeedProblemKind.General, AssignedNames.Kind, $"failed to read the names of renamed nodes: {e.Message}");
+            return AssignedNames.Empty;
         }
     }
 

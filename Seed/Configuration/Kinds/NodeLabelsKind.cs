@@ -40,10 +40,9 @@ internal sealed class NodeLabelsKind : IConfigKind
     }
 
     /// <summary>Returns the labels by node name. The same instance is returned until an entry changes.</summary>
-    public AssignedLabels GetLabels(ConfigSnapshot snapshot, SeedProblemRegistry problems)
+    public AssignedLabels GetLabels(ConfigSnapshot snapshot, AssignedNames names, SeedProblemRegistry problems)
     {
         var entries = snapshot.GetAll(Kind);
-        var names = AssignedNames.From(snapshot);
         if (_cache is { } cache && ReferenceEquals(cache.Entries, entries) && cache.Labels.Names == names)
         {
             return cache.Labels;

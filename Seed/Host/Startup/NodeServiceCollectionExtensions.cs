@@ -43,9 +43,15 @@ internal static class NodeServiceCollectionExtensions
     public static Func<AssignedLabels> WatchAssignedLabels(this IServiceProvider provider)
     {
         var kind = provider.GetRequiredService<NodeLabelsKind>();
-        var config = provider.GetRequiredService<IConfigSource>();
+        var store = provider.GetRequiredService<ConfigStore>();
+        var mirror = provider.GetRequiredService<NodeNameMirrorService>();
         var problems = provider.GetRequiredService<SeedProblemRegistry>();
-        return () => kind.GetLabels(config.Current, problems);
+        return () =>
+        {
+            var isSynchronized = store.IsSynchronized;
+            var snapshot = store.Current;
+            return kind.GetLabels(snapshot, isSynchronized ? AssignedNames.From(snapshot) : mirror.RecordedNames, problems);
+        };
     }
 
     private static IServiceCollection AddNodeRenaming(this IServiceCollection services, SeedOptions options)
