@@ -26,7 +26,7 @@ boot_with_clone() {
     cache=$(dotnet nuget locals global-packages --list | cut -d ' ' -f 2-)
     mounts+=("--bind-ro=$sdk:/opt/dotnet" "--bind-ro=$cache:/opt/nuget")
     machine seed 10.99.0.1
-    on seed ln -s /opt/dotnet/dotnet /usr/bin/dotnet
+    on seed ln -sf /opt/dotnet/dotnet /usr/bin/dotnet
     add_sudo_user seed
     git clone --quiet "$here" "$work/seed/root/home/ann/clone"
     on seed chown -R ann /home/ann
