@@ -15,17 +15,17 @@ esac
 archive=$2/agent-$1.tar.gz
 program=${3-}
 
-if [[ -z $program ]]; then
-    echo "compiling the agent for $1"
-    program=$here/artifacts/build/agent-$1/program
-    bash "$here/packaging/publish.sh" NodeAgent "$1" "$program"
-fi
-
-echo 'packing the agent'
 work=$(mktemp -d)
 trap 'rm -rf -- "$work" "$archive.$$"' EXIT
 mkdir -p "$2" "$work"/{programs,hocon,packaging}
-cp -r "$program" "$work/programs/NodeAgent"
+if [[ -z $program ]]; then
+    echo "compiling the agent for $1"
+    bash "$here/packaging/publish.sh" NodeAgent "$1" "$work/programs/NodeAgent"
+else
+    cp -r "$program" "$work/programs/NodeAgent"
+fi
+
+echo 'packing the agent'
 find "$work/programs" \( -name '*.xml' -o -name '*.dbg' \) -delete
 cp "$here"/hocon/*.conf "$work/hocon/"
 cp "$here"/packaging/{install.sh,copy-docs.sh,command.sh,launcher.sh,service.sh,agent.conf} "$work/packaging/"
