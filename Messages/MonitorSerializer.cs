@@ -199,6 +199,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d470", typeof(RenameNode), () => RenameNode.Parser),
         ("d471", typeof(AnnounceAddress), () => AnnounceAddress.Parser),
         ("d472", typeof(AddressAnnouncement), () => AddressAnnouncement.Parser),
+        ("d473", typeof(DiskUsageQuery), () => DiskUsageQuery.Parser),
+        ("d474", typeof(DiskUsage), () => DiskUsage.Parser),
 
         // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), () => ChecksPull.Parser),

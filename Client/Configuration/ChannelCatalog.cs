@@ -61,7 +61,7 @@ internal static class ChannelCatalog
         ["mattermost"] = CreateChatWebhook("Mattermost"),
         ["twilio"] = new(
             "Twilio SMS",
-            Advanced("url", "Custom API URL"),
+            Server("https://api.twilio.com"),
             new("account", "Account SID"),
             Secret("token", "Auth token"),
             new("from", "Sender phone number"),
@@ -72,12 +72,12 @@ internal static class ChannelCatalog
         ["ntfy"] = new(
             "ntfy push notifications",
             new("topic", "Topic"),
-            Advanced("url", "Self-hosted server URL"),
+            Server("https://ntfy.sh"),
             Secret("token", "Access token") with { IsOptional = true },
             CaFile),
         ["telegram"] = new(
             "Telegram",
-            Advanced("url", "Self-hosted Bot API server URL"),
+            Server("https://api.telegram.org"),
             Secret("token", "Bot token", "from @BotFather"),
             new("chat", "Chat ID"),
             Number("topic", "Topic ID", ""),
@@ -96,7 +96,7 @@ internal static class ChannelCatalog
             "Pushover push notifications",
             Secret("token", "Application API token"),
             Secret("user", "User or group key"),
-            Advanced("url", "Custom API URL"),
+            Server("https://api.pushover.net"),
             Advanced("device", "Device", "defaults to all devices of the user"),
             Switch("emergency", "Repeat critical alerts until acknowledged", "off"),
             CaFile),
@@ -111,12 +111,12 @@ internal static class ChannelCatalog
         ["pagerduty"] = new(
             "PagerDuty",
             Secret("key", "Events API v2 integration key"),
-            Advanced("url", "API URL", "use https://events.eu.pagerduty.com for EU accounts"),
+            Server("https://events.pagerduty.com", "use https://events.eu.pagerduty.com for EU accounts"),
             CaFile),
         ["opsgenie"] = new(
             "Opsgenie or Jira Service Management",
             Secret("key", "API integration key"),
-            Advanced("url", "API URL", "use https://api.eu.opsgenie.com for EU accounts"),
+            Server("https://api.opsgenie.com", "use https://api.eu.opsgenie.com for EU accounts"),
             CaFile),
         ["irc"] = new(
             "IRC",
@@ -148,6 +148,10 @@ internal static class ChannelCatalog
             AccessesSeedHost = true,
         },
     }.ToFrozenDictionary(StringComparer.Ordinal);
+
+    /// <summary>This is not an advanced setting, because users must see where their token is sent.</summary>
+    private static FieldDefinition Server(string defaultUrl, string hint = "") =>
+        Optional("url", "Server URL", hint) with { Default = defaultUrl };
 
     private static ChannelType CreateChatWebhook(string description) =>
         new(description, Secret("url", "Incoming webhook URL"), Authorization, CaFile);

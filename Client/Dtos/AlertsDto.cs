@@ -27,6 +27,7 @@ internal readonly struct OmittedAlertsDto(OmittedAlerts group)
     public string Severity => group.Severity.Word();
     public bool Acknowledged => group.Acknowledged;
     public bool Muted => group.Muted;
+    public bool Inhibited => group.Inhibited;
     public int Count => group.Count;
 }
 

@@ -1,4 +1,3 @@
-using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Dtos;

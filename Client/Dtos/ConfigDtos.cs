@@ -44,6 +44,14 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RuleStatusDto? Status { get; init; }
 
+    /// <summary>Gets when a valid rule fires. Only present in the list of rules.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Sentence { get; init; }
+
+    /// <summary>Gets the heading under which a valid rule is listed. Only present in the list of rules.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Topic { get; init; }
+
     /// <summary>Gets the status of a scrape target. Only present in the list of applications.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ScrapeStatusDto? Scrape { get; init; }
@@ -64,6 +72,8 @@ internal sealed record ConfigItemDto(
             ? new ScrapeStatusDto(scrape.State, scrape.Matched, scrape.Scraping, scrape.Messages)
             : null,
         Status = item.RuleStatus is { } status ? RuleStatusDto.From(status) : null,
+        Sentence = Json.NullIfEmpty(item.Sentence),
+        Topic = Json.NullIfEmpty(item.Topic),
     };
 
     public static string GetSourceName(ConfigItemSource source) => source switch

@@ -65,6 +65,8 @@ internal static class Json
 [JsonSerializable(typeof(IEnumerable<SeriesDto>))]
 [JsonSerializable(typeof(TopDto))]
 [JsonSerializable(typeof(ChangesDto))]
+[JsonSerializable(typeof(DiskUsageDto))]
+[JsonSerializable(typeof(DiskScanRequest))]
 [JsonSerializable(typeof(BacktestRequest))]
 [JsonSerializable(typeof(BacktestDto))]
 [JsonSerializable(typeof(KubernetesDto))]

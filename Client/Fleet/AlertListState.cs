@@ -52,6 +52,15 @@ internal sealed class AlertListState
         .ThenBy(alert => alert.State == AlertState.Unknown)
         .ThenByDescending(alert => alert.SinceMs);
 
+    /// <summary>Omits the alerts that another of the given alerts inhibits, so that each problem is shown once.</summary>
+    public static IEnumerable<AlertInfo> WithoutSymptoms(IEnumerable<AlertInfo> alerts)
+    {
+        var all = alerts as IReadOnlyCollection<AlertInfo> ?? [.. alerts];
+        var causes = all.Select(alert => alert.Cause).Where(id => id.Length > 0).ToHashSet(StringComparer.Ordinal);
+        var openCauses = all.Where(a => IsOpen(a.State) && causes.Contains(a.Id)).Select(a => a.Id).ToHashSet(StringComparer.Ordinal);
+        return all.Where(alert => !IsOpen(alert.State) || !openCauses.Contains(alert.Cause));
+    }
+
     public static bool IsMuted(AlertInfo alert) => alert is { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 };
 
     public static AlertCategory GetCategory(AlertInfo alert) => Categorize(alert.State, alert.Acknowledged is not null, IsMuted(alert));
@@ -60,7 +69,7 @@ internal sealed class AlertListState
 
     public int CountOmitted(AlertCategory category) => category == AlertCategory.History && IsHistoryLoaded
         ? OmittedHistoryCount
-        : Omitted.Where(g => GetGroupCategory(g) == category).Sum(g => g.Count);
+        : Omitted.Where(g => !g.Inhibited && GetGroupCategory(g) == category).Sum(g => g.Count);
 
     /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
     public AlertsPull CreatePullRequest(int maxWaitMs = 0) =>

@@ -18,12 +18,19 @@ internal static class AlertResources
         ["system", "linux", "psi", ..] when attributes.GetValueOrDefault("resource") == "memory" => AlertResource.Memory,
         ["system", "linux", "psi", ..] when attributes.GetValueOrDefault("resource") == "io" => AlertResource.Disk,
         ["system", "disk", ..] when attributes.GetValueOrDefault("direction") != "read" => AlertResource.Disk,
-        ["system", "filesystem", "usage" or "utilization" or "inodes" or "metadata", ..] when IsOnBlockDevice(attributes) =>
-            AlertResource.Disk,
+        ["system", "filesystem", "usage" or "utilization" or "inodes" or "metadata", ..] => AlertResource.Disk,
         _ => AlertResource.None,
     };
 
+    /// <summary>Returns the mount point if a series measures the space or inodes of a file system; otherwise, null.</summary>
+    public static string? FindFullMountpoint(string metric, IReadOnlyDictionary<string, string> attributes) =>
+        metric is "system.filesystem.usage" or "system.filesystem.utilization"
+            or "system.filesystem.inodes.usage" or "system.filesystem.inodes.utilization"
+            ? attributes.GetValueOrDefault("mountpoint")
+            : null;
+
     /// <summary>Control groups do not account for writes to tmpfs, ZFS or network file systems, whose source is not in /dev.</summary>
-    private static bool IsOnBlockDevice(IReadOnlyDictionary<string, string> attributes) =>
-        !attributes.TryGetValue("device", out var device) || device.StartsWith("/dev/", StringComparison.Ordinal);
+    public static bool HasWriters(string metric, IReadOnlyDictionary<string, string> attributes) =>
+        !metric.StartsWith("system.filesystem.", StringComparison.Ordinal)
+        || !attributes.TryGetValue("device", out var device) || device.StartsWith("/dev/", StringComparison.Ordinal);
 }

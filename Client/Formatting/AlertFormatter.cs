@@ -26,7 +26,7 @@ internal static class AlertFormatter
     public static AlertCounts Count(IEnumerable<AlertInfo> alerts)
     {
         var counts = new AlertCounts();
-        foreach (var alert in alerts)
+        foreach (var alert in Fleet.AlertListState.WithoutSymptoms(alerts))
         {
             switch (alert)
             {

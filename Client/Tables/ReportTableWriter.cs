@@ -1,4 +1,3 @@
-using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Client.Formatting;
 using Spectre.Console;
@@ -246,7 +245,7 @@ internal static class ReportTableWriter
         _ => Color.Grey,
     };
 
-    private static void WriteColumns(
+    public static void WriteColumns(
         TextWriter output, string[] headers, List<string[]> rows, int firstNumericColumn, int lastNumericColumn)
     {
         var all = rows.Select(r => r.Select(ControlCharEscaper.Escape).ToArray()).Prepend(headers).ToList();

@@ -32,6 +32,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     private readonly LogSearchRunner _logs = new(helper, timeProvider);
     private ITimer? _pruneTimer;
 
+    public DiskScanRunner? DiskScans { get; init; }
+
     public async Task<ActionAnswered> HandleRequestAsync(ActionAsked request)
     {
         try
@@ -52,6 +54,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
                     new ActionAnswered { Logs = await _logs.SearchAsync(request.LogSearch).ConfigureAwait(false) },
                 ActionAsked.RequestOneofCase.LogPoll =>
                     new ActionAnswered { Logs = await _logs.PollAsync(request.LogPoll).ConfigureAwait(false) },
+                ActionAsked.RequestOneofCase.DiskUsage when DiskScans is not null =>
+                    new ActionAnswered { DiskUsage = DiskScans.Handle(request.DiskUsage) },
                 _ => new ActionAnswered { Refused = "the agent does not support this request; upgrade the agent" },
             };
         }

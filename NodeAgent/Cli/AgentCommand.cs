@@ -14,6 +14,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Collectors.Logs;
 using ClusterMonitor.NodeAgent.Collectors.Windows;
 using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Helper.DiskScans;
 using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Profile;
@@ -276,7 +277,11 @@ internal static class AgentCommand
             Jobs = jobs,
             Applications = applications,
             KubernetesObjects = applications.KubernetesTable,
-            ActionRunner = new NodeActionRunner(helper, timeProvider),
+            ActionRunner = new NodeActionRunner(helper, timeProvider)
+            {
+                DiskScans = new DiskScanRunner(
+                    helper, GetHostRoot(options.Settings), options.Settings.GetBoolean(DiskScan.EnabledKey), timeProvider),
+            },
             JobReportListener = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
                 ? new JobReportSocket(machine.Programs, endpoint).Listen(jobs, log)
                 : null,

@@ -1,5 +1,6 @@
 using ClusterMonitor.NodeAgent.Helper.Actions;
 using ClusterMonitor.NodeAgent.Helper.Btrfs;
+using ClusterMonitor.NodeAgent.Helper.DiskScans;
 using ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 namespace ClusterMonitor.NodeAgent.Helper;
@@ -19,6 +20,7 @@ internal static class HelperCatalog
     [
         new(ProbeBtrfsTask.Name, ProbeBtrfsTask.RunAsync) { Timeout = MaxActionDuration },
         new("containers", ListContainersTask.RunAsync),
+        new(DiskScan.TaskName, DiskScan.RunHelperTaskAsync) { Timeout = MaxActionDuration },
         new("disks", ReadDiskHealthTask.RunAsync),
         new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),
         new("pools", ReadZfsPoolsTask.RunAsync),

@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Helper.Actions;
+using ClusterMonitor.NodeAgent.Helper.DiskScans;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
@@ -22,8 +23,9 @@ internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, st
                 throw new UserError($"refusing to load {path}, which must be writable only by root: {trustError}");
             }
         });
+        var tasks = HelperCatalog.GetAllowedTasks(settings);
         return new HelperConfig(
-            HelperCatalog.GetAllowedTasks(settings),
+            settings.GetBoolean(DiskScan.EnabledKey) ? tasks : tasks.Remove(DiskScan.TaskName),
             settings.GetString("monitor.agent.root").TrimEnd('/'),
             () => ActionPermissions.FromSettings(settings));
     }

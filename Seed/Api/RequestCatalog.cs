@@ -68,6 +68,11 @@ internal static class RequestCatalog
         Command<RolloutRequest>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Command<LogSearch>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Query<LogPoll>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
+        Command<DiskUsageQuery>(
+            r => r.Start ? Operate : Read,
+            RequestTarget.Actions,
+            r => r.Start ? new("disk.scan", r.Node, r.Path) { Node = r.Node } : null,
+            NodeScopeRules.ApplyAsync),
 
         Command<TryCheck>(Configure, RequestTarget.Checks, r => new("check.test", r.Check) { Check = r.Check }, NodeScopeRules.ApplyAsync),
         Command<TestCheckDraft>(

@@ -1,10 +1,11 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Kinds;
 
 namespace ClusterMonitor.Seed.Configuration;
 
-/// <summary>Adds the status of rules to the responses of configuration requests.</summary>
+/// <summary>Adds the status and sentence of rules to the responses of configuration requests.</summary>
 /// <param name="router">The actor that routes requests to the monitoring actors.</param>
 internal sealed class RuleRequestHandler(ICanTell router)
 {
@@ -38,14 +39,7 @@ internal sealed class RuleRequestHandler(ICanTell router)
         }
 
         var statuses = (await AskAsync(new RuleStatusQuery()).ConfigureAwait(false) as RuleStatusList)?.Rules;
-        return new ConfigList
-        {
-            Items =
-            {
-                list.Items.Select(item =>
-                    new ConfigItem(AdjustDefaults(request.Kind, item)) { RuleStatus = GetStatus(item, statuses) }),
-            },
-        };
+        return new ConfigList { Items = { list.Items.Select(item => Describe(item, statuses?.GetValueOrDefault(item.Name))) } };
     }
 
     public async Task<IMessage> AddWarningsAsync(PutConfig request, ConfigResult result)
@@ -65,23 +59,49 @@ internal sealed class RuleRequestHandler(ICanTell router)
         return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning}")) };
     }
 
-    private static RuleStatus? GetStatus(ConfigItem item, IReadOnlyDictionary<string, RuleStatus>? statuses)
+    private static ConfigItem Describe(ConfigItem item, RuleStatus? status)
     {
-        var status = statuses?.GetValueOrDefault(item.Name);
-        if (status is not { State: "no-data", Warning: "" } || item.Source != ConfigItemSource.Default
-            || DefaultRules.Document.Find([RulesDocument.RulesKey, item.Name, "metric"]) is not HoconScalar metric)
+        var described = new ConfigItem(AdjustDefaults(RulesDocument.RulesKey, item)) { RuleStatus = status };
+        if (ReadRule(item) is not { } rule)
         {
-            return status;
+            return described;
         }
 
-        // Missing metrics of the host or of the monitor itself do not indicate absent software.
-        return new RuleStatus(status) { Unused = metric.Text.Split('.')[0] is not ("system" or "monitor") };
+        described.Sentence = RuleSentence.Format(rule);
+        described.Topic = RuleTopics.Get(rule);
+
+        // Many metrics of the monitor itself have a series only while something fails.
+        if (status is { State: "no-data", Warning: "" } && item.Source == ConfigItemSource.Default
+            && !rule.Metric.StartsWith("monitor.", StringComparison.Ordinal))
+        {
+            described.RuleStatus = new RuleStatus(status) { Unused = true };
+        }
+
+        return described;
     }
+
+    /// <summary>Also reads a disabled rule. Returns null if the rule is invalid, which its entry reports if it is enabled.</summary>
+    private static Rule? ReadRule(ConfigItem item)
+    {
+        try
+        {
+            return item.Source == ConfigItemSource.Default
+                ? DefaultRules.RuleSet.Find(item.Name)
+                : StoredRuleReader.ReadRule(item.Name, ReadBody(item.Name, item.Body).WithoutEnabledKey()).Rule;
+        }
+        catch (HoconException)
+        {
+            return null;
+        }
+    }
+
+    private static HoconObject ReadBody(string name, string body) =>
+        LegacyKeyMap.RulesFile.Upgrade(HoconReader.Read(body, name), [RulesDocument.RulesKey, name]);
 
     /// <summary>Returns a warning if no node reports the metric of a valid rule.</summary>
     private async Task<IEnumerable<string>> GetWarningsAsync(string name, string body)
     {
-        var block = LegacyKeyMap.RulesFile.Upgrade(HoconReader.Read(body, name), [RulesDocument.RulesKey, name]);
+        var block = ReadBody(name, body);
         if (StoredRuleReader.ReadRule(name, block).Rule is not { } rule || RuleStatusReader.CreateValidationQuery([rule]) is not { } query)
         {
             return [];

@@ -28,7 +28,8 @@ internal static class AlertsCommand
             }
             else
             {
-                AlertTableWriter.WriteTable(run.Context, alerts, currentFrame, new Clock(time), isFiltered: search.Length > 0);
+                var rows = currentFrame is null ? alerts : [.. AlertListState.WithoutSymptoms(alerts)];
+                AlertTableWriter.WriteTable(run.Context, rows, currentFrame, new Clock(time), isFiltered: search.Length > 0);
             }
 
             if (omittedCount > 0)

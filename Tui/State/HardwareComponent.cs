@@ -7,38 +7,6 @@ namespace ClusterMonitor.Tui.State;
 /// <param name="SeverityLevel">The severity, from 0 (healthy) to 3 (failed).</param>
 internal sealed record HardwareComponent(string Name, string Readings, string State, int SeverityLevel)
 {
-    // In descending order of severity. Specific states, such as "recovering", precede general states, such as "degraded".
-    private static readonly (string State, string Label, int Severity)[] ReportedStates =
-    [
-        ("missing", "missing", 3),
-        ("failed", "failed", 3),
-        ("stalled", "I/O stalled", 3),
-        ("filesystem_error", "failing", 3),
-        ("full", "full", 3),
-        ("uncorrectable", "uncorrectable errors", 3),
-        ("overheated", "overheated", 3),
-        ("data_errors", "data errors", 2),
-        ("corrupted", "corrupted", 2),
-        ("down", "down", 2),
-        ("no_lacp_partner", "no LACP partner", 2),
-        ("slow", "slow", 2),
-        ("recovering", "degraded, rebuilding", 2),
-        ("degraded", "degraded", 2),
-        ("rebuilding", "rebuilding", 2),
-        ("device_errors", "disk errors", 2),
-        ("errors", "errors", 2),
-        ("low", "low battery", 2),
-        ("no_toner", "no toner", 2),
-        ("jammed", "paper jam", 2),
-        ("service_requested", "needs service", 2),
-        ("discharging", "on battery", 1),
-        ("no_paper", "no paper", 1),
-        ("door_open", "door open", 1),
-        ("low_toner", "low toner", 1),
-        ("unknown", "unknown", 1),
-        ("disconnected", "unplugged", 0),
-    ];
-
     /// <summary>Returns all hardware components of a node, failed components first.</summary>
     public static IReadOnlyList<HardwareComponent> FromMetrics(IEnumerable<(MetricDescriptorProto Metric, double Value)> metrics) =>
     [
@@ -83,7 +51,7 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
     private static (string Label, int Severity) GetStatus(List<(string State, double Value)> states, bool isSuspended)
     {
         var active = states.Where(s => s.Value > 0).Select(s => s.State).ToList();
-        foreach (var (state, label, severity) in ReportedStates)
+        foreach (var (state, label, _, severity) in HardwareStates.All)
         {
             if (active.Contains(state))
             {

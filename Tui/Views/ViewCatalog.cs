@@ -122,6 +122,7 @@ internal static class ViewCatalog
         new("walls", "links that show a board on a wall screen", static () => new WallsView()),
         new("processes", "processes of the selected node", static () => new ProcessesView(), 'p', IsKeyGlobal: false),
         new("changes", "what changed on a node or before an alert", static () => new ChangesView(), 'W', IsKeyGlobal: false),
+        new("disk", "what fills a directory of the selected node", static () => new DiskScans.DiskUsageView(), 'F', IsKeyGlobal: false),
         new("text", "the full text of alerts", static () => new AlertTextView()),
         new("actions", "actions allowed on the selected node", static () => new ActionsView(), 'X'),
         new("output", "output of the last action or log request", static () => new OutputView(), 'O'),

@@ -72,7 +72,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForExpressionAsync("document.querySelector('[name=for]').value === ''");
         await SaveRuleAsync();
 
-        await WaitForTextAsync("tbody", "Lines matching \"[error] <b>\" in shop.service > 10 within 1h");
+        await WaitForTextAsync("tbody", "The log shop.service has more than 10 lines with \"[error] <b>\" within 1 h");
         await WaitForTextAsync("tbody", "1 unknown");
     }
 
@@ -90,6 +90,8 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
         await SaveRuleAsync();
 
+        await WaitForTextAsync("tbody", "The number of nodes up is less than 3");
+        await ClickAsync("label:has([value=expressions])");
         await WaitForTextAsync("tbody", "sum(clustermonitor_node_up) < 3");
         await NavigateAsync("alerts");
         await WaitForTextAsync("main", "number of nodes up is 1 (threshold 3)");

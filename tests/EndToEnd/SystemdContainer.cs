@@ -21,12 +21,14 @@ internal sealed class SystemdContainer : IAsyncDisposable
     /// <summary>Boots the container and joins its agent to the fleet.</summary>
     /// <param name="actionsConfig">The contents of the agent's action policy.</param>
     /// <param name="port">The port that the agent uses to connect to the seed.</param>
-    public static async Task<SystemdContainer> JoinAsync(MonitoredFleet fleet, string name, string actionsConfig, int port)
+    /// <param name="helperTasks">The value of <c>monitor.agent.helper</c>.</param>
+    public static async Task<SystemdContainer> JoinAsync(
+        MonitoredFleet fleet, string name, string actionsConfig, int port, string helperTasks = "off")
     {
         var container = new SystemdContainer(Directory.CreateDirectory(Path.Combine(fleet.Folder, name)).FullName);
         try
         {
-            await container.WriteActionPolicyAsync(actionsConfig);
+            await container.WriteActionPolicyAsync(actionsConfig, helperTasks);
             await Wait.ForAsync(
                 "the container has booted", () => container._bootProcess.Output, o => o.EndsWith('\n') || container._bootProcess.HasExited);
             Assert.False(container._bootProcess.HasExited, container._bootProcess.Transcript);
@@ -48,8 +50,8 @@ internal sealed class SystemdContainer : IAsyncDisposable
     }
 
     /// <summary>Overwrites <c>agent.conf</c> with the specified action policy.</summary>
-    public Task WriteActionPolicyAsync(string actionsConfig) => File.WriteAllTextAsync(
-        Path.Combine(_folder, "agent.conf"), $"monitor.agent {{ helper = off, deeds {{\n{actionsConfig}\n}} }}");
+    public Task WriteActionPolicyAsync(string actionsConfig, string helperTasks = "off") => File.WriteAllTextAsync(
+        Path.Combine(_folder, "agent.conf"), $"monitor.agent {{ helper = {helperTasks}, deeds {{\n{actionsConfig}\n}} }}");
 
     /// <summary>Creates a systemd service unit and starts it.</summary>
     public Task StartServiceAsync(string name, string unitSettings) => RunAsync($"""

@@ -76,7 +76,7 @@ public abstract class WebUiTestBase : ChromiumTestBase
         await Page.EvaluateExpressionAsync("document.querySelectorAll('#start-of-page, #end-of-page').forEach(marker => marker.remove())");
     }
 
-    private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+    protected static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
 
     private async Task ClickLastAsync(string candidates)
     {

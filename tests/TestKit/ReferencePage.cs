@@ -4,10 +4,14 @@ namespace ClusterMonitor.TestKit;
 public static class ReferencePage
 {
     /// <summary>Fails if the page differs from the given content. Rewrites the page first if <c>UPDATE_GOLDEN</c> is set.</summary>
-    public static void Verify(string fileName, string title, IEnumerable<string> lines)
+    public static void Verify(string fileName, string title, IEnumerable<string> lines) =>
+        VerifyFile($"docs/reference/{fileName}", [$"# {title}", "", "<!-- Generated. Do not edit; see CONTRIBUTING.md. -->", "", .. lines]);
+
+    /// <inheritdoc cref="Verify"/>
+    public static void VerifyFile(string relativePath, IEnumerable<string> lines)
     {
-        var path = Path.Combine(RepositoryPaths.Root, "docs", "reference", fileName);
-        var expected = $"# {title}\n\n<!-- Generated. Do not edit; see CONTRIBUTING.md. -->\n\n{string.Join('\n', lines)}\n";
+        var path = Path.Combine(RepositoryPaths.Root, relativePath);
+        var expected = $"{string.Join('\n', lines)}\n";
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
         {
             File.WriteAllText(path, expected);

@@ -9,6 +9,9 @@ internal static class FstabReader
 {
     private static readonly string[] DevicePrefixes = ["/dev/", "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL="];
 
+    private static readonly string[] BootTargets =
+        ["local-fs.target", "remote-fs.target", "sysinit.target", "basic.target", "multi-user.target", "default.target"];
+
     /// <param name="isContainer">Whether to skip the entries of block devices, as systemd does in a container.</param>
     public static List<FstabEntry> Parse(ReadOnlySpan<byte> text, bool isContainer = false)
     {
@@ -21,7 +24,7 @@ internal static class FstabReader
             var type = line.ReadToken();
             var options = Encoding.UTF8.GetString(line.ReadToken()).TrimEnd('\r').Split(',');
             if (source.StartsWith('#') || !path.StartsWith('/') || type.SequenceEqual("swap"u8) || type.SequenceEqual("ignore"u8)
-                || options.Contains("noauto")
+                || !IsMountedAtBoot(options)
                 || (isContainer && DevicePrefixes.Any(prefix => source.StartsWith(prefix, StringComparison.Ordinal))))
             {
                 continue;
@@ -36,5 +39,15 @@ internal static class FstabReader
         }
 
         return entries;
+    }
+
+    /// <summary>systemd mounts an entry that names its dependents only when one of those units starts. See systemd.mount(5).</summary>
+    private static bool IsMountedAtBoot(string[] options)
+    {
+        var dependents = options.Select(option => option.Split('=', 2))
+            .Where(option => option is ["x-systemd.wanted-by" or "x-systemd.required-by", _])
+            .Select(option => option[1])
+            .ToList();
+        return !options.Contains("noauto") && (dependents.Count == 0 || dependents.Exists(BootTargets.Contains));
     }
 }

@@ -6,7 +6,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <summary>Collects memory and swap usage from /proc/meminfo. See proc_meminfo(5).</summary>
 /// <remarks>
 /// Used memory is total minus available, as in free(1). The states add up to the total. The cached state includes the reclaimable page
-/// cache and the ZFS ARC, which MemAvailable does not account for.
+/// cache and the ZFS ARC, which MemAvailable does not account for. The huge page pool is a state of its own and is excluded from the
+/// utilization, because ordinary allocations cannot use it.
 /// </remarks>
 /// <param name="guestCgroups">The cgroups of an LXC guest, or null on any other machine.</param>
 internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups = null) : ProcFileCollector($"{procPath}/meminfo")
@@ -14,14 +15,7 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
     // The ZFS module can be loaded after the agent starts.
     private const int ZfsDetectionIntervalTicks = 60;
 
-    private readonly KernelFile _arcStatsFile = new($"{procPath}/spl/kstat/zfs/arcstats");
-    private readonly GuestMemoryReader? _guestReader = guestCgroups is null ? null : new GuestMemoryReader(guestCgroups);
-    private bool _hasZfsArc;
-
-    // Cached, because reading the mount table can block while a ZFS pool hangs.
-    private bool? _isVirtualized;
-
-    public override ImmutableArray<MetricDescriptor> Descriptors { get; } =
+    private static readonly ImmutableArray<MetricDescriptor> CommonMetrics =
     [
         CreateBytesGauge("system.memory.limit"),
         CreateBytesGauge("system.memory.usage", ("state", "used")),
@@ -39,6 +33,20 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
         MetricDescriptor.Of("system.paging.utilization", "1", MetricKind.Gauge, -4, ("state", "used")),
         CreateBytesGauge("system.linux.memory.page_cache"),
     ];
+
+    private static readonly ImmutableArray<MetricDescriptor> MetricsWithHugePages =
+        CommonMetrics.Add(CreateBytesGauge("system.memory.usage", ("state", "huge_pages")));
+
+    private readonly KernelFile _arcStatsFile = new($"{procPath}/spl/kstat/zfs/arcstats");
+    private readonly GuestMemoryReader? _guestReader = guestCgroups is null ? null : new GuestMemoryReader(guestCgroups);
+    private bool _hasZfsArc;
+    private bool _hasHugePages;
+    private bool _hasSeenHugePages;
+
+    // Cached, because reading the mount table can block while a ZFS pool hangs.
+    private bool? _isVirtualized;
+
+    public override ImmutableArray<MetricDescriptor> Descriptors => _hasHugePages ? MetricsWithHugePages : CommonMetrics;
 
     /// <summary>Returns the total memory in bytes, or <see cref="MetricValue.Missing"/> if MemTotal is not present.</summary>
     public static long ParseTotalBytes(ReadOnlySpan<byte> text) => ParseBytes(text, "MemTotal:"u8);
@@ -70,13 +78,15 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
         }
 
         available += Math.Clamp(GetReclaimableArcBytes(), 0, Math.Max(0, total - available));
-        var used = Math.Clamp(total - available, 0, total);
+        var unavailable = Math.Clamp(total - available, 0, total);
+        var hugePages = Math.Min(ParseHugePageBytes(text), unavailable);
+        var used = unavailable - hugePages;
         values[0] = total;
         values[1] = used;
         values[2] = free;
         values[3] = buffers;
-        values[4] = Math.Max(0, total - used - ZeroIfMissing(free) - ZeroIfMissing(buffers));
-        values[5] = PermyriadMath.FromRatio(used, total);
+        values[4] = Math.Max(0, total - unavailable - ZeroIfMissing(free) - ZeroIfMissing(buffers));
+        values[5] = PermyriadMath.FromRatio(used, total - hugePages);
         values[6] = available;
         values[7] = guest?.Dirty ?? ParseBytes(text, "\nDirty:"u8);
         values[8] = shared;
@@ -84,6 +94,10 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
         values[10] = guest?.UnreclaimableSlab ?? ParseBytes(text, "\nSUnreclaim:"u8);
         ParseSwap(text, guest, values[11..14]);
         values[14] = pageCache;
+        values[15..].Fill(hugePages);
+
+        // The series appears with the next sample, and then stays.
+        _hasSeenHugePages |= hugePages > 0;
     }
 
     public override void Read(in CollectorTick tick)
@@ -93,6 +107,7 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
             _hasZfsArc = File.Exists(_arcStatsFile.Path) && !(_isVirtualized ??= IsMeminfoVirtualized());
         }
 
+        _hasHugePages = _hasSeenHugePages;
         base.Read(tick);
     }
 
@@ -125,6 +140,19 @@ internal sealed class MeminfoCollector(string procPath, CgroupTree? guestCgroups
         values[0] = used;
         values[1] = total > 0 ? Math.Max(0, total - used) : MetricValue.Missing;
         values[2] = total > 0 ? PermyriadMath.FromRatio(Math.Min(used, total), total) : MetricValue.Missing;
+    }
+
+    /// <summary>Hugetlb covers all page sizes, and requires Linux 4.16. lxcfs shows the pool of the host.</summary>
+    private long ParseHugePageBytes(ReadOnlySpan<byte> text)
+    {
+        var bytes = ParseBytes(text, "\nHugetlb:"u8);
+        if (bytes == MetricValue.Missing)
+        {
+            var pages = KernelTextReader.FindNumber(text, "\nHugePages_Total:"u8);
+            bytes = ZeroIfMissing(pages) * ZeroIfMissing(ParseBytes(text, "\nHugepagesize:"u8));
+        }
+
+        return bytes > 0 && _guestReader is null && !(_isVirtualized ??= IsMeminfoVirtualized()) ? bytes : 0;
     }
 
     /// <summary>

@@ -118,7 +118,10 @@ internal static class MountTable
             // Immutable distributions use a read-only root image that is always full. The data disk is mounted separately.
             var isImage = type == "overlay" && options.StartsWith("ro"u8);
             var isSharedTmpfs = type == "tmpfs" && IsSharedTmpfs(hostPath, mountRoot, source);
-            if (isImage || !(isShare || isSharedTmpfs || IsLocal(type, deviceNumber, hostPath)))
+
+            // ZFS mounts a snapshot when its directory in .zfs/snapshot is opened. It has no capacity of its own.
+            var isSnapshot = type == "zfs" && source.Contains((byte)'@');
+            if (isImage || isSnapshot || !(isShare || isSharedTmpfs || IsLocal(type, deviceNumber, hostPath)))
             {
                 continue;
             }

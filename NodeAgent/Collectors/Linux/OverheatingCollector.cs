@@ -16,16 +16,15 @@ internal sealed class OverheatingCollector(string procPath, string sysPath, Hard
     // Intel processors never read above their limit, and the kernel shuts down a thermal zone that reaches it.
     private const long MarginMilliCelsius = 3_000;
 
-    // The processors are lightly loaded below these 1-minute load averages, in hundredths.
+    // The 1-minute load average in hundredths. One busy core is enough to take the processor of a laptop or a mini PC to its limit.
     private const long LightLoad = 50;
-    private const long LightLoadPerCore = 25;
 
     // The unconnected inputs of these mainboard chips read as plausible temperatures above 100 °C.
     private static readonly string[] SuperIoChips = ["nct6", "it8", "w83", "f71", "f81"];
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
-        foreach (var chip in Sysfs.GetDirectories($"{sysPath}/class/hwmon", "hwmon*"))
+        foreach (var chip in Sysfs.GetSensorChips(sysPath))
         {
             var driver = KernelFile.ReadTextOrNull($"{chip}/name") ?? Path.GetFileName(chip);
             var sensors = ReadSensors(chip, driver).ToList();
@@ -38,17 +37,25 @@ internal sealed class OverheatingCollector(string procPath, string sysPath, Hard
             sensors.RemoveAll(sensor => sensor.MilliCelsius == MetricValue.Missing);
             if (SuperIoChips.Any(prefix => driver.StartsWith(prefix, StringComparison.Ordinal)))
             {
+                // The auxiliary inputs are rarely connected, and their readings drift across the limit.
+                sensors.RemoveAll(sensor => sensor.Label.StartsWith("AUXTIN", StringComparison.Ordinal));
                 sensors.RemoveAll(sensor => !HasBeenBelowLimit(name, sensor));
             }
 
-            bool? isOverheated = sensors.Count == 0 ? null : inventory.ShouldReport(PartType, name, sensors.Exists(IsOverheated));
+            var overheated = sensors.FindAll(IsOverheated);
+            bool? isOverheated = sensors.Count == 0 ? null : inventory.ShouldReport(PartType, name, overheated.Count > 0);
             readings.AddStatus(PartType, name, "overheated", isOverheated);
+            if (isOverheated == true && overheated is [var first, ..])
+            {
+                (string, string)[] attributes = [("type", PartType), ("device", name), ("sensor", first.Label)];
+                readings.AddGauge("hw.temperature.overheated", "Cel", -3, first.MilliCelsius, attributes);
+            }
         }
     }
 
     private static IEnumerable<Sensor> ReadSensors(string chip, string driver)
     {
-        foreach (var limitPath in Directory.GetFiles(chip, "temp*_crit"))
+        foreach (var limitPath in Directory.GetFiles(chip, "temp*_crit").OrderBy(Sysfs.ParseIndex))
         {
             if (Sysfs.ReadNumber(limitPath) is >= MinLimitMilliCelsius and <= MaxLimitMilliCelsius and var limit)
             {
@@ -65,7 +72,8 @@ internal sealed class OverheatingCollector(string procPath, string sysPath, Hard
 
                 var text = Sysfs.ReadNumber($"{prefix}_fault") > 0 ? null : KernelFile.ReadTextOrNull($"{prefix}_input");
                 var temperature = TemperatureCollector.Parse(Encoding.UTF8.GetBytes(text ?? ""));
-                yield return new Sensor(Path.GetFileName(prefix), temperature, limit, margin);
+                var name = Path.GetFileName(prefix);
+                yield return new Sensor(name, KernelFile.ReadTextOrNull($"{prefix}_label") ?? name, temperature, limit, margin);
             }
         }
     }
@@ -76,15 +84,9 @@ internal sealed class OverheatingCollector(string procPath, string sysPath, Hard
     /// <summary>A busy processor throttles to stay at its limit. Under a light load, only failed cooling gets it there.</summary>
     private bool IsOverheated(Sensor sensor) => sensor.MilliCelsius > sensor.LimitMilliCelsius || (sensor.IsNearLimit && HasLightLoad());
 
-    private bool HasLightLoad()
-    {
-        // One busy core is enough to take a laptop to its limit.
-        var cores = PowerSupplyCollector.IsLaptop(sysPath) ? 1 : MachineInfoReader.CountCores(KernelFile.ReadAllBytes($"{procPath}/stat"));
-        var load = new KernelTextReader(KernelFile.ReadAllBytes($"{procPath}/loadavg")).ReadFixedPoint(2);
-        return load < Math.Max(LightLoad, cores * LightLoadPerCore);
-    }
+    private bool HasLightLoad() => new KernelTextReader(KernelFile.ReadAllBytes($"{procPath}/loadavg")).ReadFixedPoint(2) < LightLoad;
 
-    private readonly record struct Sensor(string Name, long MilliCelsius, long LimitMilliCelsius, long MarginMilliCelsius)
+    private readonly record struct Sensor(string Name, string Label, long MilliCelsius, long LimitMilliCelsius, long MarginMilliCelsius)
     {
         public bool IsNearLimit => MilliCelsius >= LimitMilliCelsius - MarginMilliCelsius;
     }

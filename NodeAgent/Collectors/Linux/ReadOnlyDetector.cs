@@ -16,6 +16,11 @@ internal enum WriteState
 /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class ReadOnlyDetector(string root)
 {
+    // Other file systems mark only the superblock as read-only for harmless reasons. ZFS does so when a dataset inherits readonly=on,
+    // and ntfs3 when Windows is hibernated. XFS shuts down after an error instead.
+    private static readonly string[] TypesThatStopWritesAfterErrors =
+        ["ext2", "ext3", "ext4", "btrfs", "bcachefs", "f2fs", "vfat", "msdos", "exfat", "jfs", "nilfs2", "ocfs2", "reiserfs", "ubifs"];
+
     private readonly bool _hasEmergencyOption = KernelRelease.ReadRunning(root)?.IsAtLeast(6, 15) ?? false;
 
     public WriteState GetState(Mount mount)
@@ -28,6 +33,11 @@ internal sealed class ReadOnlyDetector(string root)
 
         if (options[0] == "ro")
         {
+            if (!TypesThatStopWritesAfterErrors.Contains(mount.Type))
+            {
+                return WriteState.ReadOnly;
+            }
+
             // After an error, the kernel changes only the superblock, whereas mount(8) also changes the mount.
             var modes = ReadHostMountModes(mount);
             var isMountedWritable = modes.Count > 0 ? modes.Contains("rw") : mount.IsMountedWritable;
@@ -65,12 +75,6 @@ internal sealed class ReadOnlyDetector(string root)
     /// <summary>Distinguishes an error from an intentional remount of one mount point, which also leaves the others "rw".</summary>
     private bool IsKnownToHaveNoErrors(Mount mount)
     {
-        // After an error, XFS shuts down instead of becoming read-only.
-        if (mount.Type == "xfs")
-        {
-            return true;
-        }
-
         // ext4 counts its errors, but cannot record one on a write-protected device.
         var device = Path.GetFileName(new FileInfo($"{root}/sys/dev/block/{mount.DeviceNumber}").LinkTarget);
         return device is not null

@@ -11,6 +11,10 @@ internal static class Sysfs
             ? Directory.GetDirectories(parent, pattern).OrderBy(ParseIndex).ThenBy(f => f, StringComparer.Ordinal)
             : [];
 
+    /// <summary>Returns the directory with the attributes of each sensor chip. Drivers such as applesmc use hwmonN/device.</summary>
+    public static IEnumerable<string> GetSensorChips(string sysPath) => GetDirectories($"{sysPath}/class/hwmon", "hwmon*")
+        .Select(chip => !File.Exists($"{chip}/name") && File.Exists($"{chip}/device/name") ? $"{chip}/device" : chip);
+
     public static int ParseIndex(string path) =>
         int.TryParse(
             new string([.. Path.GetFileName(path).Where(char.IsAsciiDigit)]), NumberStyles.None, CultureInfo.InvariantCulture, out var n)

@@ -109,7 +109,7 @@ internal sealed class TemperatureCollector(string sysPath) : ICollector
 
     private IEnumerable<(string Path, string Chip, string Sensor)> FindHwmonSensors()
     {
-        foreach (var chip in Sysfs.GetDirectories($"{sysPath}/class/hwmon", "hwmon*"))
+        foreach (var chip in Sysfs.GetSensorChips(sysPath))
         {
             var name = KernelFile.ReadTextOrNull(Path.Combine(chip, "name")) ?? Path.GetFileName(chip);
             foreach (var input in Directory.GetFiles(chip, "temp*_input").OrderBy(Sysfs.ParseIndex))

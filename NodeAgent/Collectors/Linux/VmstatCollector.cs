@@ -12,7 +12,35 @@ internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{pr
         MetricDescriptor.Of("system.linux.memory.oom_kills", "{process}", MetricKind.Counter, 0),
     ];
 
-    public override ImmutableArray<MetricDescriptor> Descriptors => Counters;
+    private const int SwapDetectionIntervalTicks = 15;
+
+    private static readonly ImmutableArray<MetricDescriptor> ZramCounters =
+    [
+        MetricDescriptor.Of("system.paging.operations", "{operation}", MetricKind.Counter, 0, ("direction", "in"), ("swap", "zram")),
+        MetricDescriptor.Of("system.paging.operations", "{operation}", MetricKind.Counter, 0, ("direction", "out"), ("swap", "zram")),
+        .. Counters[2..],
+    ];
+
+    private readonly KernelFile _swapsFile = new($"{procPath}/swaps", initialBufferSize: 512);
+    private bool _swapsOnlyToZram;
+
+    public override ImmutableArray<MetricDescriptor> Descriptors => _swapsOnlyToZram ? ZramCounters : Counters;
+
+    public override void Read(in CollectorTick tick)
+    {
+        if (tick.Number % SwapDetectionIntervalTicks == 0)
+        {
+            _swapsOnlyToZram = File.Exists(_swapsFile.Path) && SwapsOnlyToZram(_swapsFile.Read());
+        }
+
+        base.Read(tick);
+    }
+
+    public override void Dispose()
+    {
+        base.Dispose();
+        _swapsFile.Dispose();
+    }
 
     /// <summary>Searches for individual keys because only five of the roughly 200 lines are needed.</summary>
     public override void Parse(ReadOnlySpan<byte> text, Span<long> values)
@@ -23,5 +51,26 @@ internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{pr
         values[2] = KernelTextReader.FindNumber(text, "\npgmajfault "u8);
         values[3] = totalFaults == MetricValue.Missing || values[2] == MetricValue.Missing ? MetricValue.Missing : totalFaults - values[2];
         values[4] = KernelTextReader.FindNumber(text, "\noom_kill "u8);
+    }
+
+    /// <summary>After the header, each line is "FILE TYPE SIZE USED PRIORITY". The kernel counts zram like any other swap device.</summary>
+    private static bool SwapsOnlyToZram(ReadOnlySpan<byte> text)
+    {
+        var lines = new KernelTextReader(text);
+        var hasZram = false;
+        lines.TryReadLine(out _);
+        while (lines.TryReadLine(out var line))
+        {
+            var isZram = line.ReadToken().StartsWith("/dev/zram"u8);
+            line.Skip(2);
+            if (!isZram && line.ReadInt64() > 0)
+            {
+                return false;
+            }
+
+            hasZram |= isZram;
+        }
+
+        return hasZram;
     }
 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Fleet.DiskScans;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
@@ -8,12 +9,14 @@ internal sealed class AlertPublisher
     private readonly AlertEngine _engine;
     private readonly AlertDependencies _dependencies;
     private readonly AlertTable _table;
+    private readonly DiskScanTrigger _diskScans;
     private readonly LongPollSubscribers<AlertsFrame> _subscribers;
 
     public AlertPublisher(AlertEngine engine, ulong seedIncarnation, AlertDependencies dependencies, IWithTimers owner)
     {
         _engine = engine;
         _dependencies = dependencies;
+        _diskScans = new DiskScanTrigger(dependencies.Nodes);
         _table = new AlertTable(seedIncarnation);
         _subscribers = new LongPollSubscribers<AlertsFrame>(seedIncarnation, known => _table.GetFrameSince(known, NowMs), owner);
     }
@@ -56,6 +59,7 @@ internal sealed class AlertPublisher
         {
             _subscribers.RespondToAll();
             SendToFleet();
+            _diskScans.Update(_engine.Suppressions.PendingAlerts.Select(pending => pending.Alert));
         }
     }
 

@@ -48,6 +48,9 @@ internal static class NodeScopeRules
     public static Task<IMessage> ApplyAsync(ChangesQuery query, ScopeContext context) =>
         context.WithNodeAsync(query.Node, id => context.SendAsync(new ChangesQuery(query) { Node = id, Scope = context.Resolved }));
 
+    public static Task<IMessage> ApplyAsync(DiskUsageQuery query, ScopeContext context) =>
+        context.WithNodeAsync(query.Node, id => context.SendAsync(new DiskUsageQuery(query) { Node = id }));
+
     public static Task<IMessage> ApplyAsync(ProcessesQuery query, ScopeContext context) =>
         context.WithNodeAsync(query.Node, id => context.SendAsync(new ProcessesQuery(query) { Node = id }));
 

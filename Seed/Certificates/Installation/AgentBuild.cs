@@ -22,7 +22,8 @@ internal sealed class AgentBuild : IDisposable
     private volatile Outcome? _outcome;
     private volatile string _stage = "starting";
 
-    public AgentBuild(string script, string architecture, string outputDirectory, string programDirectory, TimeProvider time, ILogger logger)
+    public AgentBuild(
+        string script, string architecture, string outputDirectory, string programDirectory, TimeProvider time, ILogger logger)
     {
         _time = time;
         _logger = logger;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterMonitor.Seed.ControlPlane.Audit;
+using ClusterMonitor.Seed.Fleet.DiskScans;
 using ClusterMonitor.Seed.Fleet.Nodes;
 using ClusterMonitor.Seed.Fleet.Projection;
 
@@ -64,6 +65,7 @@ internal sealed class ActionCoordinator : ReceiveActor
             NodeSelection.CreateReader(dependencies.Fleet), CreateRolloutDependencies(Self, Context.System), _stoppingCts.Token);
         ReceiveRequest<RolloutRequest>(rollouts.HandleAsync);
         ReceiveRequest<ActionsQuery>(ListAsync);
+        ReceiveRequest<DiskUsageQuery>(GetDiskUsageAsync);
         ReceiveRequest<DoAction>(BeginAsync);
         ReceiveRequest<ActionNext>(GetNextOutputAsync);
         ReceiveRequest<ActionStop>(
@@ -96,6 +98,12 @@ internal sealed class ActionCoordinator : ReceiveActor
         var response = await SendToAgentAsync(node.NodeId, new ActionAsked { List = query }).ConfigureAwait(false);
         var allowed = response as ActionsAllowed ?? new ActionsAllowed { Problem = ((QueryRefused)response).Text };
         return new ActionsAllowed(allowed) { Ticket = _tickets.Issue() };
+    });
+
+    private Task<IMessage> GetDiskUsageAsync(DiskUsageQuery query) => WithNodeAsync(query.Node, async node =>
+    {
+        var response = await DiskUsageReader.RequestAsync(_dependencies.Nodes, node.NodeId, query, RequestTimeout).ConfigureAwait(false);
+        return response is DiskUsage usage ? new DiskUsage(usage) { Node = node.Identity?.Name ?? node.NodeId } : response;
     });
 
     private async Task<IMessage> BeginAsync(DoAction action)

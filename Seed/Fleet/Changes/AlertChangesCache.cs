@@ -63,11 +63,14 @@ internal sealed class AlertChangesCache(
             .FirstOrDefault(changes => changes is { Summary.Count: > 0 });
     }
 
-    private static (string NodeId, AlertResource Resource, string? Device, Fault? Fault) GetReadKey(AlertInfo alert)
+    private static (string NodeId, AlertResource Resource, string? Device, string? Scan, Fault? Fault) GetReadKey(AlertInfo alert)
     {
         var resource = AlertResources.Get(alert);
         var device = resource == AlertResource.Disk ? alert.Attributes.GetValueOrDefault("device") : null;
-        return (ChangesQueries.GetNodeId(alert), resource, device, Fault.Find(alert.Metric, alert.Attributes));
+
+        // Space and inode alerts show different parts of a scan.
+        var scan = AlertResources.FindFullMountpoint(alert.Metric, alert.Attributes) is { } path ? $"{alert.Metric} {path}" : null;
+        return (ChangesQueries.GetNodeId(alert), resource, device, scan, Fault.Find(alert.Metric, alert.Attributes));
     }
 
     private List<Task<NodeChanges?>> GetReads(IEnumerable<AlertInfo> alerts) =>

@@ -130,7 +130,8 @@ internal sealed class ChangeAnalysis
         return AlertResources.Get(alertSeries.Metric, alertSeries.Attributes) switch
         {
             AlertResource.Memory => [MemoryConsumers],
-            AlertResource.Disk => [TopConsumers.DescribeWrites(Window, alertSeries.Attributes.GetValueOrDefault("device"))],
+            AlertResource.Disk when AlertResources.HasWriters(alertSeries.Metric, alertSeries.Attributes) =>
+                [TopConsumers.DescribeWrites(Window, alertSeries.Attributes.GetValueOrDefault("device"))],
             _ => [],
         };
     }

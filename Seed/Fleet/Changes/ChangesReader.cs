@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.Fleet.DiskScans;
 using ClusterMonitor.Seed.Fleet.Nodes;
 using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.History.Query;
@@ -19,6 +20,9 @@ internal sealed class ChangesReader(
 
     /// <summary>Notifications are sent 0.3 s after an alert fires, and the agent of an unreachable node never responds.</summary>
     private static readonly TimeSpan NotificationSourceTimeout = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Allows for the round trip to a distant agent, which answers from memory without waiting for the scan.</summary>
+    private static readonly TimeSpan NotificationScanTimeout = TimeSpan.FromMilliseconds(500);
 
     private static readonly ScopeMatchQuery AllNodes = new(nameof(ChangesReader), (_, _) => true);
 
@@ -86,6 +90,9 @@ internal sealed class ChangesReader(
 
         var node = lookup as FleetNode ?? throw new QueryRefusedException((QueryRefused)lookup);
         var sources = RequestEvents(node.NodeId, query.Scope, ChangeAnalysis.GetEventsFromMs(fromMs, atMs), atMs);
+        var scan = DiskFindings.CreateQuery(query.AlertSeries) is { } scanQuery && (!forNotification || query.AlertSeries is not null)
+            ? DiskUsageReader.RequestAsync(nodes, node.NodeId, scanQuery, forNotification ? NotificationScanTimeout : SourceTimeout)
+            : null;
         var gracePeriod = Task.Delay(NotificationSourceTimeout, clock, cancellationToken);
 
         var range = ChangeWindow.GetRange(fromMs, atMs);
@@ -117,6 +124,12 @@ internal sealed class ChangesReader(
             }
 
             changes.Notes.Add(reports.SelectMany(r => r.Notes));
+            if (scan is not null)
+            {
+                var response = await scan.ConfigureAwait(false);
+                DiskFindings.AddTo(changes, response, query.AlertSeries, fromMs, clock.GetUtcNow().ToUnixTimeMilliseconds());
+            }
+
             return changes;
         }
     }

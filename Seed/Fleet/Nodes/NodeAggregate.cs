@@ -95,7 +95,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             Self));
         Receive<ActionAnswered>(response => _pendingRequests.Complete(
             response.Ask,
-            response.Allowed ?? response.Output ?? response.Logs ?? (IMessage)new QueryRefused { Text = response.Refused },
+            response.Allowed ?? response.Output ?? response.Logs ?? response.DiskUsage
+                ?? (IMessage)new QueryRefused { Text = response.Refused },
             Self));
         Receive<ChecksSeen>(_protocolHandler.ForwardCheckResults);
         Receive<DeviceValues>(values =>

@@ -37,6 +37,17 @@ internal static class ActionEndpoints
             ("after", "The value of \"next\" from the previous response"));
         MapRollouts(routes);
         MapRetiredNodes(routes);
+        routes.Get(
+            Permission.Read,
+            "/nodes/{name}/disk-usage",
+            "Get the progress or result of the latest scan of a directory",
+            request => GetDiskUsageAsync(request, new DiskUsageQuery { Path = request.GetQueryValue("path") }),
+            ("path", "The scanned directory. Defaults to the file system that was scanned last"));
+        routes.Post<DiskScanRequest, DiskUsageDto>(
+            Permission.Operate,
+            "/nodes/{name}/disk-usage",
+            "Start a scan of a directory, unless one is running",
+            (request, body) => GetDiskUsageAsync(request, new DiskUsageQuery { Path = body.Path ?? "/", Start = true }));
         routes.Post<RenameNodeRequest, NodeRenamedDto>(
             Permission.Administer, "/nodes/{name}/rename", "Rename a node", async (request, body) =>
             {
@@ -53,6 +64,9 @@ internal static class ActionEndpoints
                 Who = userName,
             }).WithMetadata(NodeListLimit);
     }
+
+    private static async Task<DiskUsageDto> GetDiskUsageAsync(ApiRequest request, DiskUsageQuery query) =>
+        new(await AskAsync<DiskUsage>(request, new DiskUsageQuery(query) { Node = request.Name }).ConfigureAwait(false));
 
     private static void MapRetiredNodes(ApiRoutes routes)
     {

@@ -47,7 +47,22 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
             (session.Run.Arguments.GetValue(Settings) ?? []).Select((text, index) => EntryChange.Parse(text, index + 1, kind.Example))),
     ];
 
-    public void AddList() => Add("list", $"List {kind.Noun}s", [Json], async session =>
+    public void AddList() => AddList(WriteTable);
+
+    /// <param name="write">Writes the entries unless JSON is requested.</param>
+    public void AddList(Action<EntrySession, List<LoadedEntry>> write, params Symbol[] options) =>
+        Add("list", $"List {kind.Noun}s", [Json, .. options], session => ListAsync(session, write));
+
+    public void WriteTable(EntrySession session, List<LoadedEntry> entries)
+    {
+        EntryColumn[] columns = [new("NAME", entry => entry.Item.Name), .. kind.Columns, new("SOURCE", entry => entry.Source)];
+        ReportTableWriter.Write(
+            session.Run.Context,
+            [.. columns.Select(column => column.Header)],
+            entries.ConvertAll(entry => Array.ConvertAll(columns, column => column.GetText(entry))));
+    }
+
+    private async Task<int> ListAsync(EntrySession session, Action<EntrySession, List<LoadedEntry>> write)
     {
         var entries = await session.ListAsync().ConfigureAwait(false);
 
@@ -68,11 +83,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
             return session.Print($"no {kind.Noun}s configured; run `{UnifiedCli.Name} {kind.Command} add {kind.AddUsage}` to add one");
         }
 
-        EntryColumn[] columns = [new("NAME", entry => entry.Item.Name), .. kind.Columns, new("SOURCE", entry => entry.Source)];
-        ReportTableWriter.Write(
-            session.Run.Context,
-            [.. columns.Select(column => column.Header)],
-            entries.ConvertAll(entry => Array.ConvertAll(columns, column => column.GetText(entry))));
+        write(session, entries);
         foreach (var item in entries.Select(entry => entry.Item).Where(item => item.Problem.Length > 0))
         {
             session.Run.Context.WriteError($"warning: {kind.Noun} {item.Name}: {item.Problem}");
@@ -90,7 +101,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
         }
 
         return ExitCodes.Success;
-    });
+    }
 
     public void AddShow() => Add("show", $"Show the effective settings of a {kind.Noun}", [Name, Json], async session =>
     {

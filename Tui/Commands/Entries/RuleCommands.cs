@@ -1,3 +1,4 @@
+using System.CommandLine;
 using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Views.Rules;
@@ -31,7 +32,20 @@ internal static class RuleCommands
     public static void AddTo(ProgramCommand root)
     {
         var verbs = new EntryVerbs(root, Kind) { Override = new RuleOverrideOption() };
-        verbs.AddList();
+        var expressions = new Option<bool>("--expressions") { Description = "Show the expression and overrides of every rule" };
+        verbs.AddList(
+            (session, entries) =>
+            {
+                if (session.Run.Arguments.GetValue(expressions))
+                {
+                    verbs.WriteTable(session, entries);
+                }
+                else
+                {
+                    WriteSentences(session.Run.Context.Out, entries.ConvertAll(entry => new RuleRow(entry.Item)));
+                }
+            },
+            expressions);
         verbs.AddShow();
         verbs.AddAdd();
         verbs.AddEdit();
@@ -52,6 +66,38 @@ internal static class RuleCommands
     /// <summary>Truncates a long condition, because every row is padded to the longest one.</summary>
     internal static string FormatCondition(RuleRow rule) =>
         rule.Condition is { Length: > MaxConditionLength } text ? $"{text[..(MaxConditionLength - 3)]}..." : rule.Condition;
+
+    private static void WriteSentences(TextWriter output, List<RuleRow> rules)
+    {
+        var unused = rules.FindAll(rule => rule.Item.RuleStatus is { Unused: true });
+        var rows = new List<string[]>();
+        foreach (var topic in rules.Except(unused).GroupBy(rule => rule.Topic).OrderBy(g => g.Key, StringComparer.OrdinalIgnoreCase))
+        {
+            rows.Add([$"{topic.Key}:", "", "", "", ""]);
+            rows.AddRange(topic.Select(rule => new[]
+            {
+                $"  {rule.Name}", rule.IsEnabled ? "enabled" : "disabled", FormatSeriesCount(rule), rule.Severity, FormatSentence(rule),
+            }));
+        }
+
+        // A table with borders would leave only a narrow column for the sentences.
+        ReportTableWriter.WriteColumns(output, ["NAME", "STATE", "SERIES", "SEVERITY", "FIRES WHEN"], rows, -1, -1);
+        if (unused.Count > 0)
+        {
+            var subjects = RuleRow.FormatSubjects(unused.Select(rule => rule.Name));
+            output.WriteLine($"{Quantity.FormatCount(unused.Count, "unused rule")}: {subjects}. Use --expressions to list all rules.");
+        }
+    }
+
+    private static string FormatSentence(RuleRow rule)
+    {
+        string[] notes =
+        [
+            .. rule.Item.Source == ConfigItemSource.Default ? [] : new[] { rule.Source },
+            .. rule.Overrides.Any() ? new[] { Quantity.FormatCount(rule.Overrides.Count(), "override") } : [],
+        ];
+        return notes.Length == 0 ? rule.Sentence : $"{rule.Sentence} [{string.Join(", ", notes)}]";
+    }
 
     private static string FormatSeriesCount(RuleRow rule) =>
         rule.Item.RuleStatus is { State: not "ok" } ? rule.IdleState : rule.SeriesCount;

@@ -38,6 +38,7 @@ internal static class ClientCommands
         EntryCommands.AddTo(root, seedHost);
         AccessCommands.AddTo(root);
         ChangesCommand.AddTo(node);
+        DiskUsageCommand.AddTo(node);
         MeshCommand.AddTo(node);
         ActionCommand.AddTo(node);
 

@@ -48,6 +48,7 @@ internal sealed class AlertsView : IView
                 "show what changed before the alert",
                 ChangesView.CreateAlertKey(() => _list.Selected, 1) with { IsVisible = state => GetSelectedNodeId(state) is not null }
             },
+            { "show what fills the file system", DiskScans.DiskUsageView.CreateAlertKey(_ => _list.Selected, 1) },
             { "show the full text of the alerts", AlertTextView.CreateKey(0, state => AlertTextView.Open(state, _list.MarkedOrSelected)) },
             { "toggle acknowledgment of the alerts or their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
             { "silence the alerts; remove the silence", alertKeys.Mute, alertKeys.Unmute },

@@ -25,6 +25,7 @@ internal sealed class ChangesView : IView
                 IsVisible = state => GetResponse(state) is NodeChanges changes && changes.Events.Count(ChangesFormatter.IsPackage) > 1,
             }
         },
+        { "show what fills the file system", DiskScans.DiskUsageView.CreateAlertKey(GetAlert, 1) },
         { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 6) },
         { "", new(Key.Enter, "node", 3, static state => state.ShowView<NodeView>()), CommonKeys.TimeNavigation.WithPosition(4) },
         { "", Logs.LogsView.CreateKey(5) },
@@ -131,7 +132,7 @@ internal sealed class ChangesView : IView
         }
     }
 
-    private static string? GetTargetNodeId(AppState state) => state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id;
+    public static string? GetTargetNodeId(AppState state) => state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id;
 
     private static void OpenForSelectedNode(AppState state)
     {

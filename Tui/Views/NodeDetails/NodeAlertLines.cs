@@ -19,7 +19,8 @@ internal static class NodeAlertLines
         }
 
         var alerts = state.FilteredAlerts.Select(state.Alerts, nodeId ?? "", "").Alerts;
-        return [.. AlertListState.OrderByUrgency(alerts.Where(a => a.NodeId == nodeId && AlertListState.IsOpen(a.State)))];
+        var open = alerts.Where(a => a.NodeId == nodeId && AlertListState.IsOpen(a.State));
+        return [.. AlertListState.OrderByUrgency(AlertListState.WithoutSymptoms(open))];
     }
 
     /// <summary>Draws the alerts and their top consumers at the top of the area and returns the number of lines used.</summary>

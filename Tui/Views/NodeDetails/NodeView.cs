@@ -31,6 +31,7 @@ internal sealed class NodeView : IView
         },
         { "previous or next node", AdjacentNodeKeys.WithPosition(9) },
         { "show what changed in the last 10 minutes", ChangesView.CreateNodeKey(3) },
+        { "show what fills the disk", DiskScans.DiskUsageView.CreateNodeKey(11) },
         { "scroll the tables", KeyboardShortcut.ForScrolling(_detailRenderer.Scroll, static () => PanesPerPage, 10) },
         {
             "show state details and recent state changes",

@@ -181,6 +181,7 @@ internal sealed class NodesView : IView
         },
         { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
         { "show what changed on the node", ChangesView.CreateNodeKey(isStopped ? 1 : 16) },
+        { "show what fills the node's disk", DiskScans.DiskUsageView.CreateNodeKey(17) },
         { "mute the selected or marked nodes: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(isStopped ? 1 : 12) },
         { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
         { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },

@@ -55,6 +55,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
                     IsVisible = state => state.LiveFleet.Find(panel.Selected?.NodeId) is not null,
                 }
             },
+            { "show what fills the file system", DiskScans.DiskUsageView.CreateAlertKey(FindAlert, 1) },
             { "show the full text of the problem", AlertTextView.CreateKey(0, ShowText) },
             { "toggle acknowledgment of the alerts or their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
             {
@@ -222,4 +223,6 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
 
         ChangesView.Open(state, problem.NodeId, ProblemsPanel.FindAlert(problem, state));
     }
+
+    private AlertInfo? FindAlert(AppState state) => panel.Selected is { } problem ? ProblemsPanel.FindAlert(problem, state) : null;
 }

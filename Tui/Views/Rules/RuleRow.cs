@@ -22,6 +22,13 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
 
     public bool IsFold => FoldedNames.Count > 0;
 
+    /// <summary>Gets the sentence, or the expression if the rule is invalid or the seed is older than version 0.5.0.</summary>
+    public string Sentence => Item.Sentence.Length > 0 ? Item.Sentence : Expression;
+
+    public string Expression => $"{Condition} {Threshold}".TrimEnd() + (Duration is "" ? "" : $" for {Duration}");
+
+    public string Topic => Item.Topic.Length > 0 ? Item.Topic : "Other";
+
     public string Severity => Format("severity") is { Length: > 0 } severity ? severity : "warning";
 
     public string Duration => Format("for");
@@ -54,8 +61,12 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
     public IEnumerable<string> Overrides => ((Settings.Find(["overrides"]) as HoconObject)?.Fields ?? [])
         .Select(nodes => $"{nodes.Key}: {FormatSettings((nodes.Value as HoconObject)?.Fields ?? [])}");
 
-    public override bool Matches(string filter) =>
-        base.Matches(filter) || NameFinder.GetRuleAlias(Name).Contains(filter, StringComparison.OrdinalIgnoreCase);
+    /// <summary>Returns the first words of the names of unused rules, which name the software or hardware.</summary>
+    public static string FormatSubjects(IEnumerable<string> names) =>
+        string.Join(", ", names.Select(name => name.Split('-')[0]).Distinct());
+
+    public override bool Matches(string filter) => base.Matches(filter)
+        || $"{NameFinder.GetRuleAlias(Name)} {Item.Topic} {Item.Sentence}".Contains(filter, StringComparison.OrdinalIgnoreCase);
 
     private static string FormatSettings(IEnumerable<KeyValuePair<string, HoconValue>> fields) => string.Join(
         ", ",

@@ -6,11 +6,34 @@ using ClusterMonitor.Tui.Views.Settings;
 
 namespace ClusterMonitor.Tui.Views.Rules;
 
-/// <summary>Lists the built-in, stored and file-based alert rules, with firing rules first.</summary>
+/// <summary>Lists the built-in, stored and file-based alert rules by topic, with firing rules first.</summary>
 internal sealed class RulesView : EntryListView<RuleRow>
 {
+    private readonly ViewTable<RuleRow> _sentenceTable = new()
+    {
+        { new("TOPIC", 12, 12, 12, 2), (cell, rule, _) => cell.DrawText(rule.IsFold ? "" : rule.Topic, cell.MutedStyle) },
+        { new("FIRES WHEN", 20, 52, 400, 0), DrawSentence },
+        { new("STATE", 9, 9, 11, 1), DrawState },
+        { new("SEVERITY", 8, 8, 8, 4, MinTableWidth: 130), (cell, r, _) => cell.DrawText(r.IsFold ? "" : r.Severity, cell.MutedStyle) },
+        { new("RULE", 23, 24, 31, 3, MinTableWidth: 110), (cell, rule, _) => cell.DrawText(rule.IsFold ? "" : rule.Name, cell.MutedStyle) },
+        { new("SOURCE", 8, 8, 8, 5, MinTableWidth: 140), DrawSource },
+    };
+
+    private readonly ViewTable<RuleRow> _expressionTable = new()
+    {
+        { new("RULE", 23, 24, 40, 0), DrawName },
+        { new("STATE", 9, 9, 11, 1), DrawState },
+        { new("SERIES", 6, 6, 7, 4, RightAligned: true), (cell, rule, _) => cell.DrawNumber(rule.SeriesCount, cell.MutedStyle) },
+        { new("SEVERITY", 8, 8, 8, 5, MinTableWidth: 96), (cell, r, _) => cell.DrawText(r.IsFold ? "" : r.Severity, cell.MutedStyle) },
+        { new("CONDITION", 16, 40, 400, 3), (cell, rule, _) => cell.DrawText(FormatCondition(rule), cell.DefaultStyle) },
+        { new("THRESHOLD", 9, 9, 12, 2), (cell, rule, _) => cell.DrawText(rule.Threshold, cell.DefaultStyle) },
+        { new("FOR", 4, 4, 6, 6, MinTableWidth: 96), (cell, rule, _) => cell.DrawText(rule.Duration, cell.MutedStyle) },
+        { new("SOURCE", 8, 8, 8, 2), DrawSource },
+    };
+
     private HashSet<string> _firingRules = [];
     private bool _showsUnused;
+    private bool _showsExpressions;
 
     public RulesView()
         : base(ConfigKind.Rules) => Keys = new KeyMap
@@ -33,24 +56,26 @@ internal sealed class RulesView : EntryListView<RuleRow>
             "show the rule's alerts, or the unused rules",
             new KeyboardShortcut(Key.Enter, "alerts", 6, ShowAlerts) { GetLabel = GetOpenLabel, IsVisible = _ => Selected is not null }
         },
+        {
+            "switch between sentences and expressions",
+            new KeyboardShortcut('=', "expressions", 4, _ => _showsExpressions = !_showsExpressions)
+            {
+                GetLabel = () => _showsExpressions ? "sentences" : "expressions",
+                IsVisible = _ => HasSentences,
+            }
+        },
         { "", [.. ListKeys, CommonKeys.NewAlert] },
     };
 
     public override KeyMap Keys { get; }
 
-    protected override ViewTable<RuleRow> Table { get; } = new()
-    {
-        { new("RULE", 23, 24, 40, 0), DrawName },
-        { new("STATE", 9, 9, 11, 1), DrawState },
-        { new("SERIES", 6, 6, 7, 4, RightAligned: true), (cell, rule, _) => cell.DrawNumber(rule.SeriesCount, cell.MutedStyle) },
-        { new("SEVERITY", 8, 8, 8, 5, MinTableWidth: 96), (cell, r, _) => cell.DrawText(r.IsFold ? "" : r.Severity, cell.MutedStyle) },
-        { new("CONDITION", 16, 40, 400, 3), (cell, rule, _) => cell.DrawText(FormatCondition(rule), cell.DefaultStyle) },
-        { new("THRESHOLD", 9, 9, 12, 2), (cell, rule, _) => cell.DrawText(rule.Threshold, cell.DefaultStyle) },
-        { new("FOR", 4, 4, 6, 6, MinTableWidth: 96), (cell, rule, _) => cell.DrawText(rule.Duration, cell.MutedStyle) },
-        { new("SOURCE", 8, 8, 8, 2), (cell, rule, _) => cell.DrawText(rule.IsFold ? "default" : rule.SourceKind, cell.MutedStyle) },
-    };
+    protected override ViewTable<RuleRow> Table => ShowsSentences ? _sentenceTable : _expressionTable;
 
     protected override string EmptyText => "no rule";
+
+    private bool HasSentences => Entries.Any(rule => rule.Item.Sentence.Length > 0);
+
+    private bool ShowsSentences => HasSentences && !_showsExpressions;
 
     private string? SelectedName => Selected is { IsFold: false } rule ? rule.Name : null;
 
@@ -72,6 +97,7 @@ internal sealed class RulesView : EntryListView<RuleRow>
     protected override IEnumerable<RuleRow> GetRows(AppState state)
     {
         var rules = Entries.OrderByDescending(rule => _firingRules.Contains(rule.Name))
+            .ThenBy(rule => rule.Topic, StringComparer.OrdinalIgnoreCase)
             .ThenBy(rule => rule.Item.Source == ConfigItemSource.Default)
             .ToList();
         var unused = rules.FindAll(rule => rule.Item.RuleStatus is { Unused: true } && state.Alerts.Alerts.All(a => a.Rule != rule.Name));
@@ -95,7 +121,13 @@ internal sealed class RulesView : EntryListView<RuleRow>
         row.IsFold ? GetFoldDetails(row) : GetRuleDetails(row, state);
 
     private static string FormatCondition(RuleRow row) =>
-        row.IsFold ? string.Join(", ", row.FoldedNames.Select(name => name.Split('-')[0]).Distinct()) : row.Condition;
+        row.IsFold ? RuleRow.FormatSubjects(row.FoldedNames) : row.Condition;
+
+    private static void DrawSentence(TableCell cell, RuleRow rule, AppState state) => cell.DrawText(
+        rule.IsFold ? $"{rule.Name}: {FormatCondition(rule)}" : rule.Sentence, rule.IsEnabled ? cell.DefaultStyle : cell.MutedStyle);
+
+    private static void DrawSource(TableCell cell, RuleRow rule, AppState state) =>
+        cell.DrawText(rule.IsFold ? "default" : rule.SourceKind, cell.MutedStyle);
 
     private static (string Label, string Text)[] GetFoldDetails(RuleRow row) =>
     [
@@ -103,10 +135,10 @@ internal sealed class RulesView : EntryListView<RuleRow>
         ("State", "These rules apply as soon as a node reports their metrics. Press Enter to show or hide them."),
     ];
 
-    private static (string Label, string Text)[] GetRuleDetails(RuleRow row, AppState state) =>
+    private (string Label, string Text)[] GetRuleDetails(RuleRow row, AppState state) =>
     [
         ("Warning", GetLogRuleFailures(row, state).FirstOrDefault()?.Text ?? row.Item.RuleStatus?.Warning ?? ""),
-        ("Fires when", $"{row.Condition} {row.Threshold}".TrimEnd() + (row.Duration is "" ? "" : $" for {row.Duration}")),
+        ("Fires when", _showsExpressions ? row.Expression : row.Sentence),
         .. row.Overrides.Select(text => ("Override", text)),
         ("Severity", row.Severity),
         ("Series", FormatSeries(row, state)),

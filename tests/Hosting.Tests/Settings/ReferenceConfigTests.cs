@@ -52,6 +52,7 @@ public sealed class ReferenceConfigTests
         ["monitor.seed.outputs"] = "",
         ["monitor.agent.token"] = "",
         ["monitor.agent.detect-clones"] = "on",
+        ["monitor.agent.disk-scan"] = "on",
         ["monitor.agent.host-metrics"] = "on",
         ["monitor.agent.kubernetes-node"] = "",
         ["monitor.agent.kubernetes-ignored-claims"] = "[]",

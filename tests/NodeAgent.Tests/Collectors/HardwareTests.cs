@@ -55,7 +55,18 @@ public sealed class HardwareTests
     }
 
     [Fact]
-    public void Fan_alarm_is_a_failure_only_after_the_fan_has_run_without_an_alarm()
+    public void Sensors_in_the_device_directory_are_found()
+    {
+        using var tree = new KernelTree().WithFile("sys/class/hwmon/hwmon0/device/name", "applesmc\n")
+            .WithFile("sys/class/hwmon/hwmon0/device/fan1_input", "1800\n")
+            .WithFile("sys/class/hwmon/hwmon0/device/temp1_input", "45000\n");
+
+        Assert.Equal(1800, ProcFixture.Collect(new FanCollector(tree.Sys, new()))["hw.fan.speed{device=applesmc fan1,type=fan}"]);
+        Assert.Equal(45000, ProcFixture.Collect(new TemperatureCollector(tree.Sys))["hw.temperature{sensor=applesmc temp1}"]);
+    }
+
+    [Fact]
+    public void Fan_alarm_is_reported_only_after_the_fan_has_run_without_an_alarm()
     {
         using var tree = new KernelTree().WithFile("sys/class/hwmon/hwmon1/name", "nct6779\n");
         var inventory = new HardwareInventory();
@@ -69,9 +80,9 @@ public sealed class HardwareTests
             tree.WithFile($"sys/class/hwmon/hwmon1/fan{fan}_input", $"{speed}\n")
                 .WithFile($"sys/class/hwmon/hwmon1/fan{fan}_alarm", $"{alarm}\n");
             var values = ProcFixture.Collect(new FanCollector(tree.Sys, inventory));
-            return (Failed(1), Failed(fan));
+            return (Degraded(1), Degraded(fan));
 
-            long Failed(int fanNumber) => values[$"hw.status{{device=nct6779 fan{fanNumber},state=failed,type=fan}}"];
+            long Degraded(int fanNumber) => values[$"hw.status{{device=nct6779 fan{fanNumber},state=degraded,type=fan}}"];
         }
     }
 

@@ -3,14 +3,15 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 public sealed class MeminfoCollectorTests
 {
     [Fact]
-    public void Used_memory_is_total_minus_available_and_states_sum_to_the_total()
+    public void Used_memory_excludes_available_memory_and_huge_pages_and_states_sum_to_the_total()
     {
-        var values = ProcFixture.Collect(new MeminfoCollector(ProcFixture.GetProcPath("server-4.14")));
+        var values = ProcFixture.Collect(new MeminfoCollector(ProcFixture.GetProcPath("server-4.14")), ticks: 2);
         var total = values["system.memory.limit"];
         Assert.Equal(791_234_560L * 1024, total);
-        Assert.Equal((791_234_560L - 456_789_012) * 1024, values["system.memory.usage{state=used}"]);
+        Assert.Equal(2L << 30, values["system.memory.usage{state=huge_pages}"]);
+        Assert.Equal(((791_234_560L - 456_789_012) * 1024) - (2L << 30), values["system.memory.usage{state=used}"]);
         Assert.Equal(total, values.Where(v => v.Key.StartsWith("system.memory.usage", StringComparison.Ordinal)).Sum(v => v.Value));
-        Assert.Equal(4227, values["system.memory.utilization{state=used}"]);
+        Assert.Equal(4212, values["system.memory.utilization{state=used}"]);
         Assert.Equal((33_554_428L - 20_971_520) * 1024, values["system.paging.usage{state=used}"]);
         Assert.Equal(3750, values["system.paging.utilization{state=used}"]);
     }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Catalog;
 using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes.Volumes;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
@@ -14,8 +15,8 @@ public sealed class MetricsReferenceTests : IDisposable
         The agent's [collectors](collectors.md) report the following metrics, and the seed adds the [`monitor.…` metrics](rules.md). For
         counters, the table lists the unit of the total. Rules and charts use the [per-second rate](collectors.md#counter-rates).
 
-        | Metric | Unit | Kind | Attributes | Collector | Collector on Windows |
-        |---|---|---|---|---|---|
+        | Metric | Unit | Kind | Attributes | Collector | Collector on Windows | Description |
+        |---|---|---|---|---|---|---|
         """;
 
     private static readonly LinuxProgramRunner Programs = new("");
@@ -58,7 +59,7 @@ public sealed class MetricsReferenceTests : IDisposable
         var attributes = descriptors.SelectMany(c => c.Attributes.Select(a => a.Key)).Distinct().Order(StringComparer.Ordinal);
         var kind = descriptors[0].Kind == MetricKind.Counter ? "counter" : "gauge";
         return $"| `{name}` | {descriptors[0].Unit} | {kind} | {FormatCodeList(attributes)} | {FormatCodeList(sources)} | "
-            + $"{FormatCodeList(windows)} |";
+            + $"{FormatCodeList(windows)} | {KnownMetric.All[name].Description} |";
 
         static string FormatCodeList(IEnumerable<string> items) => string.Join(", ", items.Select(w => $"`{w}`"));
     }
@@ -157,6 +158,8 @@ public sealed class MetricsReferenceTests : IDisposable
             ("disk-stall", [MetricDescriptor.Of("hw.status", "1", MetricKind.Gauge, 0, ("type", "disk"), ("device", "x"), ("state", "x"))]),
             ("filesystem-health", [MetricDescriptor.Of(
                 "system.filesystem.hung", "1", MetricKind.Gauge, 0, ("device", "x"), ("mountpoint", "x"), ("type", "x"))]),
+            ("overheating", [MetricDescriptor.Of(
+                "hw.temperature.overheated", "Cel", MetricKind.Gauge, -3, ("device", "x"), ("sensor", "x"))]),
             ("jobs", JobCollector.CreateDescriptors("x")),
         })
         {
@@ -195,6 +198,7 @@ public sealed class MetricsReferenceTests : IDisposable
             .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n"
                 + $"37 36 0:44 / {_machine.Root}/var rw - btrfs /dev/vdc rw\n")
             .WithFile("sys/block/vda/device/x", "").WithFile("etc/fstab", "/dev/vdb /srv ext4 defaults 0 2\n")
+            .WithFile("proc/swaps", "Filename Type Size Used Priority\n/dev/zram0 partition 1024 0 100\n")
             .WithFile("sys/fs/ext4/vda1/errors_count", "0\n").WithFile("sys/dev/block/x", "")
             .WithFile("sys/class/net/eth0/type", "1\n").WithFile("sys/class/hwmon/hwmon0/temp1_crit", "100000\n")
             .WithFile("sys/class/net/eth0/device/x", "").WithFile("sys/class/net/eth0/operstate", "up\n")

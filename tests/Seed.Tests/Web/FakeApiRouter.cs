@@ -282,6 +282,13 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             CertificateUntilMs = NowMs + 1,
             Phases = new CheckPhases { DnsUs = 1, ConnectUs = 20, TlsUs = 300, FirstByteUs = 4_000, AllUs = 51_234 },
         };
+        ReplyTo<DiskUsageQuery>(DiskUsage.Parser.ParseJson("""
+            {
+              "node": "web-1", "path": "/srv", "state": "complete", "ageMs": 4000, "total": { "path": "/srv", "bytes": 4096, "files": 2 },
+              "entries": [{ "path": "/srv/app.log", "kind": "file", "bytes": 4096, "files": 1 }, { "path": "/srv/nas", "kind": "mount" }],
+              "deleted": [{ "path": "/srv/old.log", "kind": "deleted", "bytes": 8192, "files": 1, "process": "app", "pid": 42 }]
+            }
+            """));
         ReplyTo<ChangesQuery>(NodeChanges.Parser.ParseJson("""
             {
               "node": "web-1", "fromMs": 1766094000000, "toMs": 1766094600000, "baselineMs": 600000,

@@ -28,6 +28,20 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     }
 
     [Fact]
+    public void Rules_are_listed_as_sentences_by_topic_and_one_key_shows_the_expressions()
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        Type("9");
+        var cpu = new ConfigItem(SampleConfig.FileRule) { Topic = "CPU", Sentence = "CPU usage is more than 90% for 15 min" };
+        var node = new ConfigItem(SampleConfig.FileRule) { Name = "down", Topic = "Availability", Sentence = "A node is down" };
+        _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { cpu, node } });
+        Type("g");
+        Assert.Matches(@"Availability +A node is down .*\n│ CPU +CPU usage is more than 90% for 15 min", ScreenText);
+        Type("=");
+        Assert.Matches("cpu-busy .* cpu +> 90%", ScreenText);
+    }
+
+    [Fact]
     public void A_failing_rule_shows_its_error_and_last_evaluation()
     {
         _state.LiveFleet.Seed.SupportsConfig = true;

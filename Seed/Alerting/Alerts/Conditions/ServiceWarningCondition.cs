@@ -14,11 +14,15 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
     private const string Slow = "slow";
 
     // The seed detects slow, flapping and unassigned checks itself, so these warnings have no kind in the agent protocol.
-    private static readonly SortedDictionary<string, (string Name, CheckWarningKind? Kind)> WarningsByName = new(
-        new (string Name, CheckWarningKind? Kind)[]
+    private static readonly SortedDictionary<string, (string Name, CheckWarningKind? Kind, string Predicate)> WarningsByName = new(
+        new (string Name, CheckWarningKind? Kind, string Predicate)[]
         {
-            ("certificate", CheckWarningKind.Certificate), ("version", CheckWarningKind.Version), (Flapping, null), (Unassigned, null),
-            ("domain", CheckWarningKind.Domain), (Slow, null),
+            ("certificate", CheckWarningKind.Certificate, "finds a certificate that expires soon"),
+            ("domain", CheckWarningKind.Domain, "finds a domain that expires soon"),
+            ("version", CheckWarningKind.Version, "finds an outdated version"),
+            (Flapping, null, "fails intermittently"),
+            (Unassigned, null, "has no agent that can run it"),
+            (Slow, null, "is slow"),
         }.ToDictionary(warning => warning.Name),
         StringComparer.Ordinal);
 
@@ -31,6 +35,9 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
     /// <summary>Whether the condition is true for a check or device that exceeds its <c>warn-slower-than</c> threshold.</summary>
     public bool MatchesSlow { get; private init; }
 
+    /// <summary>How each warning reads after "a check".</summary>
+    public ImmutableArray<string> Predicates { get; private init; } = [];
+
     public override bool AppliesToChecks => true;
     public override string DefaultText => "{node}: {warning}";
     public override string DefaultResolvedText => "{node}: warning cleared";
@@ -40,6 +47,7 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
         var warnings = fields.GetChoices(Key, WarningsByName);
         return new([.. warnings.Select(warning => warning.Kind).OfType<CheckWarningKind>()])
         {
+            Predicates = [.. warnings.Select(warning => warning.Predicate)],
             MatchesUnassigned = warnings.Any(warning => warning.Name == Unassigned),
             MatchesFlapping = warnings.Any(warning => warning.Name == Flapping),
             MatchesSlow = warnings.Any(warning => warning.Name == Slow),

@@ -12,8 +12,18 @@ internal static class FaultReason
         "hw.thin_pool.utilization" => DescribeThinPoolRemedy(target),
         StatusMetric when GetAttribute(target, "state") == "failed" => DescribeFailure(target, evaluator),
         StatusMetric when GetAttribute(target, "state") == "degraded" => DescribeDegradation(target, evaluator),
+        StatusMetric when GetAttribute(target, "state") == "overheated" => DescribeOverheating(target, evaluator),
         _ => null,
     };
+
+    /// <summary>Agents before version 0.5.0 report only the chip.</summary>
+    private static string DescribeOverheating(RuleTarget target, NodeSampleEvaluator evaluator)
+    {
+        const string Text = "has reached its critical temperature";
+        return evaluator.FindSeries("hw.temperature.overheated", "device", GetAttribute(target, "device")) is { } sensor
+            ? $"{Text}: {sensor.Attribute("sensor")} is at {Quantity.Say(evaluator.GetLatestValue(sensor.Name, sensor.Attributes), "Cel")}"
+            : Text;
+    }
 
     private static string DescribeFileSystemError(RuleTarget target, NodeSampleEvaluator evaluator)
     {
@@ -57,6 +67,7 @@ internal static class FaultReason
             "raid" or "pool" when HasState(target, evaluator, "recovering") => "it is being rebuilt",
             "raid" or "pool" => "a disk is missing or faulty",
             "ups" => "it needs a new battery, is overloaded, or is off or in bypass",
+            "fan" => "its speed is outside the configured range",
             "battery" => "it needs to be replaced",
             _ => "it reports a fault",
         };

@@ -183,6 +183,10 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         return double.NaN;
     }
 
+    /// <summary>Returns the first series of a metric with the given attribute, or null if there is none.</summary>
+    public MetricDescriptor? FindSeries(string name, string key, string? value) =>
+        CompiledSchema?.Schema.Descriptors.FirstOrDefault(metric => metric.Name == name && metric.Attribute(key) == value);
+
     public static long GetTrendWindowMs(Rule rule) => rule.TrendWindowMs ?? 3_600_000;
 
     private static bool HasAnyValue(int[] columns, long[] values) => Array.Exists(columns, c => values[c] != MetricValue.Missing);

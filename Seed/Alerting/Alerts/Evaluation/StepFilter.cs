@@ -35,10 +35,16 @@ internal static class StepFilter
         // An increase that was reverted is not evidence of growth.
         var seconds = (timesMs[start + width] - timesMs[start]) / 1000.0;
         var otherIncrease = Math.Min(GetMaxRate(timesMs, withoutStep, width) * seconds, withoutStep[^1] - withoutStep[0]);
-        var retainedFraction = Math.Clamp(Math.Max(otherIncrease, currentRate * seconds) / increase, 0, 1);
+        var retainedIncrease = Math.Max(0, Math.Max(otherIncrease, currentRate * seconds));
+        if (retainedIncrease >= increase)
+        {
+            return;
+        }
+
         for (var i = 0; i < values.Length; i++)
         {
-            values[i] = double.Lerp(withoutStep[i], values[i], retainedFraction);
+            var elapsedSeconds = (timesMs[Math.Clamp(i, start, start + width)] - timesMs[start]) / 1000.0;
+            values[i] = withoutStep[i] + (retainedIncrease * elapsedSeconds / seconds);
         }
     }
 

@@ -10,6 +10,9 @@ internal sealed class TrendEstimator(long windowMs)
     public const int MaxBuckets = 48;
     private const long InitialBucketWidthMs = 5_000;
 
+    // An increase within this fraction of the window counts as a step, such as a copy that takes 45 minutes in a window of 6 hours.
+    private const int StepsPerWindow = 8;
+
     // The minimum slope, in units per second. Smaller slopes are treated as flat. At this rate, the value takes more than three years to
     // change by one unit.
     private const double MinSlope = 1e-8;
@@ -221,7 +224,8 @@ internal sealed class TrendEstimator(long windowMs)
         }
 
         // A step affects the means of the buckets that it overlaps, and therefore the intervals before and after them.
-        var stepWidth = 2 + (int)Math.Ceiling((double)RecentGrowth.IntervalMs / _bucketWidthMs);
+        var stepMs = Math.Max(RecentGrowth.IntervalMs, Math.Min(windowMs / StepsPerWindow, SpanMs / 3));
+        var stepWidth = 2 + (int)Math.Ceiling((double)stepMs / _bucketWidthMs);
         StepFilter.Apply(timesMs, values, Math.Min(stepWidth, used - 1), _recent.GetSustainedRate(direction));
 
         var recentCount = Math.Max(3, used / 3);

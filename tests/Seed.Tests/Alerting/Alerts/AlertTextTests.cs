@@ -121,7 +121,7 @@ public sealed class AlertTextTests
         }
 
         Assert.Matches(@"^full in 4\.\ds at the current rate$", scenario.GetAlert("a1").Text);
-        Assert.Equal("not currently growing", scenario.Advance(30).GetAlert("a1").Text);
+        Assert.Equal("not growing", scenario.Advance(30).GetAlert("a1").Text);
     }
 
     [Theory]

@@ -1,4 +1,4 @@
-using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Client.Catalog;
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Tests.Web;
 

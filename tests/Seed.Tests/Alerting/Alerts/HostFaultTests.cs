@@ -61,6 +61,11 @@ public sealed class HostFaultTests : IDisposable
         ["ext4 errors"] = Fault.InFile("filesystem-corrupted", "has recorded 3 errors", "sys/fs/ext4/sdb1/errors_count", "3", "0"),
         ["missing mount"] = new(
             "filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Mount("/srv", "8:17", "ext4", "/dev/sdb1")),
+        ["missing mount that a boot target wants"] = new(
+            "filesystem-missing",
+            "/srv is not mounted",
+            h => h.Write("etc/fstab", "UUID=2 /srv ext4 x-systemd.wanted-by=multi-user.target 0 2").Unmount("/srv"),
+            h => h.Forget("/srv")),
         ["missing mount, accepted"] = new("filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Forget("/srv/")),
         ["missing mount, removed from fstab"] = new(
             "filesystem-missing", "/srv is not mounted", h => h.Unmount("/srv"), h => h.Write("etc/fstab", "")),
@@ -140,11 +145,16 @@ public sealed class HostFaultTests : IDisposable
         ["lightly loaded CPU near its limit"] = new(
             "temperature-critical",
             "coretemp has reached",
-            h => h.SetCores(32).Write("proc/loadavg", "3.00 3.00 3.00 3/300 9").Write(Temperature, "98000"),
+            h => h.SetCores(32).Write("proc/loadavg", "0.40 0.40 0.40 1/300 9").Write(Temperature, "98000"),
             h => h.Write(Temperature, "50000")),
         ["failed fan"] = new(
             "hardware-failed",
             "fan1 failed",
+            h => h.Run(1).Write("sys/class/hwmon/hwmon0/fan1_fault", "1"),
+            h => h.Write("sys/class/hwmon/hwmon0/fan1_fault", "0")),
+        ["slow fan"] = new(
+            "hardware-degraded",
+            "fan1 is degraded: its speed",
             h => h.Run(1).Write("sys/class/hwmon/hwmon0/fan1_alarm", "1"),
             h => h.Write("sys/class/hwmon/hwmon0/fan1_alarm", "0")),
         ["degraded mirror"] = Fault.InFile("hardware-degraded", "raid md0 is degraded", MirrorDegraded, "1", "0"),

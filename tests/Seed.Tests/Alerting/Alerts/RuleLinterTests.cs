@@ -1,4 +1,4 @@
-using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Client.Catalog;
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;

@@ -87,6 +87,13 @@ public sealed class TrendEstimatorTests
     }
 
     [Fact]
+    public void Long_growth_that_has_just_stopped_gives_no_forecast()
+    {
+        var trend = CreateTrend(i => 0.2 + (Math.Min(i, 3_000) * 0.00024), 3_060, windowMs: 3_600_000);
+        Assert.Equal("not currently growing", trend.Format(0.92, 1));
+    }
+
+    [Fact]
     public void Repeated_steps_give_a_forecast()
     {
         var trend = CreateTrend(i => 0.1 + (i / 3_600 * 0.036), 23_000);

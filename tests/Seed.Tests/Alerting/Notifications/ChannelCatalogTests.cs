@@ -37,7 +37,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
 
             foreach (var value in field.Choices.Select(choice => choice.Value).Append(field.Default).Where(value => value.Length > 0))
             {
-                Assert.Single(Read(type, $"{field.Key} = {value}").ByName);
+                Assert.Single(Read(type, $"{field.Key} = \"{value}\"").ByName);
             }
         });
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ClusterMonitor.Client.Catalog;
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.NodeAgent.Collectors.Applications;
 using ClusterMonitor.Seed.Api.Boards;

@@ -1,4 +1,4 @@
-using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Client.Catalog;
 using ClusterMonitor.Seed.Fleet.Changes;
 using ClusterMonitor.Seed.History.Query;
 

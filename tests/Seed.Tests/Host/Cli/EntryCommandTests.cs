@@ -123,11 +123,13 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     public async Task Disables_and_enables_a_default_rule()
     {
         await RunSuccessfullyAsync("rule", "disable", DiskRule);
-        Assert.Matches($"{DiskRule} +disabled +warning .* > 90% .* modified", await RunSuccessfullyAsync("rule", "list"));
+        Assert.Matches($"{DiskRule} +disabled +warning +A file system .* 90% full .*modified", await RunSuccessfullyAsync("rule", "list"));
 
         await RunSuccessfullyAsync("rule", "enable", DiskRule);
         await RunSuccessfullyAsync("rule", "edit", DiskRule, "above=50%", "--dry-run");
-        Assert.Matches($"{DiskRule} +enabled +no data +warning .* > 90% .* default", await RunSuccessfullyAsync("rule", "list"));
+        Assert.Matches(@"\n\d+ unused rules: .*filesystem", await RunSuccessfullyAsync("rule", "list"));
+        Assert.Matches(
+            $"{DiskRule} +enabled +no data +warning .* > 90% .* default", await RunSuccessfullyAsync("rule", "list", "--expressions"));
         await AssertFailsAsync($"rule remove {DiskRule}", ExitCodes.Failure, $"rule disable {DiskRule}");
     }
 
@@ -279,7 +281,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
 
         Assert.Equal(ExitCodes.Failure, code);
         Assert.Contains("operator", error, StringComparison.Ordinal);
-        Assert.Matches($"{DiskRule} +enabled", await RunSuccessfullyAsync(["rule", "list", .. remote]));
+        Assert.Matches($"{DiskRule} +enabled", await RunSuccessfullyAsync(["rule", "list", "--expressions", .. remote]));
     }
 
     private async Task<JsonElement> GetJsonAsync(string line) =>

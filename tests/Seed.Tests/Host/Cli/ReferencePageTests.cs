@@ -1,7 +1,6 @@
-using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Client.Catalog;
 using ClusterMonitor.Hosting.Manual;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
-using ClusterMonitor.Seed.Api.Boards.Explorer;
 using ClusterMonitor.Seed.Host.Cli;
 using static ClusterMonitor.TestKit.ReferencePage;
 
@@ -11,7 +10,7 @@ namespace ClusterMonitor.Seed.Tests.Host.Cli;
 public sealed class ReferencePageTests
 {
     /// <summary>The rule keys that do not affect when an alert fires or resolves, or that have their own column.</summary>
-    private static readonly string[] NonConditionKeys = ["text", "clear-text", "inhibits", "severity", "for", "clear-for"];
+    private static readonly string[] NonConditionKeys = ["text", "clear-text", "inhibits", "severity", "clear-for"];
 
     private static readonly (string Type, string Title, string Setup)[] Applications =
     [
@@ -67,8 +66,29 @@ public sealed class ReferencePageTests
         "These rules are enabled by default. An alert fires after its condition has been true for the `for` period, and resolves after it",
         "has been false for the `clear-for` period. See [Alerts](../alerts.md) to change a rule, [Rules](rules.md) for the keys, and",
         "[rules.conf](../../hocon/rules.conf) for the complete definitions.",
-        .. FormatTable(["Rule", "Severity", "Condition", "`for`", "`clear-for`", "Notes"], DefaultRules.RuleSet.Rules.Select(FormatRule)),
+        .. DefaultRules.RuleSet.Rules.GroupBy(RuleTopics.Get).OrderBy(g => g.Key, StringComparer.OrdinalIgnoreCase).SelectMany(FormatTopic),
     ]);
+
+    [Fact]
+    public void The_browser_catalog_reference_is_up_to_date()
+    {
+        var flags = KnownMetric.All.Values.Where(metric => metric.IsFlag).Select(metric => metric.Name).Order(StringComparer.Ordinal);
+        VerifyFile("Seed/Web/wwwroot/js/lib/metric-catalog.js",
+        [
+            "// Generated from Client/Catalog. Do not edit; see CONTRIBUTING.md.",
+            "",
+            "/** The metrics whose value is either 0 or 1. */",
+            "export const FLAG_METRICS = new Set([",
+            .. flags.Select(name => $"  '{name}',"),
+            "]);",
+            "",
+            "/** In descending order of severity. */",
+            "export const HARDWARE_STATES = [",
+            .. HardwareStates.All.Select(s =>
+                $"  {{ state: '{s.Name}', label: '{char.ToUpperInvariant(s.Label[0])}{s.Label[1..]}', severity: {s.Severity} }},"),
+            "];",
+        ]);
+    }
 
     [Fact]
     public void The_application_metric_reference_is_up_to_date() => Verify("application-metrics.md", "Application metrics",
@@ -90,7 +110,7 @@ public sealed class ReferencePageTests
             from metric in KnownMetric.All.Values.OrderBy(m => m.Name, StringComparer.Ordinal)
             where metric.Name.StartsWith($"{type}.", StringComparison.Ordinal)
             let attributes = metric.Attributes.Where(name => name != "application").Select(name => $"`{name}`")
-            select FormatRow($"`{metric.Name}`", metric.Unit, string.Join(", ", attributes), MetricDescriptions.Find(metric.Name)!)),
+            select FormatRow($"`{metric.Name}`", metric.Unit, string.Join(", ", attributes), metric.Description)),
     ];
 
     private static string[] FormatCommand(CommandHelp command, IEnumerable<ParameterHelp> commonOptions)
@@ -136,6 +156,13 @@ public sealed class ReferencePageTests
         .Select(line => line.StartsWith("#  ", StringComparison.Ordinal) ? $"<br>`{line[1..].Trim()}`<br>" : line[1..].Trim()))
         .Replace("<br> <br>", "<br>", StringComparison.Ordinal);
 
+    private static string[] FormatTopic(IGrouping<string, Rule> topic) =>
+    [
+        "",
+        $"## {topic.Key}",
+        .. FormatTable(["Rule", "Severity", "Fires when", "Condition", "`clear-for`", "Notes"], topic.Select(FormatRule)),
+    ];
+
     private static string FormatRule(Rule rule)
     {
         var block = (HoconObject)DefaultRules.Document.Find(["rules", rule.Name])!;
@@ -144,8 +171,8 @@ public sealed class ReferencePageTests
         return FormatRow(
             $"`{rule.Name}`",
             rule.Severity.ToString().ToLowerInvariant(),
+            RuleSentence.Format(rule).Replace("*", "\\*", StringComparison.Ordinal),
             string.Join("<br>", condition),
-            FormatDelay(rule.ForMs),
             FormatDelay(rule.ClearForMs),
             GetComment(lines.Take(block.Origin.Line - 1)));
 

@@ -41,6 +41,19 @@ public sealed class AlertsViewTests : ViewTestBase
     }
 
     [Fact]
+    public void An_alert_that_an_open_alert_inhibits_is_neither_listed_nor_counted()
+    {
+        var cause = new AlertInfo { Id = "a1", State = AlertState.Firing, Severity = Severity.Critical };
+        var symptom = new AlertInfo { Id = "a2", State = AlertState.Firing, Severity = Severity.Warning, Cause = "a1" };
+
+        Assert.Equal([cause], AlertListState.WithoutSymptoms([cause, symptom]));
+        Assert.Equal(new AlertCounts { Critical = 1 }, AlertFormatter.Count([cause, symptom]));
+
+        // A filter or a scope can hide the cause.
+        Assert.Equal([symptom], AlertListState.WithoutSymptoms([symptom]));
+    }
+
+    [Fact]
     public void Each_alert_belongs_to_exactly_one_category()
     {
         var categories = SampleAlerts.CreateFrame().Alerts.ToLookup(AlertListState.GetCategory, a => a.Id);

@@ -109,7 +109,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
     [Theory]
     [InlineData("", "Enter W m")]
     [InlineData("jj", "Enter m")]
-    [InlineData("jjj", "Enter W a m L x")]
+    [InlineData("jjj", "Enter W F a m L x")]
     public void The_footer_offers_only_the_keys_that_apply_to_the_problem(string keys, string expected)
     {
         ShowProblems();

@@ -74,6 +74,15 @@ function renderChangesButton(alert) {
 }
 
 /** @param {Alert} alert */
+function renderDiskUsageButton({ metric, node_id: nodeId, attributes: { mountpoint } }) {
+  const onclick = () => import('../disk/dialog.js')
+    .then(dialog => dialog.openDiskUsageDialog(nodeId, mountpoint, metric.includes('.inodes.') ? 'files' : 'bytes'))
+    .catch(showErrorToast);
+  const isFull = mountpoint && /^system\.filesystem\.(inodes\.)?(usage|utilization)$/.test(metric);
+  return isFull ? [' ', h('button', { 'data-path': true, onclick }, 'What fills it')] : [];
+}
+
+/** @param {Alert} alert */
 export function renderSummary(alert) {
   const { acknowledged, silenced_until: silencedUntil } = alert;
   const badges = alert.resolved ? [`Resolved ${formatDateTime(alert.resolved)}`] : [
@@ -95,6 +104,7 @@ export function renderSummary(alert) {
     ...renderMessage(getSummary({ ...alert, text: problemText || alert.text })),
     ...badges.filter(Boolean).flatMap(text => [' ', h('span', { class: 'badge' }, text)]),
     ...renderChangesButton(alert),
+    ...renderDiskUsageButton(alert),
     ' ',
     isKubernetesAlert(alert) ? '' : renderLogsLink(alert),
     ...notes.filter(Boolean).map(note => h('span', { class: 'sub' }, renderMessage(String(note)))),

@@ -37,7 +37,10 @@ import { matchesPattern } from '../lib/patterns.js';
 /** @typedef {Matchers & { id: string, alert: string, until: string, who: string | null, why: string | null }} Silence */
 /** @typedef {'firing' | 'pending' | 'silenced' | 'resolved'} Category */
 /** @typedef {{ id: string, title: string, alerts: Alert[] }} AlertGroup */
-/** @typedef {{ rule: string, state: Alert['state'], acknowledged: boolean, muted: boolean, count: number }} OmittedAlerts */
+/**
+ * @typedef {{ rule: string, state: Alert['state'], acknowledged: boolean, muted: boolean, inhibited: boolean, count: number }}
+ *   OmittedAlerts
+ */
 
 const SEVERITY_ORDER = ['critical', 'warning', 'info'];
 
@@ -69,7 +72,7 @@ function categorize(state, isMuted) {
  * @param {string | undefined} category
  */
 export function countAlerts(alerts, omitted, category) {
-  return omitted.filter(group => categorize(group.state, group.muted) === category)
+  return omitted.filter(group => !group.inhibited && categorize(group.state, group.muted) === category)
     .reduce((sum, group) => sum + group.count, alerts.filter(alert => getCategory(alert) === category).length);
 }
 
@@ -79,6 +82,15 @@ export function countAlerts(alerts, omitted, category) {
  */
 export function isOpen({ state }) {
   return state === 'firing' || state === 'unknown';
+}
+
+/**
+ * Omits the alerts that another of the given alerts inhibits, so that each problem is shown once.
+ * @param {Alert[]} alerts
+ */
+export function withoutSymptoms(alerts) {
+  const openIds = new Set(alerts.filter(isOpen).map(alert => alert.id));
+  return alerts.filter(alert => !(alert.cause && isOpen(alert) && openIds.has(alert.cause)));
 }
 
 /** @param {Alert} alert */

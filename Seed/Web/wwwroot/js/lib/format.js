@@ -1,3 +1,5 @@
+import { FLAG_METRICS } from './metric-catalog.js';
+
 /** @typedef {number | null | undefined} Value A number, or null or undefined if there is no data. */
 /** @typedef {(value: Value) => string} Formatter */
 
@@ -99,19 +101,6 @@ function formatSeconds(value) {
   const [unit, seconds] = magnitude < 7200 ? ['min', 60] : magnitude < 172_800 ? ['h', 3600] : ['d', 86_400];
   return formatNumber(value / seconds, unit);
 }
-
-/** The metrics whose value is either 0 or 1. Keep in sync with `KnownMetric.IsFlag`. */
-export const FLAG_METRICS = new Set([
-  'application.up', 'check.good', 'container.crashed', 'container.unhealthy', 'exporter.target.up', 'haproxy.backend.up', 'hw.network.up',
-  'hw.printer.status', 'kubernetes.job.failed', 'kubernetes.node.not_ready', 'kubernetes.node.ready', 'kubernetes.reason',
-  'kubernetes.workload.pods_pending', 'kubernetes.workload.rollout_stuck', 'kubernetes.workload.unavailable',
-  'kubernetes.node.degraded', 'kubernetes.workload.stalled',
-  'hw.status', 'mysql.replication.stopped', 'postgresql.archive.failed', 'postgresql.replication.link_down', 'rabbitmq.alarm',
-  'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'redis.sentinel.primary.up', 'system.reboot.required',
-  'system.filesystem.denied', 'system.filesystem.hung', 'system.filesystem.missing',
-  'system.filesystem.error', 'system.filesystem.forced_read_only', 'system.filesystem.read_only', 'system.linux.clock.synchronized',
-  'system.linux.link.carrier', 'system.linux.link.up', 'systemd.unit.active', 'systemd.unit.failed',
-]);
 
 /**
  * Returns the unit to pass to `getFormatter`. Flags and ratios are both reported with the unit `1`.

@@ -1,4 +1,4 @@
-import { compareAlerts, isOpen } from '../alerts/model.js';
+import { compareAlerts, isOpen, withoutSymptoms } from '../alerts/model.js';
 import { renderTargetAlerts } from '../alerts/target-alerts.js';
 import { get, getErrorMessage } from '../lib/api.js';
 import { liveEvents } from '../lib/live.js';
@@ -55,7 +55,7 @@ export function initAlerts(parent, nodeId) {
   const reload = poll(POLL_INTERVAL_MS, async signal => {
     requestedAt = performance.now();
     const response = await get('alerts', { node: nodeId }, signal);
-    const alerts = response.alerts.filter(isOpen).sort(compareAlerts);
+    const alerts = withoutSymptoms(response.alerts.filter(isOpen)).sort(compareAlerts);
     fleetCount = response.firing;
     parent.hidden = alerts.length === 0;
     updateChildren(parent, alerts.length ? [renderTargetAlerts(alerts, consumers, response.omitted_groups)] : []);

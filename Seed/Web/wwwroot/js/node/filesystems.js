@@ -37,12 +37,18 @@ function toRow({ attributes: { mountpoint, device = '', type = '' }, used, limit
   return { mountpoint, device, type, percent, limitedBy, fault, free: formatSize(free), size: formatSize(size), forecast };
 }
 
-/** @param {ReturnType<typeof toRow>} row */
-function renderRow({ mountpoint, device, type, percent, limitedBy, fault, free, size, forecast }) {
+/**
+ * @param {ReturnType<typeof toRow>} row
+ * @param {string} nodeName
+ */
+function renderRow({ mountpoint, device, type, percent, limitedBy, fault, free, size, forecast }, nodeName) {
+  const scan = async () => (await import('../disk/dialog.js')).openDiskUsageDialog(nodeName, mountpoint);
   const tone = getUsageTone(percent);
   return h('tr', {},
     h('td', { class: 'wrap' },
       h('a', { href: '#storage', onclick: () => setParams({ q: `${mountpoint} ${device}` }) }, mountpoint),
+      ' ',
+      h('button', { 'data-path': true, 'aria-label': `What fills ${mountpoint}`, onclick: scan }, 'Scan'),
       limitedBy ? h('div', { class: 'quiet' }, `${formatPercent(percent)} of ${limitedBy} used`) : '',
       fault ? h('div', { class: 'tone crit' }, fault) : ''),
     h('td', { class: 'p3 wrap quiet' }, device && `${device} · ${type}`),
@@ -60,7 +66,8 @@ function renderRow({ mountpoint, device, type, percent, limitedBy, fault, free, 
  * @returns {(filesystems: Filesystem[], isCurrent: boolean) => void} A function that updates the table. Only current values get a forecast.
  */
 export function initFilesystems(card, nodeName) {
-  const updateRows = createList(find('tbody', card), row => `${row.mountpoint} ${row.device}`, renderRow);
+  const updateRows = createList(find('tbody', card), row => `${row.mountpoint} ${row.device}`,
+    (/** @type {ReturnType<typeof toRow>} */ row) => renderRow(row, nodeName));
   const getFreeSelector = (/** @type {Filesystem} */ { attributes }) =>
     formatSelector('system.filesystem.usage', { ...attributes, state: 'free' });
   /** @type {Filesystem[]} */

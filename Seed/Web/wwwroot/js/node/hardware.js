@@ -1,38 +1,8 @@
 import { getFormatter, pluralize } from '../lib/format.js';
+import { HARDWARE_STATES } from '../lib/metric-catalog.js';
 import { compareNames, getValue, groupBy, indexMetrics } from './metrics.js';
 
 /** @typedef {import('./metrics.js').Metric} Metric */
-
-/** In descending order of severity. Specific states, such as "recovering", precede general states, such as "degraded". */
-const FAULTS = [
-  { state: 'missing', label: 'Missing', severity: 3 },
-  { state: 'failed', label: 'Failed', severity: 3 },
-  { state: 'stalled', label: 'I/O stalled', severity: 3 },
-  { state: 'filesystem_error', label: 'Failing', severity: 3 },
-  { state: 'full', label: 'Full', severity: 3 },
-  { state: 'uncorrectable', label: 'Uncorrectable errors', severity: 3 },
-  { state: 'overheated', label: 'Overheated', severity: 3 },
-  { state: 'data_errors', label: 'Data errors', severity: 2 },
-  { state: 'corrupted', label: 'Corrupted', severity: 2 },
-  { state: 'down', label: 'Down', severity: 2 },
-  { state: 'no_lacp_partner', label: 'No LACP partner', severity: 2 },
-  { state: 'slow', label: 'Slow', severity: 2 },
-  { state: 'recovering', label: 'Degraded, rebuilding', severity: 2 },
-  { state: 'degraded', label: 'Degraded', severity: 2 },
-  { state: 'rebuilding', label: 'Rebuilding', severity: 2 },
-  { state: 'device_errors', label: 'Disk errors', severity: 2 },
-  { state: 'errors', label: 'Errors', severity: 2 },
-  { state: 'low', label: 'Low battery', severity: 2 },
-  { state: 'no_toner', label: 'No toner', severity: 2 },
-  { state: 'jammed', label: 'Paper jam', severity: 2 },
-  { state: 'service_requested', label: 'Needs service', severity: 2 },
-  { state: 'discharging', label: 'On battery', severity: 1 },
-  { state: 'no_paper', label: 'No paper', severity: 1 },
-  { state: 'door_open', label: 'Door open', severity: 1 },
-  { state: 'low_toner', label: 'Low toner', severity: 1 },
-  { state: 'unknown', label: 'Unknown', severity: 1 },
-  { state: 'disconnected', label: 'Unplugged', severity: 0 },
-];
 
 /** Indexed by severity. */
 const TONES = ['off', 'warn', 'warn', 'crit'];
@@ -84,7 +54,7 @@ export function getPorts(metrics) {
 function getStatus(series) {
   const states = series.filter(({ name }) => name === 'hw.status' || name === 'hw.printer.status');
   const active = states.filter(({ value }) => value).map(({ attributes }) => attributes.state ?? '');
-  const fault = FAULTS.find(({ state }) => active.includes(state));
+  const fault = HARDWARE_STATES.find(({ state }) => active.includes(state));
   if (fault) {
     return fault;
   }

@@ -1,5 +1,5 @@
 import { acknowledge, openAcknowledgeDialog, openIncidentDialog, sendCommand } from '../alerts/commands.js';
-import { compareAlerts, countAlerts, getAlertKey, getCategory, groupAlerts, isCheckAlert } from '../alerts/model.js';
+import { compareAlerts, countAlerts, getAlertKey, getCategory, groupAlerts, isCheckAlert, withoutSymptoms } from '../alerts/model.js';
 import { initMuted } from '../alerts/muted.js';
 import { initSchedules } from '../alerts/schedules.js';
 import { openSilenceDialog } from '../alerts/silences.js';
@@ -120,13 +120,13 @@ function render() {
     alert.severity, alert.state, ...[alert.labels, alert.attributes].flatMap(Object.entries).map(label => label.join('=')));
   const isSearching = live.omitted.length > 0 && getFilter() !== '' && search?.filter !== getFilter();
   const { alerts, omitted } = search?.filter === getFilter() ? search : { alerts: live.alerts, omitted: isSearching ? [] : live.omitted };
-  const filtered = alerts.filter(matchesFilter);
+  const filtered = withoutSymptoms(alerts.filter(matchesFilter));
   const linked = id ? findLinked(alerts, id) : [];
   const isHistory = category === 'resolved' && linked.length === 0;
   const visible = linked.length ? linked
     : (isHistory ? (pastAlerts ?? []).filter(matchesFilter) : filtered).filter(alert => getCategory(alert) === category);
 
-  renderHeading(live.alerts);
+  renderHeading(withoutSymptoms(live.alerts));
   findAll('[data-category]').forEach(element =>
     setText(element, isSearching ? '…' : countAlerts(filtered, omitted, element.dataset.category).toLocaleString('en')));
   table.update(groupAlerts(lockOrder(visible.toSorted(compareAlerts)), getParam('group', 'auto')));

@@ -1,7 +1,7 @@
-import { countAlerts } from '../alerts/model.js';
+import { countAlerts, withoutSymptoms } from '../alerts/model.js';
 import { get, withQuery } from '../lib/api.js';
 import { deleteEntry, getNodeTerms, listEntries, putEntry } from '../lib/config.js';
-import { find, h, setText } from '../lib/dom.js';
+import { find, findAll, h, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createList, createOrderLock, createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
@@ -26,11 +26,11 @@ import { appliesToChecks, describeCondition, getEffectiveRule, groupBy, isEnable
  * @property {string | null} last_evaluated
  * @property {string | null} error
  */
-/** @typedef {import('../lib/config.js').ConfigEntry & { status?: RuleStatus }} ConfigEntry */
+/** @typedef {import('../lib/config.js').ConfigEntry & { status?: RuleStatus, sentence?: string, topic?: string }} ConfigEntry */
 /** @typedef {import('../alerts/model.js').Alert} Alert */
 /** @typedef {{ firing: number, silenced: number, pending: number, unknown: number }} AlertCounts */
 /** @typedef {{ entry: ConfigEntry, rule: import('../rules/model.js').Rule, condition: string }} ListedRule */
-/** @typedef {ListedRule & { counts: AlertCounts, fired: string }} Row */
+/** @typedef {ListedRule & { counts: AlertCounts, fired: string, text: string }} Row */
 
 const MAX_NODE_TERMS = 2;
 
@@ -49,7 +49,8 @@ let reloadRules = async () => {};
 
 initShell('rules');
 const canConfigure = (await currentUser).permissions.includes('configure');
-const updateList = createList(find('tbody'), row => row.entry.name, renderRow);
+const updateList = createList(find('tbody'), row => 'heading' in row ? `# ${row.heading}` : row.entry.name,
+  (/** @type {Row | { heading: string }} */ row) => 'heading' in row ? renderHeading(row.heading) : renderRow(row));
 const updateUnused = createList(find('#unused .row'), name => name,
   (/** @type {string} */ name) => h('a', { class: 'btn sm', href: withQuery('rule', { name }) }, name));
 const lockOrder = createOrderLock(find('tbody'), (/** @type {Row} */ row) => row.entry.name);
@@ -128,16 +129,21 @@ function renderTargets({ rule }) {
   ].flatMap(part => [part, ' ']);
 }
 
+/** @param {string} heading */
+function renderHeading(heading) {
+  return h('tr', { class: 'group' }, h('th', { scope: 'rowgroup', colspan: findAll('thead th').length }, heading));
+}
+
 /** @param {Row} row */
 function renderRow(row) {
-  const { entry, rule, condition, fired } = row;
+  const { entry, rule, condition, fired, text } = row;
   const isEditable = canConfigure && entry.source !== 'file';
   const href = withQuery('rule', { name: entry.name });
   const action = isEditable ? 'Edit' : 'View';
   const toggle = h('input', { type: 'checkbox', role: 'switch', 'aria-label': `Enable ${entry.name}`, checked: isEnabled(rule),
     disabled: !isEditable });
   toggle.addEventListener('change', () => setEnabled(entry, toggle));
-  const renderCondition = () => h('span', { class: 'clamped', title: condition }, condition);
+  const renderCondition = () => h('span', { class: 'clamped', title: condition }, text);
   const series = entry.status?.series ?? 0;
   return h('tr', {},
     h('td', { class: 'fit' }, toggle),
@@ -162,11 +168,12 @@ function createRuleFilter() {
   return (/** @type {ListedRule} */ { entry, rule, condition }) =>
     (source === 'all' || source === entry.source || (source === 'default' && Boolean(entry.default)))
     && (severity === '' || severity === (rule.severity ?? 'warning'))
-    && matchesText(entry.name, condition, rule.metric, ...getNodeTerms(rule), ...Object.keys(rule.overrides ?? {}),
+    && matchesText(entry.name, condition, entry.sentence, entry.topic, rule.metric,
+      ...getNodeTerms(rule), ...Object.keys(rule.overrides ?? {}),
       isEnabled(rule) ? '' : 'disabled');
 }
 
-/** @param {string[]} names The default rules for software and hardware that no node reports. */
+/** @param {string[]} names The default rules that match nothing in the fleet. */
 function renderUnused(names) {
   const subjects = new Set(names.map(name => name.split('-')[0]));
   find('#unused').hidden = names.length === 0;
@@ -174,23 +181,36 @@ function renderUnused(names) {
   updateUnused(names);
 }
 
+/**
+ * Lists the rules by topic, with firing rules first. The order is kept while the pointer is over the list.
+ * @param {Row[]} rows
+ */
+function addHeadings(rows) {
+  const getTopic = (/** @type {Row} */ row) => row.entry.topic ?? 'Other';
+  const sorted = rows.toSorted((first, second) =>
+    Math.sign(second.counts.firing) - Math.sign(first.counts.firing) || getTopic(first).localeCompare(getTopic(second), 'en'));
+  return [...groupBy(lockOrder(sorted), getTopic)].flatMap(([heading, group]) => [{ heading }, ...group]);
+}
+
 function render() {
   if (!rules) {
     return;
   }
-  const [active, past] = [activeAlerts, pastAlerts ?? []].map(alerts => groupBy(alerts, alert => alert.rule));
+  const [active, past] = [withoutSymptoms(activeAlerts), pastAlerts ?? []].map(alerts => groupBy(alerts, alert => alert.rule));
   const logRuleFailures = groupBy(activeAlerts, alert => alert.attributes?.log_rule ?? '');
   const rows = rules.filter(createRuleFilter()).map(listed => {
     const alerts = active.get(listed.entry.name) ?? [];
     const omitted = omittedAlerts.filter(group => group.rule === listed.entry.name);
     const [firing, silenced, pending] = ['firing', 'silenced', 'pending'].map(category => countAlerts(alerts, omitted, category));
     const fired = pastAlerts ? `${past.get(listed.entry.name)?.length ?? 0}${pastAlerts.length < MAX_HISTORY_ALERTS ? '' : '+'}` : '';
-    return { ...listed, counts: { firing, silenced, pending, unknown: logRuleFailures.get(listed.entry.name)?.length ?? 0 }, fired };
+    const text = getParam('show') === 'expressions' ? listed.condition : listed.entry.sentence ?? listed.condition;
+    const unknown = logRuleFailures.get(listed.entry.name)?.length ?? 0;
+    return { ...listed, counts: { firing, silenced, pending, unknown }, fired, text };
   });
   const unused = rows.filter(({ entry }) => entry.status?.unused && !active.has(entry.name) && !getParam('filter'));
   const shown = rows.filter(row => !unused.includes(row));
   renderUnused(unused.map(row => row.entry.name));
-  updateList(lockOrder(shown.sort((first, second) => Math.sign(second.counts.firing) - Math.sign(first.counts.firing))));
+  updateList(addHeadings(shown));
   find('table').hidden = rows.length === 0;
   find('.empty').hidden = rows.length > 0;
   setText(find('.empty'), 'No rules match the filter.');
@@ -203,6 +223,7 @@ if (await checkAccess()) {
   bindParam('filter');
   bindParam('source', 'all');
   bindParam('severity');
+  bindParam('show', 'sentences');
   onUrlChange(render);
   showResultMessage();
   showReceiverNotice();

@@ -1,7 +1,8 @@
 // Suggests metrics, targets and the initial values of a new rule.
 import { parseSelector } from '../charts/history.js';
 import { get } from '../lib/api.js';
-import { FLAG_METRICS, getFormatUnit } from '../lib/format.js';
+import { getFormatUnit } from '../lib/format.js';
+import { FLAG_METRICS } from '../lib/metric-catalog.js';
 import { findShorthand, loadMetricNames, loadShorthands } from '../lib/metric-names.js';
 import { isReporting } from '../lib/states.js';
 import { formatQuantity, getThresholdKey, groupBy } from './model.js';

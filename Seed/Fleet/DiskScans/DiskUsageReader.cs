@@ -1,0 +1,53 @@
+using ClusterMonitor.Seed.Fleet.Actions;
+
+namespace ClusterMonitor.Seed.Fleet.DiskScans;
+
+/// <summary>Asks an agent to start a disk scan or to return its latest result.</summary>
+internal static class DiskUsageReader
+{
+    private const int MaxEntries = 200;
+    private const int MaxLeaders = 3;
+    private const int MaxNotes = 5;
+    private const int MaxTextLength = 4096;
+
+    /// <returns><see cref="DiskUsage"/> or <see cref="QueryRefused"/>.</returns>
+    public static async Task<IMessage> RequestAsync(ICanTell nodes, string nodeId, DiskUsageQuery query, TimeSpan timeout)
+    {
+        var request = new ActionAsked { DiskUsage = query };
+        var response = await ActionCoordinator.SendToAgentAsync(nodes, nodeId, request, timeout).ConfigureAwait(false);
+        return response switch
+        {
+            DiskUsage usage => Limit(usage),
+            QueryRefused => response,
+            _ => new QueryRefused { Text = "the agent sent an unexpected response" },
+        };
+    }
+
+    /// <summary>Applies limits to an agent's response, which is untrusted input.</summary>
+    private static DiskUsage Limit(DiskUsage usage) => new()
+    {
+        Path = Sanitize(usage.Path),
+        State = Sanitize(usage.State),
+        Notes = { usage.Notes.Take(MaxNotes).Select(Sanitize) },
+        AgeMs = Math.Clamp(usage.AgeMs, 0, 1L << 40),
+        IsMountpoint = usage.IsMountpoint,
+        Total = usage.Total is null ? null : Limit(usage.Total),
+        Entries = { usage.Entries.Take(MaxEntries).Select(Limit) },
+        OmittedEntries = usage.OmittedEntries,
+        Largest = { usage.Largest.Take(MaxLeaders).Select(Limit) },
+        Recent = { usage.Recent.Take(MaxLeaders).Select(Limit) },
+        MostFiles = { usage.MostFiles.Take(MaxLeaders).Select(Limit) },
+        Deleted = { usage.Deleted.Take(MaxLeaders).Select(Limit) },
+    };
+
+    private static DiskEntry Limit(DiskEntry entry) => new(entry)
+    {
+        Path = Sanitize(entry.Path),
+        Kind = Sanitize(entry.Kind),
+        Process = Sanitize(entry.Process),
+        Bytes = Math.Clamp(entry.Bytes, 0, long.MaxValue / MaxLeaders),
+    };
+
+    private static string Sanitize(string text) =>
+        string.Concat(text.EnumerateRunes().Take(MaxTextLength).Select(rune => Rune.IsControl(rune) ? Rune.ReplacementChar : rune));
+}

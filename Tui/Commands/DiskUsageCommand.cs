@@ -1,0 +1,70 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Tui.Commands;
+
+/// <summary>Implements <c>node disk</c>.</summary>
+internal static class DiskUsageCommand
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
+
+    public static void AddTo(ProgramCommand node)
+    {
+        var command = node.AddCommand("disk", "Scan a directory of a node, and show what uses its space and inodes");
+        var name = new Argument<string>("NODE") { Description = "Node name or ID" };
+        var path = new Argument<string>("PATH") { Description = "Directory to scan", DefaultValueFactory = _ => "/" };
+        var json = new Option<bool>("--json") { Description = "Print the result as a JSON object" };
+        command.Add(name, path, json);
+        command.SetHandler(async run =>
+        {
+            var query = new DiskUsageQuery { Node = run.Arguments.GetRequiredValue(name), Path = run.Arguments.GetRequiredValue(path) };
+            var usage = await ScanAsync(run, query).ConfigureAwait(false);
+            if (run.Arguments.GetValue(json))
+            {
+                run.Context.Out.WriteLine(Json.Serialize(new DiskUsageDto(usage)));
+            }
+            else
+            {
+                Write(run.Context.Out, usage);
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static async Task<DiskUsage> ScanAsync(CommandInvocation run, DiskUsageQuery query)
+    {
+        await using var link = SeedLink.Open(run);
+        var usage = await link.AskAsync<DiskUsage>(new DiskUsageQuery(query) { Start = true }, RequestTimeout).ConfigureAwait(false);
+        while (usage.State == DiskScanStates.Running)
+        {
+            await Task.Delay(PollInterval, run.Context.Time).ConfigureAwait(false);
+            usage = await link.AskAsync<DiskUsage>(query, RequestTimeout).ConfigureAwait(false);
+        }
+
+        return usage.State switch
+        {
+            DiskScanStates.Failed => throw new UserError(string.Join("; ", usage.Notes)),
+            DiskScanStates.None => throw new UserError("the agent restarted during the scan; try again"),
+            _ => usage,
+        };
+    }
+
+    private static void Write(TextWriter output, DiskUsage usage)
+    {
+        output.WriteLine($"{usage.Path} on {usage.Node}: {DiskUsageFormatter.DescribeState(usage)}");
+        foreach (var line in DiskUsageFormatter.Summarize(usage).Concat(DiskUsageFormatter.GetNotes(usage)))
+        {
+            output.WriteLine($"  {line}");
+        }
+
+        output.WriteLine();
+        WriteRow(["SIZE", "LAST HOUR", "FILES"], "NAME");
+        foreach (var entry in usage.Entries)
+        {
+            WriteRow(DiskUsageFormatter.FormatValues(entry), DiskUsageFormatter.FormatName(entry));
+        }
+
+        void WriteRow(string[] values, string name) => output.WriteLine($"{values[0],10}  {values[1],10}  {values[2],10}  {name}");
+    }
+}

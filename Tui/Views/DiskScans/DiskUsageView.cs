@@ -1,0 +1,213 @@
+using ClusterMonitor.Tui.Views.CommandPalette;
+using ClusterMonitor.Tui.Views.NodeDetails;
+
+namespace ClusterMonitor.Tui.Views.DiskScans;
+
+/// <summary>Shows what fills a directory of the open node. Each directory is scanned when it is opened.</summary>
+internal sealed class DiskUsageView : IView
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan IdlePollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
+
+    private static readonly (string Name, Func<DiskEntry, long> GetValue)[] Orders =
+        [("size", entry => entry.Bytes), ("last hour", entry => entry.RecentBytes), ("files", entry => entry.Files)];
+
+    private readonly RowList<DiskEntry> _list = new(static (a, b) => a.Path == b.Path) { PinsFirstRow = true };
+
+    private readonly ViewTable<DiskEntry> _table = new()
+    {
+        { new("NAME", 14, 24, 400, 0), (cell, entry, _) => cell.DrawText(DiskUsageFormatter.FormatName(entry), cell.NameStyle) },
+        { new("SIZE", 9, 9, 9, 1, RightAligned: true), (cell, entry, _) => cell.DrawText(GetValue(entry, 0), cell.DefaultStyle) },
+        { new("LAST HOUR", 9, 9, 9, 2, RightAligned: true), (cell, entry, _) => cell.DrawText(GetValue(entry, 1), cell.DefaultStyle) },
+        { new("FILES", 10, 10, 10, 3, RightAligned: true), (cell, entry, _) => cell.DrawText(GetValue(entry, 2), cell.DefaultStyle) },
+    };
+
+    private string? _nodeId;
+    private string _path = "/";
+    private object? _response;
+    private bool _needsStart;
+    private int _scanNumber;
+    private int _order;
+
+    public DiskUsageView() => Keys = new KeyMap
+    {
+        {
+            "scan the selected directory, or the parent directory",
+            new KeyboardShortcut(Key.Enter, "open", 1, OpenSelected) { RequiresOperator = true, IsVisible = _ => CanOpenSelected },
+            new KeyboardShortcut(Key.Backspace, "up", 2, _ => Scan(DiskUsageFormatter.GetParent(_path) ?? _path))
+            {
+                RequiresOperator = true,
+                IsVisible = _ => _path != "/",
+            }
+        },
+        { "scan again", new KeyboardShortcut('r', "rescan", 3, _ => Scan(_path)) { RequiresOperator = true } },
+        { "sort by size, recent size or file count", new KeyboardShortcut('s', "sort", 4, _ => SetOrder((_order + 1) % Orders.Length)) },
+        { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.Back },
+    };
+
+    public string Name => "disk";
+
+    public string GetTitle(AppState state) => "disk usage";
+
+    public string ArgumentName => "NODE";
+
+    public KeyMap Keys { get; }
+
+    private bool CanOpenSelected => _list.Selected is { } entry && DiskUsageFormatter.CanScan(entry);
+
+    /// <summary>Creates the key that opens the file system of an alert. It is visible only if the alert is about a full one.</summary>
+    public static KeyboardShortcut CreateAlertKey(Func<AppState, AlertInfo?> getAlert, int position) =>
+        new('F', "what fills it", position, state => Open(state, getAlert(state)))
+        {
+            ShortLabel = "files",
+            IsVisible = state => FindMountpoint(getAlert(state)) is not null,
+        };
+
+    /// <summary>Creates the key that opens the full file system of the open or selected node, or its root directory.</summary>
+    public static KeyboardShortcut CreateNodeKey(int position) =>
+        new('F', "disk usage", position, OpenForSelectedNode) { ShortLabel = "files" };
+
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+
+    public string? ApplyArgument(AppState state, string argument) => NodeView.OpenByName(state, argument);
+
+    public bool IsReady(AppState state) => state.Node.Id is null || _response is not (null or DiskUsage { State: DiskScanStates.Running });
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        if (state.Node.Id is not { } nodeId)
+        {
+            yield break;
+        }
+
+        if (nodeId != _nodeId)
+        {
+            Reset(nodeId, FindNodeAlert(state, nodeId));
+        }
+
+        // A rejected start stays on the screen until the user scans again.
+        var scanNumber = _scanNumber;
+        var query = new DiskUsageQuery { Node = nodeId, Path = _path, Start = _needsStart && state.IsOperator };
+        var interval = _response is null or DiskUsage { State: DiskScanStates.Running } ? PollInterval : IdlePollInterval;
+        yield return new SeedRequest($"{Name} {scanNumber} {query.Start}", query, response => OnResponse(scanNumber, response))
+        {
+            Interval = query.Start ? null : interval,
+            Timeout = RequestTimeout,
+        };
+    }
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        if (_list.OnMouse(mouse) && state.IsOperator)
+        {
+            OpenSelected(state);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var title = state.Fleet.Find(state.Node.Id) is { } node ? $"{_path} on {node.Name}" : "disk usage";
+        var inner = Panel.Draw(screen, area, theme, title, $"by {Orders[_order].Name}");
+        if (_response is not DiskUsage usage)
+        {
+            var message = _response switch
+            {
+                QueryRefused error => error.Text,
+                RequestFailed failure => failure.Reason,
+                _ => state.Node.Id is null ? "no node selected; select one in the nodes view (1)" : "loading",
+            };
+            Panel.DrawMessage(screen, inner, message, theme);
+            return;
+        }
+
+        var width = Math.Max(1, inner.Width - 2);
+        (string Text, uint Color)[] paragraphs =
+        [
+            (DiskUsageFormatter.DescribeState(usage), theme.Accent),
+            .. DiskUsageFormatter.Summarize(usage).Select(line => (line, theme.Text)),
+            .. DiskUsageFormatter.GetNotes(usage).Select(line => (line, theme.Muted)),
+        ];
+        var lines = paragraphs.SelectMany(p => TextWrapper.Wrap(p.Text, width), (p, line) => (Text: line, p.Color))
+            .Take(inner.Height * 3 / 5)
+            .ToList();
+        foreach (var (i, line) in lines.Index())
+        {
+            screen.DrawText(inner.X + 1, inner.Y + i, line.Text, new Style(line.Color), width);
+        }
+
+        if (_list.Rows.Count > 0)
+        {
+            _table.Draw(screen, inner.SplitTop(Math.Min(lines.Count + 1, inner.Height)).Item2, _list, state, theme);
+        }
+    }
+
+    private static string GetValue(DiskEntry entry, int column) => DiskUsageFormatter.FormatValues(entry)[column];
+
+    private static string? FindMountpoint(AlertInfo? alert) =>
+        alert is null ? null : AlertResources.FindFullMountpoint(alert.Metric, alert.Attributes);
+
+    private static AlertInfo? FindNodeAlert(AppState state, string? nodeId) =>
+        NodeAlertLines.GetAlerts(nodeId, state).Find(alert => FindMountpoint(alert) is not null);
+
+    private static void OpenForSelectedNode(AppState state)
+    {
+        var nodeId = Changes.ChangesView.GetTargetNodeId(state);
+        Open(state, nodeId, FindNodeAlert(state, nodeId));
+    }
+
+    private static void Open(AppState state, AlertInfo? alert) => Open(state, FindMountpoint(alert) is null ? null : alert?.NodeId, alert);
+
+    private static void Open(AppState state, string? nodeId, AlertInfo? alert)
+    {
+        if (nodeId is not null)
+        {
+            var view = state.Views.OfType<DiskUsageView>().First();
+            view.Reset(nodeId, alert);
+            state.Node.Open(nodeId);
+            state.Show(view);
+        }
+    }
+
+    private void Reset(string nodeId, AlertInfo? alert)
+    {
+        _nodeId = nodeId;
+        _order = alert?.Metric.Contains(".inodes.", StringComparison.Ordinal) == true ? Orders.Length - 1 : 0;
+        Scan(FindMountpoint(alert) ?? "/");
+    }
+
+    private void OpenSelected(AppState state)
+    {
+        if (CanOpenSelected)
+        {
+            Scan(_list.Selected!.Path);
+        }
+    }
+
+    private void Scan(string path)
+    {
+        _path = path;
+        _scanNumber++;
+        _needsStart = true;
+        _response = null;
+        _list.SetRows([]);
+        _list.Select(0);
+    }
+
+    private void OnResponse(int scanNumber, object response)
+    {
+        if (scanNumber == _scanNumber)
+        {
+            _needsStart &= response is not DiskUsage;
+            _response = response;
+            SetOrder(_order);
+        }
+    }
+
+    private void SetOrder(int order)
+    {
+        _order = order;
+        _list.SetRows(_response is DiskUsage usage ? [.. usage.Entries.OrderByDescending(Orders[order].GetValue)] : []);
+    }
+}
