@@ -141,7 +141,7 @@ internal sealed class AlertEngine
     public void Apply(QueryRuleResult result, ClockReading now)
     {
         ApplyResults(now); // An alert whose resolution is still queued must not be restored.
-        Evaluator.QueryRules.Apply(result, State.OpenAlerts.Values.Where(a => a.Rule == result.Rule.Name), Evaluator.Revision, now);
+        Evaluator.QueryRules.Apply(result, State.OpenAlerts.Values.Where(a => a.Rule == result.Rule.Name), now);
     }
 
     public void Apply(CheckStatusChanged change, ClockReading now) => _hasChanges |= Evaluator.UpdateCheckStatus(change, now);

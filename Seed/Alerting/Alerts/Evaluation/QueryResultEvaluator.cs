@@ -74,14 +74,14 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         }
     }
 
-    public void Apply(Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName, ClockReading now)
+    public void Apply(Rule rule, QueryRuleResult result, ClockReading now)
     {
         Progress.Record(result, now);
         TrackFailure(rule, result, now);
         now = GetEvaluationTime(result, now);
         Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error, result.Warning);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
-        var values = CollectValues(rule, result, findNodeByName);
+        var values = CollectValues(rule, result);
         var restartingByNode = result.RestartingInputs.ToLookup(QuerySubject.GetNodeName, StringComparer.Ordinal);
         var gapsByNode = new Lazy<ILookup<string, InputGap>>(() => result.Gaps.ToLookup(gap => gap.NodeId, StringComparer.Ordinal));
         foreach (var (key, entry) in _entries.ToList())
@@ -185,8 +185,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     }
 
     /// <summary>Returns the values of the results that have a state, and adds a state for each result that has become true.</summary>
-    private Dictionary<AlertKey, double> CollectValues(
-        Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName)
+    private Dictionary<AlertKey, double> CollectValues(Rule rule, QueryRuleResult result)
     {
         var values = new Dictionary<AlertKey, double>();
         var restored = transitions.RestoredTimers.ElapsedMs.Keys.Where(key => key.Rule == rule.Name);
@@ -203,7 +202,8 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
             }
 
             var name = QuerySubject.GetNodeName(series.Labels);
-            var node = findNodeByName(name) ?? Fleet;
+            var target = result.TargetsByName.GetValueOrDefault(name);
+            var node = (target is null ? null : FindNode(target.NodeId)) ?? Fleet;
             if (result.AbsentNodes.Contains(name) || Resolve(rule, node) is not { Condition: QueryCondition condition } resolved)
             {
                 continue;
@@ -216,7 +216,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
             }
 
             // Results that differ only in their metric name share an alert.
-            var attributes = QuerySubject.GetAttributes(series.Labels, node == Fleet ? null : node.Target);
+            var attributes = QuerySubject.GetAttributes(series.Labels, node == Fleet ? null : target);
             var key = new AlertKey(rule.Name, node.Subject.Id, QuerySubject.GetInstance(attributes));
             if (values.TryAdd(key, value) || isTrue)
             {

@@ -12,8 +12,6 @@ internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluation
     public const string FailingRuleAttribute = "query_rule";
 
     private Dictionary<string, (Rule Rule, QueryResultEvaluator Evaluator)> _rules = [];
-    private Dictionary<string, NodeEvaluationState> _nodesByName = [];
-    private long _nodesRevision = -1;
 
     /// <summary>The columns of <see cref="SeedMetrics.SeedSchema"/>, followed by one column per query rule.</summary>
     public MetricSchema SeedSchema { get; private set; } = SeedMetrics.SeedSchema;
@@ -48,19 +46,11 @@ internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluation
     }
 
     /// <param name="openAlerts">The open alerts of the rule.</param>
-    /// <param name="nodesRevision">A number that changes whenever a node is added, renamed or removed.</param>
-    public void Apply(QueryRuleResult result, IEnumerable<AlertInfo> openAlerts, long nodesRevision, ClockReading now)
+    public void Apply(QueryRuleResult result, IEnumerable<AlertInfo> openAlerts, ClockReading now)
     {
         if (!_rules.TryGetValue(result.Rule.Name, out var current) || current.Rule.Definition != result.Rule.Definition)
         {
             return;
-        }
-
-        if (_nodesRevision != nodesRevision)
-        {
-            _nodesRevision = nodesRevision;
-            _nodesByName = nodes.Values.Where(node => node.IsQueryTarget).OrderByDescending(node => node.IsReporting)
-                .DistinctBy(node => node.Subject.Name).ToDictionary(node => node.Subject.Name, StringComparer.Ordinal);
         }
 
         try
@@ -70,7 +60,7 @@ internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluation
                 current.Evaluator.Restore(current.Rule, alert, now);
             }
 
-            current.Evaluator.Apply(current.Rule, result, _nodesByName.GetValueOrDefault, now);
+            current.Evaluator.Apply(current.Rule, result, now);
         }
         catch (Exception e)
         {

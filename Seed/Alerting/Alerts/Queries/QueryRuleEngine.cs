@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.History.Mapping;
 using ClusterMonitor.Seed.History.Selection;
 using ClusterMonitor.Seed.PromQL;
 
@@ -24,6 +25,7 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
     private List<RuleInput> _inputs = [];
     private List<LiveInput> _liveInputs = [];
     private List<LiveNode> _nodes = [];
+    private Dictionary<string, SeriesTarget> _targetsByName = [];
     private IReadOnlyList<Rule> _rules = [];
     private bool _isStarting = true;
     private bool _areStatesCurrent;
@@ -196,6 +198,7 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
                 Series = series,
                 TimeMs = _timeMs,
                 Gaps = gaps,
+                TargetsByName = _targetsByName,
                 Missing = MissingNodes.Find(condition, data, gaps),
                 RestartingInputs = FindInputs(restarting, labels.Concat(gaps.Select(gap => gap.Labels))),
                 AbsentNodes = FindInputs(nodes.Where(node => node.Info.IsAbsent), labels).Select(QuerySubject.GetNodeName).ToHashSet(),
@@ -238,6 +241,8 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
     private void SetNodes(IReadOnlyList<QueryNode> nodes)
     {
         var previous = _nodes.ToDictionary(node => node.Id, StringComparer.Ordinal);
+        _targetsByName = nodes.OrderByDescending(node => node.IsReporting is true).Select(node => node.Target)
+            .DistinctBy(target => target.Name).ToDictionary(target => target.Name, StringComparer.Ordinal);
         _nodes = new List<LiveNode>(nodes.Count);
         foreach (var info in nodes)
         {

@@ -68,6 +68,9 @@ internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
 
     public IReadOnlyList<InputGap> Gaps { get; init; } = [];
 
+    /// <summary>The nodes as they were named in the round, which may have started before a rename.</summary>
+    public IReadOnlyDictionary<string, SeriesTarget> TargetsByName { get; init; } = ImmutableDictionary<string, SeriesTarget>.Empty;
+
     /// <summary>The labels of the series that are missing from a count.</summary>
     public IReadOnlyList<LabelSet> Missing { get; init; } = [];
 

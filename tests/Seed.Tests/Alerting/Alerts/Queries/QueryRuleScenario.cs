@@ -70,7 +70,7 @@ internal sealed class QueryRuleScenario
 
     private SampleListHistory History => new(id => _nodes[id].History, Now.WallMs);
 
-    private ClockReading Now => new(1_700_000_000_000 + (_second * 1000), _second * 1000);
+    public ClockReading Now => new(1_700_000_000_000 + (_second * 1000), _second * 1000);
 
     private FleetStatus Fleet => new(
     [
@@ -95,6 +95,12 @@ internal sealed class QueryRuleScenario
         }
 
         return this;
+    }
+
+    public void Rename(string id, string name)
+    {
+        _nodes[id].Identity = new NodeIdentity(_nodes[id].Identity) { Name = name };
+        Publish(id);
     }
 
     public void SetState(string name, AvailabilityState state)

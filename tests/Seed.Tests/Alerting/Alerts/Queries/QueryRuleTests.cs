@@ -24,6 +24,20 @@ public sealed class QueryRuleTests
         Assert.Empty(scenario.Run(80).Alerts);
     }
 
+    [Fact]
+    public void A_result_from_before_a_rename_keeps_the_alert_of_the_node()
+    {
+        var scenario = Create(Ratio, "above = 5%").Run(120);
+        scenario["web-2"].ErrorsPerSecond = 10;
+        var id = Assert.Single(scenario.Run(100).Alerts).Id;
+
+        scenario.Rename("web-2", "shop");
+        scenario.Engine.Apply(scenario.Results[^1], scenario.Now);
+
+        var alert = Assert.Single(scenario.Run(60).Alerts);
+        Assert.Equal((id, "shop", 1), (alert.Id, alert.Node, scenario.FiredCount));
+    }
+
     [Theory]
     [InlineData("sum(clustermonitor_node_up)", "number of nodes up")]
     [InlineData("count(requests_total)", "x")]
