@@ -6,8 +6,11 @@ namespace ClusterMonitor.Hosting.Seeds;
 /// <param name="Addresses">The addresses in the order in which they are tried. There is at least one.</param>
 public sealed record KnownSeed(string Name, ImmutableArray<HostPort> Addresses)
 {
-    /// <summary>Gets a stable identifier for the seed that does not depend on its name.</summary>
-    public string Key => Addresses[0].ToString();
+    /// <summary>Gets a stable identifier for the seed, which is known before the seed has responded.</summary>
+    public string Key => HasReusedAddress ? $"{Addresses[0]}/{Name}" : Addresses[0].ToString();
+
+    /// <summary>Gets whether the first address also identifies another seed, which has since moved.</summary>
+    internal bool HasReusedAddress { get; init; }
 
     /// <summary>Gets the addresses that the seed has announced, newest first. They are tried before <see cref="Addresses"/>.</summary>
     public ImmutableArray<HostPort> Announced { get; init; } = [];
@@ -169,7 +172,8 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
             all = all.RemoveAll(address => !address.IsTunnel);
         }
 
-        all = [.. (seed?.Announced ?? []).Union(all)];
+        var reused = Seeds.Where(other => other.HasReusedAddress && other.Key != key).Select(other => other.Addresses[0]);
+        all = [.. (seed?.Announced ?? []).Union(seed is { Announced.IsEmpty: false } ? all.Except(reused) : all)];
         var usable = all.RemoveAll(address => Removed.Any(s => s.Addresses.Contains(address)));
         return usable.IsEmpty ? all : usable;
     }
@@ -231,14 +235,20 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
             }
         }
 
-        return new SeedRoster([.. seeds], [.. removed]);
+        return new SeedRoster([.. seeds.Select((seed, index) => MarkReusedAddress(seed, seeds.Take(index)))], [.. removed]);
     }
+
+    private static KnownSeed MarkReusedAddress(KnownSeed seed, IEnumerable<KnownSeed> earlier) => seed with
+    {
+        HasReusedAddress = earlier.Any(other => other.Addresses[0] == seed.Addresses[0] && !other.Announced.IsEmpty
+            && other.Announced[0] != seed.Addresses[0]),
+    };
 
     private SeedRoster AddOrUpdate(string name, ImmutableArray<HostPort> addresses)
     {
         var known = Seeds.FirstOrDefault(s => s.Name == name)
             ?? Seeds.FirstOrDefault(s => s.Name.Length == 0 && s.Addresses.Intersect(addresses).Any());
-        var updated = known is null ? new KnownSeed(name, addresses) : known.WithAddresses(addresses);
+        var updated = known is null ? MarkReusedAddress(new KnownSeed(name, addresses), Seeds) : known.WithAddresses(addresses);
         if (updated.Name != name)
         {
             updated = updated with { Name = name };

@@ -24,6 +24,20 @@ public sealed class SeedRosterTests
     }
 
     [Fact]
+    public void A_new_seed_can_take_the_address_from_which_another_has_moved()
+    {
+        var moved = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").WithAnnouncedAddress($"{A}", B, current: A);
+        var roster = moved.Merge([("standby", A)], []);
+
+        Assert.All([roster, SeedRoster.Create([A], SeedRoster.Parse(roster.ToLines()))], seeds =>
+        {
+            Assert.Equal([$"{A}", $"{A}/standby"], seeds.Seeds.Select(seed => seed.Key));
+            Assert.Equal([B], seeds.GetAddresses($"{A}"));
+            Assert.Equal([A], seeds.GetAddresses($"{A}/standby"));
+        });
+    }
+
+    [Fact]
     public void Persists_discovered_seeds_across_a_restart()
     {
         var roster = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("b", B)], []);
