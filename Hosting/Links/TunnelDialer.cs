@@ -58,7 +58,7 @@ public static class TunnelDialer
         UseProxy = proxy is not null,
         AllowAutoRedirect = false,
         UseCookies = false,
-        ConnectCallback = OpenStreamAsync,
+        ConnectCallback = (context, cancellationToken) => OpenStreamAsync(context, proxy, cancellationToken),
         SslOptions =
         {
             // The inner TLS connection authenticates both ends, so the proxy is no more trusted than the network. Monitoring must also
@@ -72,12 +72,21 @@ public static class TunnelDialer
         },
     };
 
-    private static async ValueTask<Stream> OpenStreamAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    private static async ValueTask<Stream> OpenStreamAsync(
+        SocketsHttpConnectionContext context, WebProxy? proxy, CancellationToken cancellationToken)
     {
-        // The CONNECT request to a proxy does not inherit any headers, and is accessible only here.
-        if (context.InitialRequestMessage.Headers is { UserAgent.Count: 0 } headers)
+        // The CONNECT request to a proxy is accessible only here.
+        if (context.InitialRequestMessage is { Method.Method: "CONNECT", Headers: var headers })
         {
+            headers.Remove("User-Agent");
             headers.TryAddWithoutValidation("User-Agent", UserAgent);
+
+            // As curl does, because some proxies reject an anonymous request without a challenge.
+            if (proxy?.Credentials is NetworkCredential login)
+            {
+                var token = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes($"{login.UserName}:{login.Password}"));
+                headers.ProxyAuthorization ??= new("Basic", token);
+            }
         }
 
         var endpoint = context.DnsEndPoint;

@@ -47,12 +47,12 @@ public sealed class OutboundProxyTests
     }
 
     [Fact]
-    public async Task The_tunnel_sends_a_user_agent_to_the_proxy()
+    public async Task The_tunnel_sends_a_user_agent_and_the_credentials_to_the_proxy()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         Assert.True(HostPort.TryParseSeed("https://monitor.example", null, out var seed, out _));
-        var connect = TunnelDialer.ConnectAsync(seed, Select(seed.Host, listener.LocalEndpoint.ToString()!), CancellationToken.None);
+        var connect = TunnelDialer.ConnectAsync(seed, Select(seed.Host, $"u:p@{listener.LocalEndpoint}"), CancellationToken.None);
 
         using var client = await listener.AcceptTcpClientAsync();
         using var reader = new StreamReader(client.GetStream());
@@ -66,6 +66,7 @@ public sealed class OutboundProxyTests
         await Assert.ThrowsAsync<InvalidDataException>(() => connect);
         Assert.StartsWith("CONNECT monitor.example:443", request[0], StringComparison.Ordinal);
         Assert.Single(request, header => header.StartsWith("User-Agent: ClusterMonitor/", StringComparison.Ordinal));
+        Assert.Contains("Proxy-Authorization: Basic dTpw", request);
     }
 
     private static WebProxy? Select(string host, string proxy, string noProxy = "") =>
