@@ -156,9 +156,17 @@ purge_agent() {
 }
 # finish_uninstall TEXT: the text says what is kept.
 finish_uninstall() {
+    local joined node=NODE
+    # The ID is used because the node may have been renamed on the seed.
+    for joined in "$root$state"/agents/*/joined; do
+        if [[ -e $joined ]]; then node=$(as_state_owner head -c 64 "${joined%/*}/node-id" | tr -cd 'A-Za-z0-9-') || node=NODE; fi
+    done
     if $purge; then purge_agent; else echo "$1"; fi
     if $real && [[ ${commands[*]} == agent:NodeAgent ]]; then
-        echo 'to remove the node from the cluster, run on the seed host: clustermonitor node remove NODE'
+        if ! $purge && [[ ! -d $lib && ! -d $state/seed && ! -e $config/seed.conf && ! -e $config/tui.conf ]]; then
+            echo "to delete them and the account, run: sudo rm -r $config $state; sudo userdel clustermonitor"
+        fi
+        echo "to remove the node from the cluster, run on the seed host: clustermonitor node remove $node"
     fi
     exit 0
 }

@@ -39,7 +39,7 @@ renames_during_alert() {
 announces_address() {
     ip -n "$id-seed" address add "$new_address/32" dev host0
     cli seed announce "$new_address"
-    until_true 30 prints '1 of 2 agents confirmed' cli seed announce
+    until_true 30 prints '1 of 2 agents received' cli seed announce
     grep 'web-2 .*not connected' "$work/output"
 }
 
@@ -94,7 +94,7 @@ stop_machine web-2 RTMIN+4
 check 'the second node goes offline' until_true 60 not is_up web-2
 check 'the new address is announced, and the offline node is listed' announces_address
 boot web-2
-check 'the node is told when it returns' until_true 90 prints '2 of 2 agents confirmed' cli seed announce
+check 'the node is told when it returns' until_true 90 prints '2 of 2 agents received' cli seed announce
 check 'both agents connect when only the new address works' drops_old_address
 check 'nothing is left on a purged host' purges_agent
 check 'the renamed node has its history from before the reboot' has_history shop-1 "$installed" $((installed + step_seconds))

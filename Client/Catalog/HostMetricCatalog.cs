@@ -48,7 +48,7 @@ internal static class HostMetricCatalog
         new("system.linux.memory.oom_kills", "Processes killed for lack of memory", "{process}/s")
         {
             Label = "OOM kills",
-            WhenPositive = "processes are killed for lack of memory",
+            WhenPositive = "a node is out of memory and kills processes",
         },
         new("system.paging.usage", "Swap space by state", "By", "state")
         {

@@ -72,7 +72,7 @@ internal static class MonitorMetricCatalog
         },
         new("monitor.seed.credentials.expiring", "Certificates and API tokens that are about to expire", "{credential}")
         {
-            WhenPositive = "a certificate or API token is about to expire",
+            WhenPositive = "a certificate or API token is close to expiry",
         },
         new("monitor.seed.storage.failing", "Nodes whose samples are not being stored", "{node}")
         {

@@ -125,9 +125,7 @@ internal sealed class SeedLink : IAsyncDisposable
     {
         if (run.Context.IsUnifiedCli && run.Settings.IsDefault(SeedLocator.DataKey))
         {
-            throw new UserError(
-                "no seed found; start one with `clustermonitor seed run`, log in to a remote seed with `clustermonitor login`, "
-                    + "or use sudo or join the clustermonitor group if the seed runs as a service on this host");
+            throw new UserError(StoppedSeedHints.DescribeMissingSeed(InstalledServices.HasUnit(InstalledServices.Seed)));
         }
     }
 

@@ -32,6 +32,11 @@ internal static class StoppedSeedHints
         return UnifiedCli.IsRunFromClone ? [start, $"to start it at boot, run `{program} seed install{data}`"] : [start];
     }
 
+    public static string DescribeMissingSeed(bool isInstalled) => isInstalled
+        ? "no seed found that this account can use; the seed is installed as a service, so use sudo or join the clustermonitor group"
+        : $"no seed found; start one with `{UnifiedCli.Invocation} seed run`, or log in to a remote seed with "
+            + $"`{UnifiedCli.Invocation} login`. No seed service is installed on this host";
+
     /// <summary>Only a refused connection counts. A seed that does not answer may be busy.</summary>
     public static bool IsSeedStopped(string[] hints, string connectionError) =>
         hints.Length > 0 && connectionError.Contains("connection refused", StringComparison.OrdinalIgnoreCase);

@@ -10,6 +10,8 @@ internal readonly struct DiskUsageDto(DiskUsage usage)
     public string State => usage.State;
     public string Text => DiskUsageFormatter.DescribeState(usage);
     public long AgeSeconds => usage.AgeMs / 1000;
+    public long? UsedBytes => usage.SizeBytes > 0 ? usage.UsedBytes : null;
+    public long? SizeBytes => usage.SizeBytes > 0 ? usage.SizeBytes : null;
     public IEnumerable<string> Summary => DiskUsageFormatter.Summarize(usage);
     public IEnumerable<string> Notes => DiskUsageFormatter.GetNotes(usage);
     public DiskEntryDto? Total => usage.Total is { } total ? new DiskEntryDto(total) : null;

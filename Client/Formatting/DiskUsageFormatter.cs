@@ -3,12 +3,12 @@ namespace ClusterMonitor.Client.Formatting;
 /// <summary>Describes the result of a disk scan for notifications, commands and both user interfaces.</summary>
 internal static class DiskUsageFormatter
 {
-    /// <summary>Notifications cut longer lines.</summary>
-    private const int MaxLineLength = 200;
+    /// <summary>Leaves room for an ellipsis within the 200 characters at which notifications cut a line.</summary>
+    private const int MaxLineLength = 197;
 
     private const int MaxPathLength = 110;
 
-    /// <summary>Returns one line each for the largest, the recently modified and the deleted files, if there are any.</summary>
+    /// <summary>Returns a line for each kind of file that uses space, with the most likely cause first.</summary>
     public static List<string> SummarizeSpace(DiskUsage usage)
     {
         var largest = FormatLine("largest", usage, usage.Largest, entry => FormatSize(entry.Bytes));
@@ -17,20 +17,30 @@ internal static class DiskUsageFormatter
         // Most hosts have a few small deleted files, such as replaced libraries.
         var deletedFiles = usage.Deleted.Where(file => file.Bytes >= (usage.Total?.Bytes ?? 0) / 100).ToList();
         var deleted = FormatLine("deleted but still open", usage, deletedFiles, file => $"{FormatSize(file.Bytes)} ({FormatHolder(file)})");
-        var leadsWithDeleted = deletedFiles.Sum(file => file.Bytes) > (usage.Largest.FirstOrDefault()?.Bytes ?? 0);
-        return leadsWithDeleted ? [.. deleted, .. largest, .. recent] : [.. largest, .. recent, .. deleted];
+        var deletedBytes = deletedFiles.Sum(file => file.Bytes);
+        var hiddenBytes = usage.State == DiskScanStates.Complete ? usage.UsedBytes - (usage.Total?.Bytes ?? 0) - deletedBytes : 0;
+
+        // Smaller differences come from the metadata of the file system, or from writes during the scan.
+        string[] hidden = hiddenBytes > usage.SizeBytes / 10
+            ? [$"not found: {FormatSize(hiddenBytes)} on {usage.Path}, which may be in snapshots or hidden under a mount point"]
+            : [];
+        (string[] Lines, long Bytes)[] causes =
+            [([.. largest, .. recent], usage.Largest.FirstOrDefault()?.Bytes ?? 0), (deleted, deletedBytes), (hidden, hiddenBytes)];
+        return [.. causes.OrderByDescending(cause => cause.Bytes).SelectMany(cause => cause.Lines)];
     }
 
     public static string[] SummarizeFiles(DiskUsage usage) =>
-        FormatLine("most files", usage, usage.MostFiles, entry => $"({FormatCount(entry.Files)})");
+        FormatLine("most files", usage, usage.MostFiles.Where(entry => entry.Files > 1), entry => $"({FormatCount(entry.Files)})");
 
     public static List<string> Summarize(DiskUsage usage) => [.. SummarizeSpace(usage), .. SummarizeFiles(usage)];
 
     /// <summary>Returns the totals and the state, such as <c>1.2 GiB in 3,400 files, scanned 5m ago</c>.</summary>
     public static string DescribeState(DiskUsage usage)
     {
-        var total = $"{FormatSize(usage.Total?.Bytes ?? 0)} in {Quantity.FormatCount(usage.Total?.Files ?? 0, "file")}";
-        return usage.State switch
+        var files = usage.Total?.Files ?? 0;
+        var total = $"{FormatSize(usage.Total?.Bytes ?? 0)} in {FormatCount(files)} {(files == 1 ? "file" : "files")}";
+        var capacity = usage.SizeBytes > 0 ? $"; {FormatSize(usage.UsedBytes)} of {FormatSize(usage.SizeBytes)} used" : "";
+        var state = usage.State switch
         {
             DiskScanStates.None => "not scanned yet",
             DiskScanStates.Failed => "the scan failed",
@@ -38,6 +48,7 @@ internal static class DiskUsageFormatter
             DiskScanStates.Partial => $"at least {total}, partially scanned {Durations.Say(usage.AgeMs)} ago",
             _ => $"{total}, scanned {Durations.Say(usage.AgeMs)} ago",
         };
+        return state + capacity;
     }
 
     /// <summary>Returns the last segment of the path, with a trailing slash if the entry can be scanned.</summary>
@@ -88,6 +99,7 @@ internal static class DiskUsageFormatter
             }
             else
             {
+                line += ", …";
                 break;
             }
         }

@@ -11,6 +11,9 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
     /// <summary>Includes scans that are blocked on a hung disk.</summary>
     public const int MaxActiveScans = 4;
 
+    /// <summary>Higher, so that an operator who explores a hung disk does not use up the scans for other file systems.</summary>
+    public const int MaxActiveScansWithAlerts = 8;
+
     public const int MaxResults = 16;
 
     private const int MaxPathLength = 4096;
@@ -27,14 +30,18 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
 
         lock (_scansByPath)
         {
-            var scan = query is { Path: "", Start: false }
-                ? _scansByPath.Values.Where(s => s.Result.IsMountpoint).MaxBy(s => s.StartTimestamp)
-                : FindOrStart(query);
+            var scan = query is { Path: "", Start: false } ? FindFullest(query.MaxAgeMs) : FindOrStart(query);
             return scan is null
                 ? new DiskUsage { Path = query.Path, State = DiskScanStates.None }
-                : new DiskUsage(scan.Result) { AgeMs = (long)time.GetElapsedTime(scan.StartTimestamp).TotalMilliseconds };
+                : new DiskUsage(scan.Result) { AgeMs = GetAgeMs(scan) };
         }
     }
+
+    private long GetAgeMs(Scan scan) => (long)time.GetElapsedTime(scan.StartTimestamp).TotalMilliseconds;
+
+    private Scan? FindFullest(long maxAgeMs) => _scansByPath.Values
+        .Where(scan => scan.Result.IsMountpoint && (maxAgeMs == 0 || GetAgeMs(scan) <= maxAgeMs))
+        .MaxBy(scan => scan.Result.Utilization);
 
     private Scan? FindOrStart(DiskUsageQuery query)
     {
@@ -47,9 +54,10 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
             return scan;
         }
 
-        if (_scansByPath.Values.Count(s => s.IsActive) >= MaxActiveScans)
+        var activeCount = _scansByPath.Values.Count(s => s.IsActive);
+        if (activeCount >= (query.ForAlert ? MaxActiveScansWithAlerts : MaxActiveScans))
         {
-            throw new IOException($"{MaxActiveScans} disk scans are already running on this node; try again later");
+            throw new IOException($"{activeCount} disk scans are already running on this node; try again later");
         }
 
         if (scan is null && _scansByPath.Count >= MaxResults)

@@ -73,8 +73,7 @@ internal static class AgentStatusCommand
 
         if (agents.Count == 0)
         {
-            var subject = selectedName is null ? "agent" : $"agent named {selectedName}";
-            throw new UserError($"no {subject} found in {data.Path}; run this command as root, or specify the data directory with --data");
+            throw new UserError(DescribeMissingAgent(data, selectedName));
         }
 
         // A host keeps the directories of its former names, which must not count as stopped agents.
@@ -131,12 +130,24 @@ internal static class AgentStatusCommand
         }
     }
 
+    private static string DescribeMissingAgent(DataFolder data, string? name)
+    {
+        if (!Environment.IsPrivilegedProcess && InstalledServices.HasUnit(InstalledServices.Agent))
+        {
+            return "the agent is installed as a service, but this account cannot read its data; use sudo";
+        }
+
+        return name is null
+            ? $"no agent found in {data.Path}; specify the data directory with --data"
+            : $"no agent named {name} found in {data.Path}; use the name with which it joined, or specify the data directory with --data";
+    }
+
     private static string DescribeState(string state) => state switch
     {
         AgentStatusReport.Disconnected => "running, but not connected to a seed",
         AgentStatusReport.Stalled => "running, but not collecting samples; see its log",
         AgentStatusReport.Unresponsive => "running, but not responding; it may be starting, hung or an earlier version",
-        AgentStatusReport.Stopped => "stopped; for a service, see `systemctl status clustermonitor-agent`",
+        AgentStatusReport.Stopped => "stopped; for a service, see `systemctl status 'clustermonitor-*' --all`",
         _ => state,
     };
 

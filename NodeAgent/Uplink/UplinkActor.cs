@@ -177,7 +177,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _state.RefreshMachineInfo();
         _lastSentProfile = _state.Profile;
         var hello = _state.CreateHello(_settings.SelfAddress, GetNowMs());
-        hello.AnnouncedAddress = _state.Seeds.Current.GetAnnouncedAddress(_settings.SeedKey);
+        hello.AnnouncedAddress = _state.SeedAddressSource == SeedAddressSource.Configured
+            ? _settings.SeedKey
+            : _state.Seeds.Current.GetAnnouncedAddress(_settings.SeedKey);
         Context.ActorSelection(CurrentRegistryPath).Tell(hello, Self);
     }
 

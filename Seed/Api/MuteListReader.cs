@@ -37,7 +37,7 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
 
         mutes.AddRange(FindOptionalNodes(subjects));
         var omitted = alerts.Omitted.Where(g => g.State != AlertState.Resolved).ToList();
-        var total = mutes.Count + omitted.Where(g => g.Acknowledged).Sum(g => g.Count) + omitted.Where(g => g.Inhibited).Sum(g => g.Count);
+        var total = mutes.Count + omitted.Where(g => g.Acknowledged).Sum(g => g.Count);
         return new MuteList { Total = total, Mutes = { mutes.GroupBy(m => m.Kind).SelectMany(kind => kind.Take(MaxMutesPerKind)) } };
     }
 
@@ -56,7 +56,7 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
     private static IEnumerable<Mute> FindMutedAlerts(AlertsFrame frame)
     {
         var active = frame.Alerts.Where(alert => alert.State is not (AlertState.Resolved or AlertState.Pending));
-        foreach (var alert in active.OrderBy(alert => alert.Id, NaturalOrder.Comparer))
+        foreach (var alert in AlertListState.WithoutSymptoms(active).OrderBy(alert => alert.Id, NaturalOrder.Comparer))
         {
             if (alert.Acknowledged is { } comment)
             {

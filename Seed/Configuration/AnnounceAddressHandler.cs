@@ -26,13 +26,13 @@ internal sealed class AnnounceAddressHandler(
         }
 
         var address = Parse(request.Address);
-        UpdateJoinAddress(address, request.Who, caller);
+        var notes = UpdateJoinAddress(address, request.Who, caller);
         entry.Write(address, request.Who);
         var text = address.ToString();
         var fleet = await NodeSelection
             .WaitAsync(router, time, state => Describe(text, state).Unconfirmed.All(node => node.Reason != PendingReason))
             .ConfigureAwait(false);
-        return Describe(text, fleet);
+        return new AddressAnnouncement(Describe(text, fleet)) { Notes = { notes } };
     }
 
     private static AddressAnnouncement Describe(string address, FleetState fleet)
@@ -90,20 +90,36 @@ internal sealed class AnnounceAddressHandler(
             : address;
     }
 
-    private void UpdateJoinAddress(HostPort address, string author, Caller caller)
+    /// <returns>The notes for the user.</returns>
+    private string[] UpdateJoinAddress(HostPort address, string author, Caller caller)
     {
-        if (service.Find(ListenersKind.Kind, ListenersKind.RemoteAgents) is { Source: ConfigItemSource.Store } listener
-            && HoconReader.Read(listener.Body, listener.Name).IsEnabled() && !JoinAddressResolver.IsLoopback(address.Host))
+        if (JoinAddressResolver.IsLoopback(address.Host))
         {
-            var body = HoconObject.Empty.WithValue(["address"], new HoconScalar(address.ToString(), quoted: true, default));
-            var request = new PutConfig
-            {
-                Kind = ListenersKind.Kind,
-                Name = ListenersKind.RemoteAgents,
-                Body = ConfigJson.Serialize(body),
-                Who = author,
-            };
-            service.Put(request, caller);
+            return [$"Only agents on the seed's host can reach {address}. The others keep using their previous address."];
         }
+
+        if (service.Find(ListenersKind.Kind, ListenersKind.RemoteAgents) is not { Source: ConfigItemSource.Store } listener
+            || HoconReader.Read(listener.Body, listener.Name) is var previous && !previous.IsEnabled())
+        {
+            return [];
+        }
+
+        if (!address.IsTunnel && !new ConfigBlock(previous, listener.Name).GetBoolean(ListenersKind.OpenPortKey, defaultValue: true))
+        {
+            throw new UserError(
+                $"the agent port is closed, so agents could not connect to {address}; announce an https:// URL, or first open the port "
+                    + $"with `clustermonitor node add --address {address}`");
+        }
+
+        var body = HoconObject.Empty.WithValue(["address"], new HoconScalar(address.ToString(), quoted: true, default));
+        var request = new PutConfig
+        {
+            Kind = ListenersKind.Kind,
+            Name = ListenersKind.RemoteAgents,
+            Body = ConfigJson.Serialize(body),
+            Who = author,
+        };
+        service.Put(request, caller);
+        return ["New install and join commands use this address."];
     }
 }

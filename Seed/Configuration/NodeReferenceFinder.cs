@@ -10,6 +10,9 @@ internal sealed partial class NodeReferenceFinder(FleetRow before, FleetRow afte
 {
     public const string OverridesKey = "overrides";
 
+    /// <summary>The prefix of the terms with which a wall link selects nodes.</summary>
+    private const string NodeVariable = "node=";
+
     /// <summary>Returns one warning for each direction in which the entry is affected.</summary>
     public IEnumerable<string> FindIn(string kind, ConfigItem item)
     {
@@ -82,6 +85,9 @@ internal sealed partial class NodeReferenceFinder(FleetRow before, FleetRow afte
             (["from" or "runs-on"], _) when kind == ChecksFile.Kind => [CreateSelector(GetTexts(value))],
             ([.., "nodes" or "node"] or [.., "nodes", "name"] or [.., "node", "default" or "values"], _) =>
                 [CreateSelector(GetTexts(value))],
+            (["variables"], HoconArray terms) =>
+                [CreateSelector(GetTexts(terms).Where(term => term.StartsWith(NodeVariable, StringComparison.Ordinal))
+                    .Select(term => term[NodeVariable.Length..]))],
             ([.., "query" or "from"], HoconScalar query) => GetQuerySelectors(query.Text),
             _ => [],
         };

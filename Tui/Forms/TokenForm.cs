@@ -251,7 +251,9 @@ internal sealed class TokenForm : Form
         }
         else if (InstallCommand.Format(done, join) is { } installCommand)
         {
-            notes = [InstallCommand.Instruction, .. notes, InstallCommand.JoinIntroduction, _joinCommand];
+            var lifetime = ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(request.ForMs));
+            var validity = request.Fleet ? "" : $" It works once and expires in {lifetime}.";
+            notes = [InstallCommand.Instruction + validity, .. notes, InstallCommand.JoinIntroduction, _joinCommand];
             _joinCommand = allowLogs ? $"{installCommand} -s -- --allow-logs" : installCommand;
         }
 

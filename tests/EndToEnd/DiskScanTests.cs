@@ -10,7 +10,8 @@ public sealed class DiskScanTests : WebUiTestBase
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Fleet.Data).FullName, "rules.conf"), $$"""
             receivers.ops { type = command, command = ["/bin/sh", -c, "echo \"$(tr -d '\\n')\" >>{{notifications}}"] }
             routes = [ { receivers = ops } ]
-            grouping { by = [rule, mountpoint], interval = 1s }
+            grouping.interval = 1s
+            rules.at-once { metric = system.filesystem.utilization, above = 40%, attributes.mountpoint = /srv/half }
             """);
         await Fleet.StartHostedSeedAsync("--no-agent");
         await Fleet.GetStatusAsync();
@@ -18,10 +19,11 @@ public sealed class DiskScanTests : WebUiTestBase
 
         // Only root can enter the directories, so the scans must run in the helper.
         await host.RunAsync("""
-            for name in log files deleted; do
+            for name in log files deleted half; do
                 mkdir -p /srv/$name && mount -t tmpfs -o size=8m,nr_inodes=2000 tmpfs /srv/$name && mkdir -m 700 /srv/$name/app
             done
             head -c 8300000 /dev/zero >/srv/log/app/debug.log
+            head -c 4194304 /dev/zero >/srv/half/app/dump
             mkdir /srv/files/app/sessions && cd /srv/files/app/sessions && seq 1990 | xargs touch
             head -c 8300000 /dev/zero >/srv/deleted/app/old.log
             systemd-run --quiet --service-type=exec -p StandardInput=file:/srv/deleted/app/old.log sleep 1000
@@ -31,6 +33,12 @@ public sealed class DiskScanTests : WebUiTestBase
         await WaitForNotificationAsync("largest: /srv/log/app/debug.log 7.92 MiB");
         await WaitForNotificationAsync("most files: /srv/files/app/sessions (1,991)");
         await WaitForNotificationAsync("deleted but still open: /srv/deleted/app/old.log 7.92 MiB (sleep, PID");
+
+        // A rule without a delay starts the scan when it fires, so the result may not be ready.
+        await Wait.ForAsync(
+            "the rule without a delay starts a scan",
+            () => File.ReadAllTextAsync(notifications),
+            all => all.Contains("/srv/half/app", StringComparison.Ordinal) || all.Contains("scan of /srv/half", StringComparison.Ordinal));
 
         Task WaitForNotificationAsync(string text) =>
             Wait.ForAsync(text, () => File.ReadAllTextAsync(notifications), all => all.Contains(text, StringComparison.Ordinal));

@@ -21,7 +21,7 @@ public sealed class SeedMoveTests
         await fleet.WaitForStateAsync("off", "left");
 
         await fleet.RunSeedCommandAsync("--unified-cli", "seed", "announce", newAddress);
-        var report = await WaitForConfirmationsAsync(fleet, $"1 of 3 agents confirmed {newAddress}");
+        var report = await WaitForConfirmationsAsync(fleet, $"1 of 3 agents received {newAddress}");
         Assert.Matches("(?s)configured +the address is configured.*off +not connected", report);
 
         // The agent that was off is told at the old address, and falls back to it after a restart.

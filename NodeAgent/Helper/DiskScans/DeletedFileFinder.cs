@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Helper.DiskScans;
 
-/// <summary>Finds deleted files that still use space because a process holds them open. See proc_pid_fd(5).</summary>
+/// <summary>Finds deleted files that still use space because a process has them open or mapped. See proc_pid_fd(5).</summary>
 internal static class DeletedFileFinder
 {
     private const int MaxFiles = 3;
@@ -22,10 +22,10 @@ internal static class DeletedFileFinder
                 continue;
             }
 
-            foreach (var descriptor in ListDescriptors(process))
+            foreach (var linkPath in ListLinks($"{process}/fd").Concat(ListLinks($"{process}/map_files")))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var link = Encoding.UTF8.GetBytes($"{process}/fd/{descriptor}\0");
+                var link = Encoding.UTF8.GetBytes($"{linkPath}\0");
                 var target = ScanSyscalls.ReadLink(link, buffer);
                 if (!target.EndsWith(DeletedSuffix)
                     || !ScanSyscalls.TryGetStatus(ScanSyscalls.CurrentDirectory, link, followLink: true, out var status)
@@ -75,10 +75,10 @@ internal static class DeletedFileFinder
     }
 
     /// <summary>The enumerators of .NET would query the target of each link, which blocks if a share is not responding.</summary>
-    private static IEnumerable<string> ListDescriptors(string process)
+    private static IEnumerable<string> ListLinks(string path)
     {
         // The process may have exited, or may belong to another user.
-        var directory = ScanSyscalls.OpenDirectory(ScanSyscalls.CurrentDirectory, Encoding.UTF8.GetBytes($"{process}/fd/\0"));
+        var directory = ScanSyscalls.OpenDirectory(ScanSyscalls.CurrentDirectory, Encoding.UTF8.GetBytes($"{path}/\0"));
         if (directory < 0)
         {
             yield break;
@@ -92,7 +92,7 @@ internal static class DeletedFileFinder
                 for (var offset = 0; offset < length;)
                 {
                     var name = Encoding.UTF8.GetString(DirectoryRecord.Read(buffer, ref offset).Name[..^1]);
-                    yield return name;
+                    yield return $"{path}/{name}";
                 }
             }
         }

@@ -15,6 +15,7 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
 
     private const int BufferBytes = 4096;
     private const int MaxListedMounts = 40;
+    private const int MaxNotePathLength = 80;
 
     private readonly long _recentSinceSeconds = recentSince.ToUnixTimeSeconds();
     private readonly Lock _lock = new();
@@ -22,6 +23,7 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
     private readonly List<string> _mounts = [];
     private List<DiskEntry> _deletedFiles = [];
     private (long Count, string FirstReason) _unreadable = (0, "");
+    private (long UsedBytes, long SizeBytes, double Utilization) _capacity;
     private ulong _device;
 
     /// <exception cref="IOException">The directory cannot be opened.</exception>
@@ -31,9 +33,11 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
         try
         {
             _device = status.Device;
+            var capacity = scope.IsMountpoint ? ScanSyscalls.GetCapacity(directory) : default;
             var deletedFiles = DeletedFileFinder.Find(scope, _device, root, cancellationToken);
             lock (_lock)
             {
+                _capacity = capacity;
                 _deletedFiles = deletedFiles;
                 _stack[0] = new DirectoryTally(scope.Path, GetUsage(status), listsChildren: true);
             }
@@ -61,6 +65,7 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
 
             var result = tally.ToMessage();
             result.IsMountpoint = scope.IsMountpoint;
+            (result.UsedBytes, result.SizeBytes, result.Utilization) = _capacity;
             result.Deleted.Add(_deletedFiles);
             result.Entries.Add(_mounts.Order(StringComparer.Ordinal).Select(p => new DiskEntry { Path = p, Kind = DiskEntryKinds.Mount }));
             if (_unreadable.Count > 0)
@@ -95,7 +100,8 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
             ScanSyscalls.Close(directory);
         }
 
-        throw new IOException($"cannot scan {scope.Path}: {Marshal.GetPInvokeErrorMessage(error)} (symbolic links are not followed)");
+        var reason = error == ScanSyscalls.NotDirectory ? "it is a file or leads through a symbolic link" : null;
+        throw new IOException($"cannot scan {scope.Path}: {reason ?? Marshal.GetPInvokeErrorMessage(error)}");
     }
 
     private void ReadDirectory(int directory, DirectoryTally tally, CancellationToken cancellationToken)
@@ -189,6 +195,9 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
     private static string GetPath(DirectoryTally parent, ReadOnlySpan<byte> name) =>
         PathText.Combine(parent.Path, PathText.Escape(name[..^1]));
 
+    private static string Shorten(string path) =>
+        path.Length <= MaxNotePathLength ? path : $"{string.Concat(path.EnumerateRunes().Take(MaxNotePathLength))}…";
+
     private Usage GetUsage(in FileStatus status)
     {
         var share = status.IsDirectory ? 1 : 1.0 / Math.Max(1, status.Links);
@@ -220,7 +229,7 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
     {
         lock (_lock)
         {
-            _unreadable = (_unreadable.Count + 1, _unreadable.Count == 0 ? $"{path} ({reason})" : _unreadable.FirstReason);
+            _unreadable = (_unreadable.Count + 1, _unreadable.Count == 0 ? $"{Shorten(path)} ({reason})" : _unreadable.FirstReason);
         }
     }
 }

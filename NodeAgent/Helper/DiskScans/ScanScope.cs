@@ -16,7 +16,7 @@ internal sealed record ScanScope(string Path, string Type, bool IsMountpoint, IR
         var own = mounts.Values.Where(mount => PathText.IsWithin(path, mount.Path)).MaxBy(mount => mount.Path.Length);
         if (own is not { IsLocal: true })
         {
-            throw new IOException($"{path} is not on a local file system");
+            throw new IOException($"{path} is not on a local file system; specify a directory, such as a mount point");
         }
 
         var skipped = mounts.Values

@@ -39,6 +39,7 @@ internal static unsafe partial class ScanSyscalls
 {
     public const int CurrentDirectory = -100; // AT_FDCWD
     public const int NotFound = 2; // ENOENT
+    public const int NotDirectory = 20; // ENOTDIR
 
     private const int CloseOnExec = 0x80000; // O_CLOEXEC
     private const int NoFollowLink = 0x100; // AT_SYMLINK_NOFOLLOW
@@ -98,6 +99,21 @@ internal static unsafe partial class ScanSyscalls
         }
     }
 
+    /// <summary>Returns zeros if the call fails. See statvfs(3).</summary>
+    public static (long UsedBytes, long SizeBytes, double Utilization) GetCapacity(int directory)
+    {
+        var fields = stackalloc long[24];
+        if (fstatvfs(directory, fields) != 0)
+        {
+            return default;
+        }
+
+        var (blockBytes, usedBlocks, usedInodes) = (fields[1], fields[2] - fields[3], fields[5] - fields[6]);
+        var usableBlocks = usedBlocks + fields[4];
+        var utilization = Math.Max((double)usedBlocks / Math.Max(1, usableBlocks), (double)usedInodes / Math.Max(1, fields[5]));
+        return (usedBlocks * blockBytes, fields[2] * blockBytes, utilization);
+    }
+
     /// <summary>Returns an empty span if the link cannot be read.</summary>
     public static ReadOnlySpan<byte> ReadLink(ReadOnlySpan<byte> link, Span<byte> buffer)
     {
@@ -109,6 +125,9 @@ internal static unsafe partial class ScanSyscalls
 
     [LibraryImport("libc")]
     private static partial int close(int descriptor);
+
+    [LibraryImport("libc")]
+    private static partial int fstatvfs(int descriptor, long* fields);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int openat(int directory, byte* path, int flags);

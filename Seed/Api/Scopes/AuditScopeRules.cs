@@ -67,7 +67,7 @@ internal static class AuditScopeRules
                 entry.Check.Length > 0 ? context.Matcher.ContainsCheck(entry.Check) : context.FindNodeId(entry.Node) is not null,
             "config" => entry.Target.Split('/') is ["checks", var name] && context.Matcher.ContainsCheck(name),
             "check" => context.Matcher.ContainsCheck(entry.Check),
-            "action" or "log" => context.FindNodeId(entry.Node) is not null,
+            "action" or "disk" or "log" => context.FindNodeId(entry.Node) is not null,
             _ => false,
         };
 

@@ -16,7 +16,8 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
     public string? StartBuild() => GetArchive(RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64") switch
     {
         { Status: HttpStatusCode.ServiceUnavailable } =>
-            "The seed is building the Linux agent, which takes a minute or two and requires NuGet. The install command waits for it.",
+            "The seed has started building the Linux agent, which takes a minute or two and requires NuGet. "
+                + "The install command waits for it, and shows its progress or error.",
         { Status: HttpStatusCode.InternalServerError } failure => failure.Text.TrimEnd(),
         _ => null,
     };

@@ -314,7 +314,9 @@ wait_until_up() {
         fail "the agent is installed, but the seed does not report $name as up; see: journalctl -u $unit"
     fi
     should_restore=false
-    echo "Node $name is up"
+    # The node may have been renamed on the seed.
+    current_name=$(sed -n 's/^up \([A-Za-z0-9._-]*\)$/\1/p' "$work/state")
+    echo "Node ${current_name:-$name} is up"
 }
 
 # shellcheck disable=SC2329 # Called by the EXIT trap.

@@ -12,9 +12,9 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
 {
     public const string Kind = "listeners";
     public const string RemoteAgents = "remote-agents";
+    public const string OpenPortKey = "open-port";
 
     private const string HostKey = "monitor.seed.host";
-    private const string OpenPortKey = "open-port";
 
     public string Name => Kind;
 

@@ -102,7 +102,8 @@ internal sealed class ActionCoordinator : ReceiveActor
 
     private Task<IMessage> GetDiskUsageAsync(DiskUsageQuery query) => WithNodeAsync(query.Node, async node =>
     {
-        var response = await DiskUsageReader.RequestAsync(_dependencies.Nodes, node.NodeId, query, RequestTimeout).ConfigureAwait(false);
+        var request = new DiskUsageQuery(query) { ForAlert = false };
+        var response = await DiskUsageReader.RequestAsync(_dependencies.Nodes, node.NodeId, request, RequestTimeout).ConfigureAwait(false);
         return response is DiskUsage usage ? new DiskUsage(usage) { Node = node.Identity?.Name ?? node.NodeId } : response;
     });
 

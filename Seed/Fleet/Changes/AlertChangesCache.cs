@@ -53,15 +53,25 @@ internal sealed class AlertChangesCache(
     {
         var allReads = GetReads(alerts);
         var consumerReads = GetReads(alerts.Where(alert => AlertResources.Get(alert) != AlertResource.None));
-        if (consumerReads is [{ IsCompleted: false } pending, ..])
+        var fullDisks = alerts.Where(alert => GetReadKey(alert).Scan is not null).ToList();
+        var scanReads = GetReads(fullDisks.Where(alert => alert.NodeId == fullDisks[0].NodeId)).Distinct().ToList();
+        if (Task.WhenAll(consumerReads.Take(1).Concat(scanReads)) is { IsCompleted: false } pending)
         {
             await Task.WhenAny(pending, Task.Delay(ConsumersTimeout, clock)).ConfigureAwait(false);
         }
 
-        return consumerReads.Concat(allReads)
-            .Select(task => task.IsCompletedSuccessfully ? task.Result : null)
-            .FirstOrDefault(changes => changes is { Summary.Count: > 0 });
+        if (GetFindings(consumerReads.Concat(allReads)).FirstOrDefault() is not { } first)
+        {
+            return null;
+        }
+
+        // Each further file system of the node gets its leading line.
+        var others = GetFindings(scanReads).Where(changes => changes.Node == first.Node).Select(changes => changes.Summary[0]);
+        return new NodeChanges(first) { Summary = { others.Except(first.Summary) } };
     }
+
+    private static IEnumerable<NodeChanges> GetFindings(IEnumerable<Task<NodeChanges?>> reads) =>
+        reads.Where(task => task.IsCompletedSuccessfully).Select(task => task.Result).OfType<NodeChanges>().Where(c => c.Summary.Count > 0);
 
     private static (string NodeId, AlertResource Resource, string? Device, string? Scan, Fault? Fault) GetReadKey(AlertInfo alert)
     {

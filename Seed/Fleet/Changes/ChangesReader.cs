@@ -21,9 +21,6 @@ internal sealed class ChangesReader(
     /// <summary>Notifications are sent 0.3 s after an alert fires, and the agent of an unreachable node never responds.</summary>
     private static readonly TimeSpan NotificationSourceTimeout = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Allows for the round trip to a distant agent, which answers from memory without waiting for the scan.</summary>
-    private static readonly TimeSpan NotificationScanTimeout = TimeSpan.FromMilliseconds(500);
-
     private static readonly ScopeMatchQuery AllNodes = new(nameof(ChangesReader), (_, _) => true);
 
     /// <summary>Gets the actor that finds retired nodes, or null to ignore them.</summary>
@@ -90,9 +87,13 @@ internal sealed class ChangesReader(
 
         var node = lookup as FleetNode ?? throw new QueryRefusedException((QueryRefused)lookup);
         var sources = RequestEvents(node.NodeId, query.Scope, ChangeAnalysis.GetEventsFromMs(fromMs, atMs), atMs);
-        var scan = DiskFindings.CreateQuery(query.AlertSeries) is { } scanQuery && (!forNotification || query.AlertSeries is not null)
-            ? DiskUsageReader.RequestAsync(nodes, node.NodeId, scanQuery, forNotification ? NotificationScanTimeout : SourceTimeout)
-            : null;
+        var scanQuery = DiskFindings.CreateQuery(query.AlertSeries, clock.GetUtcNow().ToUnixTimeMilliseconds() - fromMs);
+        var scan = (scanQuery, forNotification) switch
+        {
+            (null, _) or ({ Path: "" }, true) => null,
+            (_, true) => DiskUsageReader.RequestForNotificationAsync(nodes, node.NodeId, scanQuery, clock),
+            _ => DiskUsageReader.RequestAsync(nodes, node.NodeId, scanQuery, SourceTimeout),
+        };
         var gracePeriod = Task.Delay(NotificationSourceTimeout, clock, cancellationToken);
 
         var range = ChangeWindow.GetRange(fromMs, atMs);

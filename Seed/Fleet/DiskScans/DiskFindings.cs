@@ -7,11 +7,11 @@ internal static class DiskFindings
     private const long MaxDelayMs = 10 * 60_000;
 
     /// <summary>Returns null if the query is for an alert about something else.</summary>
-    public static DiskUsageQuery? CreateQuery(MetricSelector? alertSeries)
+    public static DiskUsageQuery? CreateQuery(MetricSelector? alertSeries, long maxAgeMs)
     {
         if (alertSeries is null)
         {
-            return new DiskUsageQuery();
+            return new DiskUsageQuery { MaxAgeMs = maxAgeMs };
         }
 
         return AlertResources.FindFullMountpoint(alertSeries.Metric, alertSeries.Attributes) is { } mountpoint
@@ -40,6 +40,15 @@ internal static class DiskFindings
             { Metric: var metric } when metric.Contains(".inodes.", StringComparison.Ordinal) => DiskUsageFormatter.SummarizeFiles(usage),
             _ => DiskUsageFormatter.SummarizeSpace(usage),
         };
+        if (lines.Count == 0 && usage.State is DiskScanStates.Running or DiskScanStates.Failed)
+        {
+            lines = [$"the scan of {usage.Path} {(usage.State == DiskScanStates.Running ? "has no result yet" : "failed")}"];
+        }
+        else if (lines.Count > 0 && !DiskUsageReader.IsRecent(usage))
+        {
+            lines = [.. lines, $"{usage.Path} was scanned {Durations.Say(usage.AgeMs)} ago"];
+        }
+
         foreach (var (index, line) in lines.Index())
         {
             changes.Consumers.Insert(index, line);

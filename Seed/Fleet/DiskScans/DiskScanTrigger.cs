@@ -21,7 +21,7 @@ internal sealed class DiskScanTrigger(ICanTell nodes)
         foreach (var (nodeId, mountpoint) in pending.Except(_pending).Select(alert => (alert.NodeId, alert.Mountpoint)).Distinct())
         {
             // The agent reports a rejection again when the result is requested.
-            _ = DiskUsageReader.RequestAsync(nodes, nodeId, new DiskUsageQuery { Path = mountpoint, Start = true }, RequestTimeout);
+            _ = DiskUsageReader.StartForAlertAsync(nodes, nodeId, mountpoint, RequestTimeout);
         }
 
         _pending = pending;

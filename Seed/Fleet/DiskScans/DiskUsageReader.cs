@@ -10,6 +10,12 @@ internal static class DiskUsageReader
     private const int MaxNotes = 5;
     private const int MaxTextLength = 4096;
 
+    /// <summary>Allows for the round trip to a distant agent, which answers from memory without waiting for the scan.</summary>
+    private static readonly TimeSpan NotificationTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Notifications wait about this long for other alerts of their group anyway.</summary>
+    private static readonly TimeSpan QuickScanDuration = TimeSpan.FromMilliseconds(300);
+
     /// <returns><see cref="DiskUsage"/> or <see cref="QueryRefused"/>.</returns>
     public static async Task<IMessage> RequestAsync(ICanTell nodes, string nodeId, DiskUsageQuery query, TimeSpan timeout)
     {
@@ -23,6 +29,30 @@ internal static class DiskUsageReader
         };
     }
 
+    public static Task<IMessage> StartForAlertAsync(ICanTell nodes, string nodeId, string mountpoint, TimeSpan timeout) =>
+        RequestAsync(nodes, nodeId, new DiskUsageQuery { Path = mountpoint, Start = true, ForAlert = true }, timeout);
+
+    /// <summary>
+    /// Returns the scan for an alert that has just fired. If there is no recent one, because the rule has no delay or a long one, it starts
+    /// another and uses it if it completes at once.
+    /// </summary>
+    /// <inheritdoc cref="RequestAsync" path="/returns"/>
+    public static async Task<IMessage> RequestForNotificationAsync(ICanTell nodes, string nodeId, DiskUsageQuery query, TimeProvider time)
+    {
+        var previous = await RequestAsync(nodes, nodeId, query, NotificationTimeout).ConfigureAwait(false);
+        if (previous is not DiskUsage usage || usage.State == DiskScanStates.Running || (usage.Total is not null && IsRecent(usage))
+            || await StartForAlertAsync(nodes, nodeId, query.Path, NotificationTimeout).ConfigureAwait(false) is not DiskUsage)
+        {
+            return previous;
+        }
+
+        await Task.Delay(QuickScanDuration, time).ConfigureAwait(false);
+        var latest = await RequestAsync(nodes, nodeId, query, NotificationTimeout).ConfigureAwait(false);
+        return usage.Total is null || latest is DiskUsage { State: DiskScanStates.Complete or DiskScanStates.Partial } ? latest : previous;
+    }
+
+    public static bool IsRecent(DiskUsage usage) => usage.AgeMs <= TimeSpan.MillisecondsPerMinute;
+
     /// <summary>Applies limits to an agent's response, which is untrusted input.</summary>
     private static DiskUsage Limit(DiskUsage usage) => new()
     {
@@ -31,6 +61,8 @@ internal static class DiskUsageReader
         Notes = { usage.Notes.Take(MaxNotes).Select(Sanitize) },
         AgeMs = Math.Clamp(usage.AgeMs, 0, 1L << 40),
         IsMountpoint = usage.IsMountpoint,
+        UsedBytes = Math.Max(0, usage.UsedBytes),
+        SizeBytes = Math.Max(0, usage.SizeBytes),
         Total = usage.Total is null ? null : Limit(usage.Total),
         Entries = { usage.Entries.Take(MaxEntries).Select(Limit) },
         OmittedEntries = usage.OmittedEntries,

@@ -42,7 +42,7 @@ internal static class ActionEndpoints
             "/nodes/{name}/disk-usage",
             "Get the progress or result of the latest scan of a directory",
             request => GetDiskUsageAsync(request, new DiskUsageQuery { Path = request.GetQueryValue("path") }),
-            ("path", "The scanned directory. Defaults to the file system that was scanned last"));
+            ("path", "The scanned directory. Defaults to the fullest file system that has been scanned"));
         routes.Post<DiskScanRequest, DiskUsageDto>(
             Permission.Operate,
             "/nodes/{name}/disk-usage",

@@ -8,7 +8,7 @@ internal static class AnnounceCommand
 {
     public static void AddTo(ProgramCommand seed)
     {
-        var command = seed.AddCommand("announce", "Tell agents the seed's new address, and list those that have not confirmed it");
+        var command = seed.AddCommand("announce", "Tell agents the seed's new address, and list those that have not received it");
         var address = new Argument<string>("ADDRESS")
         {
             Description = "HOST[:PORT] or an https:// URL. Without it, the last announcement is shown",
@@ -36,7 +36,17 @@ internal static class AnnounceCommand
         }
 
         var agents = Quantity.FormatCount(announcement.ConfirmedCount + announcement.Unconfirmed.Count, "agent");
-        await run.PrintAsync($"{announcement.ConfirmedCount} of {agents} confirmed {announcement.Address}").ConfigureAwait(false);
+        await run.PrintAsync($"{announcement.ConfirmedCount} of {agents} received {announcement.Address}").ConfigureAwait(false);
+        if (address.Length > 0)
+        {
+            PrintNote(run, "Agents do not test the address now. They try it first when they reconnect, and then their previous one.");
+        }
+
+        foreach (var note in announcement.Notes)
+        {
+            PrintNote(run, note);
+        }
+
         if (announcement.Unconfirmed.Count > 0)
         {
             await run.PrintTableAsync(["NODE", "REASON"], announcement.Unconfirmed.Select(node => new[] { node.Name, node.Reason }))

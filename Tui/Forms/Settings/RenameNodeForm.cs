@@ -40,6 +40,7 @@ internal sealed class RenameNodeForm : Form
             if (response is not OperatorDone done)
             {
                 Message = new FormMessage((response as QueryRefused)?.Text ?? AppState.UnknownOutcomeMessage, false);
+                FieldToFocus = _name;
                 return;
             }
 

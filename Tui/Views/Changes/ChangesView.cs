@@ -25,7 +25,7 @@ internal sealed class ChangesView : IView
                 IsVisible = state => GetResponse(state) is NodeChanges changes && changes.Events.Count(ChangesFormatter.IsPackage) > 1,
             }
         },
-        { "show what fills the file system", DiskScans.DiskUsageView.CreateAlertKey(GetAlert, 1) },
+        { "show what fills the disk", DiskScans.DiskUsageView.CreateKey(static state => state.Node.Id, GetAlert, 2) },
         { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 6) },
         { "", new(Key.Enter, "node", 3, static state => state.ShowView<NodeView>()), CommonKeys.TimeNavigation.WithPosition(4) },
         { "", Logs.LogsView.CreateKey(5) },

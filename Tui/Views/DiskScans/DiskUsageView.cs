@@ -18,12 +18,13 @@ internal sealed class DiskUsageView : IView
     private readonly ViewTable<DiskEntry> _table = new()
     {
         { new("NAME", 14, 24, 400, 0), (cell, entry, _) => cell.DrawText(DiskUsageFormatter.FormatName(entry), cell.NameStyle) },
-        { new("SIZE", 9, 9, 9, 1, RightAligned: true), (cell, entry, _) => cell.DrawText(GetValue(entry, 0), cell.DefaultStyle) },
-        { new("LAST HOUR", 9, 9, 9, 2, RightAligned: true), (cell, entry, _) => cell.DrawText(GetValue(entry, 1), cell.DefaultStyle) },
-        { new("FILES", 10, 10, 10, 3, RightAligned: true), (cell, entry, _) => cell.DrawText(GetValue(entry, 2), cell.DefaultStyle) },
+        { new("SIZE", 9, 9, 9, 1, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 0), cell.DefaultStyle) },
+        { new("LAST HOUR", 9, 9, 9, 2, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 1), cell.DefaultStyle) },
+        { new("FILES", 10, 10, 10, 3, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 2), cell.DefaultStyle) },
     };
 
     private string? _nodeId;
+    private string _firstPath = "/";
     private string _path = "/";
     private object? _response;
     private bool _needsStart;
@@ -33,17 +34,16 @@ internal sealed class DiskUsageView : IView
     public DiskUsageView() => Keys = new KeyMap
     {
         {
-            "scan the selected directory, or the parent directory",
-            new KeyboardShortcut(Key.Enter, "open", 1, OpenSelected) { RequiresOperator = true, IsVisible = _ => CanOpenSelected },
-            new KeyboardShortcut(Key.Backspace, "up", 2, _ => Scan(DiskUsageFormatter.GetParent(_path) ?? _path))
-            {
-                RequiresOperator = true,
-                IsVisible = _ => _path != "/",
-            }
+            "scan the selected directory",
+            new KeyboardShortcut(Key.Enter, "open", 1, OpenSelected) { RequiresOperator = true, IsVisible = _ => CanOpenSelected }
         },
         { "scan again", new KeyboardShortcut('r', "rescan", 3, _ => Scan(_path)) { RequiresOperator = true } },
         { "sort by size, recent size or file count", new KeyboardShortcut('s', "sort", 4, _ => SetOrder((_order + 1) % Orders.Length)) },
-        { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.Back },
+        {
+            "go up a level, or leave the view",
+            new KeyboardShortcut(Key.Esc, "back", 2, GoBack) { GetLabel = () => _path == _firstPath ? "back" : "up" }
+        },
+        { "", KeyboardShortcut.ForRowSelection(_ => _list) },
     };
 
     public string Name => "disk";
@@ -64,9 +64,16 @@ internal sealed class DiskUsageView : IView
             IsVisible = state => FindMountpoint(getAlert(state)) is not null,
         };
 
-    /// <summary>Creates the key that opens the full file system of the open or selected node, or its root directory.</summary>
-    public static KeyboardShortcut CreateNodeKey(int position) =>
-        new('F', "disk usage", position, OpenForSelectedNode) { ShortLabel = "files" };
+    public static KeyboardShortcut CreateNodeKey(int position) => CreateKey(Changes.ChangesView.GetTargetNodeId, _ => null, position);
+
+    /// <summary>Creates the key that opens the file system of the alert, another full one of the node, or its root directory.</summary>
+    public static KeyboardShortcut CreateKey(Func<AppState, string?> getNodeId, Func<AppState, AlertInfo?> getAlert, int position) =>
+        new('F', "disk usage", position, state =>
+        {
+            var (nodeId, alert) = (getNodeId(state), getAlert(state));
+            Open(state, nodeId, FindMountpoint(alert) is null ? FindNodeAlert(state, nodeId) : alert);
+        })
+        { ShortLabel = "files" };
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
@@ -126,8 +133,8 @@ internal sealed class DiskUsageView : IView
         (string Text, uint Color)[] paragraphs =
         [
             (DiskUsageFormatter.DescribeState(usage), theme.Accent),
-            .. DiskUsageFormatter.Summarize(usage).Select(line => (line, theme.Text)),
             .. DiskUsageFormatter.GetNotes(usage).Select(line => (line, theme.Muted)),
+            .. DiskUsageFormatter.Summarize(usage).Select(line => (line, theme.Text)),
         ];
         var lines = paragraphs.SelectMany(p => TextWrapper.Wrap(p.Text, width), (p, line) => (Text: line, p.Color))
             .Take(inner.Height * 3 / 5)
@@ -151,12 +158,6 @@ internal sealed class DiskUsageView : IView
     private static AlertInfo? FindNodeAlert(AppState state, string? nodeId) =>
         NodeAlertLines.GetAlerts(nodeId, state).Find(alert => FindMountpoint(alert) is not null);
 
-    private static void OpenForSelectedNode(AppState state)
-    {
-        var nodeId = Changes.ChangesView.GetTargetNodeId(state);
-        Open(state, nodeId, FindNodeAlert(state, nodeId));
-    }
-
     private static void Open(AppState state, AlertInfo? alert) => Open(state, FindMountpoint(alert) is null ? null : alert?.NodeId, alert);
 
     private static void Open(AppState state, string? nodeId, AlertInfo? alert)
@@ -174,7 +175,21 @@ internal sealed class DiskUsageView : IView
     {
         _nodeId = nodeId;
         _order = alert?.Metric.Contains(".inodes.", StringComparison.Ordinal) == true ? Orders.Length - 1 : 0;
-        Scan(FindMountpoint(alert) ?? "/");
+        _firstPath = FindMountpoint(alert) ?? "/";
+        Scan(_firstPath);
+    }
+
+    /// <summary>Shows the previous result of the parent directory, because another scan can take minutes.</summary>
+    private void GoBack(AppState state)
+    {
+        if (_path == _firstPath)
+        {
+            state.GoBack();
+            return;
+        }
+
+        Scan(DiskUsageFormatter.GetParent(_path) ?? _firstPath);
+        _needsStart = false;
     }
 
     private void OpenSelected(AppState state)

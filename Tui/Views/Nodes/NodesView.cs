@@ -185,6 +185,7 @@ internal sealed class NodesView : IView
         { "mute the selected or marked nodes: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(isStopped ? 1 : 12) },
         { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
         { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
+        { "rename the node", Settings.NodeKeys.Rename },
         { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(2), Settings.NodeKeys.Retire.WithPosition(2) },
     };
 

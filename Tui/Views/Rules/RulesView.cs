@@ -81,8 +81,9 @@ internal sealed class RulesView : EntryListView<RuleRow>
 
     public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var firingRules = state.Alerts.Alerts.Where(a => AlertListState.IsOpen(a.State)).Select(a => a.Rule).ToHashSet();
-        firingRules.UnionWith(state.Alerts.Omitted.Where(g => AlertListState.IsOpen(g.State)).Select(g => g.Rule));
+        var openAlerts = AlertListState.WithoutSymptoms(state.Alerts.Alerts).Where(a => AlertListState.IsOpen(a.State));
+        var firingRules = openAlerts.Select(a => a.Rule).ToHashSet();
+        firingRules.UnionWith(state.Alerts.Omitted.Where(g => !g.Inhibited && AlertListState.IsOpen(g.State)).Select(g => g.Rule));
         if (!firingRules.SetEquals(_firingRules))
         {
             _firingRules = firingRules;
@@ -152,8 +153,10 @@ internal sealed class RulesView : EntryListView<RuleRow>
 
     private static void DrawState(TableCell cell, RuleRow rule, AppState state)
     {
-        var firing = state.Alerts.Alerts.Where(a => a.Rule == rule.Name && AlertListState.IsOpen(a.State)).ToList();
-        var omitted = state.Alerts.Omitted.Where(g => g.Rule == rule.Name).ToList();
+        var firing = AlertListState.WithoutSymptoms(state.Alerts.Alerts)
+            .Where(a => a.Rule == rule.Name && AlertListState.IsOpen(a.State))
+            .ToList();
+        var omitted = state.Alerts.Omitted.Where(g => g.Rule == rule.Name && !g.Inhibited).ToList();
         var omittedFiring = omitted.FindAll(g => AlertListState.IsOpen(g.State));
         var firingCount = firing.Count + omittedFiring.Sum(g => g.Count);
         var severities = firing.Select(a => a.Severity).Concat(omittedFiring.Select(g => g.Severity));

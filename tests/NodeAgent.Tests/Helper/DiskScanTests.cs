@@ -84,7 +84,7 @@ public sealed class DiskScanTests : IDisposable
         await RunShellAsync($"ln {Write("srv/a", 2 * Mebibyte)} b");
 
         Assert.InRange((await ScanAsync("/srv")).Total.Bytes, 2 * Mebibyte, 3 * Mebibyte);
-        Assert.Contains("links are not followed", (await Assert.ThrowsAsync<IOException>(() => ScanAsync("/srv/link"))).Message);
+        Assert.Contains("symbolic link", (await Assert.ThrowsAsync<IOException>(() => ScanAsync("/srv/link"))).Message);
     }
 
     [Theory]

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Tui.Tests.Views;
 public sealed class DiskUsageViewTests() : WindowTestBase(80, 24)
 {
     [Fact]
-    public void F_scans_the_file_system_of_the_alert_and_Enter_goes_down_a_level()
+    public void F_scans_the_file_system_of_the_alert_and_Enter_and_Backspace_change_the_level()
     {
         Type("1j");
         var alert = new AlertInfo
@@ -28,5 +28,10 @@ public sealed class DiskUsageViewTests() : WindowTestBase(80, 24)
         Type("\r");
         Assert.Equal(
             new DiskUsageQuery { Node = alert.NodeId, Path = "/srv/logs", Start = true }, GetActiveRequest<DiskUsageQuery>());
+
+        Type("\u007f");
+        Assert.Equal(new DiskUsageQuery { Node = alert.NodeId, Path = "/srv" }, GetActiveRequest<DiskUsageQuery>());
+        Type("\u007f");
+        Assert.Equal("alerts", _state.View.Name);
     }
 }

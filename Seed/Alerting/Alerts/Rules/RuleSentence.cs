@@ -23,9 +23,13 @@ internal static class RuleSentence
             SeriesCondition series => DescribeSeries(series),
             _ => throw new InvalidOperationException($"No sentence is defined for {rule.Condition.GetType().Name}."),
         };
-        if (rule.ForMs > 0)
+        if (rule is { ForMs: > 0, Condition: TrendCondition })
         {
-            text += $"{(rule.Condition is TrendCondition ? "," : "")} for {ExactQuantity.FormatDuration(rule.ForMs)}";
+            details = [.. details, $"confirmed for {ExactQuantity.FormatDuration(rule.ForMs)}"];
+        }
+        else if (rule.ForMs > 0)
+        {
+            text += $" for {ExactQuantity.FormatDuration(rule.ForMs)}";
         }
 
         if (rule.Recurrence is var (times, withinMs))

@@ -111,7 +111,7 @@ public sealed class UnifiedCommandTests
         var (code, _, error) = await TestCli.RunUnifiedAsync([]);
 
         Assert.Equal(ExitCodes.Failure, code);
-        Assert.Contains("no seed found; start one with `clustermonitor seed run`", error, StringComparison.Ordinal);
+        Assert.Contains("no seed found", error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 // Alert table cells shared by the alerts, node and check pages.
+import { renderDiskUsageButton } from '../disk/button.js';
 import { findAll, h, renderMessage, setText } from '../lib/dom.js';
 import { liveEvents } from '../lib/live.js';
 import { showErrorToast } from '../lib/notices.js';
@@ -71,15 +72,6 @@ function renderChangesButton(alert) {
   const onclick = () => import('../changes/dialog.js').then(dialog => dialog.openAlertChangesDialog(alert)).catch(showErrorToast);
   const hasNode = isCheckAlert(alert) ? alert.machine_id !== null : alert.node_id !== 'seed';
   return hasNode && !isKubernetesAlert(alert) ? [' ', h('button', { 'data-changes': true, onclick }, 'What changed')] : [];
-}
-
-/** @param {Alert} alert */
-function renderDiskUsageButton({ metric, node_id: nodeId, attributes: { mountpoint } }) {
-  const onclick = () => import('../disk/dialog.js')
-    .then(dialog => dialog.openDiskUsageDialog(nodeId, mountpoint, metric.includes('.inodes.') ? 'files' : 'bytes'))
-    .catch(showErrorToast);
-  const isFull = mountpoint && /^system\.filesystem\.(inodes\.)?(usage|utilization)$/.test(metric);
-  return isFull ? [' ', h('button', { 'data-path': true, onclick }, 'What fills it')] : [];
 }
 
 /** @param {Alert} alert */

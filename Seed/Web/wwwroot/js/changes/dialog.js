@@ -1,3 +1,4 @@
+import { renderDiskUsageButton } from '../disk/button.js';
 import { getErrorMessage } from '../lib/api.js';
 import { h, renderMessage, svg } from '../lib/dom.js';
 import { openDialog } from '../lib/form.js';
@@ -115,8 +116,11 @@ export function openChangesDialog(node, at, duration) {
   return showChanges({ node, at, duration });
 }
 
-/** @param {import('./query.js').ChangesQuery} query */
-async function showChanges(query) {
+/**
+ * @param {import('./query.js').ChangesQuery} query
+ * @param {import('../lib/dom.js').Child[]} [actions]
+ */
+async function showChanges(query, actions = []) {
   const controller = new AbortController();
 
   // The panel takes the initial focus, so that the dialog stays scrolled to the top and responds to the arrow keys.
@@ -124,11 +128,11 @@ async function showChanges(query) {
   loadChanges(query, controller.signal).then(
     changes => panel.replaceChildren(renderChanges(changes)),
     error => panel.replaceChildren(h('p', { class: 'notice crit' }, getErrorMessage(error))));
-  await openDialog({ title: 'What changed', content: [panel], wide: true });
+  await openDialog({ title: 'What changed', content: [panel], actions: () => actions, wide: true });
   controller.abort();
 }
 
 /** @param {import('../alerts/model.js').Alert} alert */
 export function openAlertChangesDialog(alert) {
-  return showChanges(createAlertQuery(alert));
+  return showChanges(createAlertQuery(alert), renderDiskUsageButton(alert));
 }

@@ -1,7 +1,8 @@
-import { ApiError, get, getErrorMessage, post } from '../lib/api.js';
+import { get, getErrorMessage, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { openDialog } from '../lib/form.js';
 import { formatSize } from '../lib/format.js';
+import { currentUser } from '../lib/user.js';
 
 /**
  * @typedef {object} DiskEntry
@@ -35,11 +36,11 @@ const COLUMNS = [['bytes', 'Size'], ['recent_bytes', 'Last hour'], ['files', 'Fi
 
 /**
  * @param {DiskEntry} entry
- * @param {(path: string) => void} scan
+ * @param {((path: string) => void) | null} scan
  */
 function renderRow({ path, name, kind, bytes, recent_bytes: recentBytes, files }, scan) {
   return h('tr', {},
-    h('td', { class: 'wrap' }, kind === 'file' ? name
+    h('td', { class: 'wrap' }, kind === 'file' || !scan ? name
       : h('button', { type: 'button', 'data-path': true, onclick: () => scan(path) }, name)),
     h('td', { class: 'num' }, formatSize(bytes)),
     h('td', { class: 'num' }, recentBytes ? formatSize(recentBytes) : ''),
@@ -49,7 +50,7 @@ function renderRow({ path, name, kind, bytes, recent_bytes: recentBytes, files }
 /**
  * @param {DiskUsage} usage
  * @param {Order} order
- * @param {(path: string) => void} scan
+ * @param {((path: string) => void) | null} scan Null if the user may not start scans.
  * @param {(order: Order) => void} sort
  */
 function renderUsage({ node, path, parent, text, summary, notes, entries }, order, scan, sort) {
@@ -58,32 +59,14 @@ function renderUsage({ node, path, parent, text, summary, notes, entries }, orde
     h('p', { role: 'status' }, h('b', {}, `${path} on ${node}`), `: ${text}`),
     summary.length > 0 && h('ul', { class: 'stack tight summary' }, summary.map(line => h('li', {}, line))),
     notes.length > 0 && h('ul', { class: 'quiet' }, notes.map(note => h('li', {}, note))),
-    h('p', {},
+    scan && h('p', {},
       parent !== null && h('button', { type: 'button', class: 'btn sm', onclick: () => scan(parent) }, 'Up'), ' ',
       h('button', { type: 'button', class: 'btn sm', onclick: () => scan(path) }, 'Scan again')),
     sorted.length > 0 && h('table', {},
       h('thead', {}, h('tr', {}, h('th', {}, 'Name'), COLUMNS.map(([key, title]) =>
-        h('th', { class: 'num', 'aria-sort': key === order ? 'descending' : 'none' },
+        h('th', { class: 'num', 'aria-sort': key === order ? 'descending' : null },
           h('button', { type: 'button', onclick: () => sort(key) }, title))))),
       h('tbody', {}, sorted.map(entry => renderRow(entry, scan)))));
-}
-
-/**
- * Starts a scan. A user who may not do so gets the latest result instead.
- * @param {string} url
- * @param {string} path
- * @returns {Promise<DiskUsage>}
- */
-async function startScan(url, path) {
-  try {
-    return await post(url, { path });
-  } catch (error) {
-    if (!(error instanceof ApiError && error.status === 403)) {
-      throw error;
-    }
-    const usage = await get(url, { path });
-    return { ...usage, notes: [...usage.notes, getErrorMessage(error)] };
-  }
 }
 
 /**
@@ -95,12 +78,13 @@ async function startScan(url, path) {
 export async function openDiskUsageDialog(node, firstPath, order = 'bytes') {
   const url = `nodes/${encodeURIComponent(node)}/disk-usage`;
   const panel = h('div', { class: 'changes', tabindex: 0, role: 'region', 'aria-label': 'Disk usage' }, 'Loading…');
+  const canScan = (await currentUser).permissions.includes('operate');
   let scanNumber = 0;
 
   /** @param {DiskUsage} usage */
   function show(usage) {
     const hasFocus = panel.contains(document.activeElement);
-    panel.replaceChildren(renderUsage(usage, order, scan, key => {
+    panel.replaceChildren(renderUsage(usage, order, canScan ? scan : null, key => {
       order = key;
       show(usage);
     }));
@@ -113,7 +97,7 @@ export async function openDiskUsageDialog(node, firstPath, order = 'bytes') {
   async function scan(path) {
     const number = ++scanNumber;
     try {
-      let usage = await startScan(url, path);
+      let usage = await (canScan ? post(url, { path }) : get(url, { path }));
       while (number === scanNumber) {
         show(usage);
         if (usage.state !== 'running') {

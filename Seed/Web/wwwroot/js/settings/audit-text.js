@@ -15,6 +15,7 @@ const VERBS = new Map(Object.entries({
   replace: 'Replaced',
   resolve: 'Resolved',
   retire: 'Retired',
+  scan: 'Scanned',
   search: 'Searched',
   set: 'Saved',
   start: 'Started',
