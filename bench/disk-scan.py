@@ -7,6 +7,7 @@ Requires mkfs.ext4 and a loop device.
 """
 import json
 import os
+import socket
 import subprocess
 import tempfile
 import time
@@ -29,12 +30,13 @@ def create_files(root: str) -> None:
 def measure(name: str, command: list[str], request: str) -> None:
     started = time.monotonic()
     line_seconds = []
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
-        assert process.stdin and process.stdout
-        process.stdin.write(request)
-        process.stdin.flush()
+    # As systemd does, the helper gets a socket for both directions.
+    ours, theirs = socket.socketpair()
+    with ours, subprocess.Popen(command, stdin=theirs, stdout=theirs) as process:
+        theirs.close()
+        ours.sendall(request.encode())
         last_line = ""
-        for line in process.stdout:
+        for line in ours.makefile(encoding="utf-8"):
             last_line = line
             line_seconds.append(time.monotonic() - started)
         _, status, usage = os.wait4(process.pid, 0)

@@ -153,12 +153,12 @@ function renderRow(row) {
       entry.status?.warning && h('span', { class: 'sub' }, entry.status.warning.replace(/^\S+ /, ''))),
     h('td', { class: 'quiet p2' }, SEVERITIES[rule.severity ?? 'warning']?.label),
     h('td', { class: 'wrap targets p3' }, renderTargets(row)),
-    h('td', { class: 'p3' }, renderRuleSource(entry)),
+    h('td', { class: 'p2' }, renderRuleSource(entry)),
     h('td', {}, renderState(row), series > 0 && h('span', { class: 'sub only-narrow' }, `${series.toLocaleString('en')} series`)),
     h('td', { class: 'num p2' }, entry.status?.series.toLocaleString('en') ?? ''),
     h('td', { class: 'num p3 evaluated' }, formatLastEvaluation(entry.status)),
     h('td', { class: 'num p3' }, fired),
-    h('td', { class: 'num fit p2' }, h('a', { class: 'btn sm', href, 'aria-label': `${action} ${entry.name}` }, action)));
+    h('td', { class: 'num fit p3' }, h('a', { class: 'btn sm', href, 'aria-label': `${action} ${entry.name}` }, action)));
 }
 
 function createRuleFilter() {
