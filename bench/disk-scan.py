@@ -32,7 +32,7 @@ def measure(name: str, command: list[str], request: str) -> None:
     line_seconds = []
     # As systemd does, the helper gets a socket for both directions.
     ours, theirs = socket.socketpair()
-    with ours, subprocess.Popen(command, stdin=theirs, stdout=theirs) as process:
+    with ours, subprocess.Popen(command, stdin=theirs.fileno(), stdout=theirs.fileno()) as process:
         theirs.close()
         ours.sendall(request.encode())
         last_line = ""
