@@ -47,7 +47,7 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
         await terminal.WaitForTextAsync("availability");
         await terminal.SendLineAsync(":sustained");
         await terminal.WaitForTextAsync("cpu-sustained");
-        await terminal.WaitForTextAsync("THRESHOLD");
+        await terminal.WaitForTextAsync("FIRES WHEN");
         await terminal.SendLineAsync(":events");
         await terminal.WaitForTextAsync("REASON");
         await terminal.SendKeysAsync("q");

@@ -40,7 +40,7 @@ public sealed class RenameAndAnnouncementTests : MultiSeedTestBase
 
         await RunCommandAsync(b, "b", "seed", "announce", "127.0.0.1:1");
         await WaitUntilAsync("the agent confirms the address", async () =>
-            await RunCommandAsync(b, "b", "seed", "announce") == "1 of 1 agent confirmed 127.0.0.1:1\n");
+            await RunCommandAsync(b, "b", "seed", "announce") == "1 of 1 agent received 127.0.0.1:1\n");
 
         // Seeds with a shared database are one seed to their agents.
         var rosterFile = Path.Combine(GetDataFolder("web").GetAgentDirectory("web"), "seeds");

@@ -4,6 +4,26 @@ internal static class SampleChanges
 {
     public static void Load(AppState state) => state.View.GetRequests(state).Single().OnResponse(Create());
 
+    public static void LoadDiskUsage(AppState state)
+    {
+        DiskEntry[] entries = [CreateDirectory("/var", 30), CreateDirectory("/srv", 9), CreateDirectory("/home", 1)];
+        state.View.GetRequests(state).Single().OnResponse(new DiskUsage
+        {
+            Path = "/",
+            State = DiskScanStates.Complete,
+            AgeMs = 12_000,
+            UsedBytes = 48L << 30,
+            SizeBytes = 50L << 30,
+            Total = CreateDirectory("/", 40),
+            Entries = { entries },
+            Largest = { CreateDirectory("/var/lib/postgresql", 28), entries[1] },
+            Deleted = { new DiskEntry { Path = "/var/log/app.log", Bytes = 8L << 30, Process = "app", Pid = 812 } },
+        });
+
+        static DiskEntry CreateDirectory(string path, long gibibytes) =>
+            new() { Path = path, Kind = DiskEntryKinds.Directory, Bytes = gibibytes << 30, Files = gibibytes * 1_000 };
+    }
+
     public static NodeChanges Create()
     {
         const string Package = "package postgresql-15 upgraded from 15.7-0+deb12u1 to 15.8-0+deb12u1";

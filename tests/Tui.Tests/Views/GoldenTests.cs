@@ -94,6 +94,7 @@ public sealed class GoldenTests
         ("kubernetes", [Show<KubernetesView>, SampleViews.LoadKubernetes]),
         ("logs", [Type("8/refused\n"), SampleViews.LoadLogs]),
         ("changes", [Type("W"), SampleChanges.Load]),
+        ("disk", [Type("F"), SampleChanges.LoadDiskUsage]),
         ("actions", [Show<ActionsView>, SampleActions.LoadActionList]),
         ("output", [SampleActions.OpenLog]),
         ("processes", [Type("p"), SampleViews.LoadProcesses, Type("v")]),

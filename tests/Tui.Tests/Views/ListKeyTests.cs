@@ -115,6 +115,7 @@ public sealed partial class ListKeyTests
         Mute mute => mute.Target,
         BoardInfo board => board.Name,
         AllowedAction action => action.Target,
+        DiskEntry entry => Path.GetFileName(entry.Path),
         ProcessRow process => $"{process.Process.Pid}",
         _ => "",
     };

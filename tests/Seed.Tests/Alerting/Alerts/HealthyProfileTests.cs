@@ -42,7 +42,7 @@ public sealed class HealthyProfileTests : IDisposable
         AssertQuietUntil("hardware-degraded", () => _host.Write(State, "DEGRADED"));
     }
 
-    /// <summary>See zram-generator's default of min(RAM, 8 GiB) with priority 100, and swap_show in mm/swapfile.c.</summary>
+    /// <summary>See Fedora's zram-generator-defaults, which has a size of min(RAM, 8 GiB), and swap_show in mm/swapfile.c.</summary>
     [Fact]
     public void A_Fedora_desktop_with_zram()
     {
