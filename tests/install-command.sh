@@ -74,7 +74,7 @@ reports_status() {
     [[ $code == @(0|3) ]]
     grep '^web-1: connected' "$work/output"
     grep 'Seed: .*(10.99.0.1:4053), connected since' "$work/output"
-    prints 'run this command as root' not on host runuser -u nobody -- env -C / clustermonitor agent status
+    prints 'use sudo' not on host runuser -u nobody -- env -C / clustermonitor agent status
     prints '  agent ' on host clustermonitor --help
     not grep -E '^  (node|dashboard) ' "$work/output"
 }
