@@ -20,7 +20,6 @@ public sealed class CodeStyleTests
     {
         ["tests/NodeAgent.Tests/Helper/LogSearchTestBase.cs"] = "polls for new log lines until a condition is met",
         ["tests/FaultInjector/FaultExtension.cs"] = "simulates a blocked actor",
-        ["tests/NodeAgent.Tests/Helper/DiskScanTests.cs"] = "polls for the result of a scan",
         ["tests/NodeAgent.Tests/Host/AgentHostTests.cs"] = "polls until the agent has started",
         ["tests/NodeAgent.Tests/Checks/HttpProberTests.cs"] = "simulates slow servers",
         ["tests/NodeAgent.Tests/Checks/AgentCheckRunnerTests.cs"] = "polls for a result",

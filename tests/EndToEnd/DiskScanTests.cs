@@ -34,11 +34,8 @@ public sealed class DiskScanTests : WebUiTestBase
         await WaitForNotificationAsync("most files: /srv/files/app/sessions (1,991)");
         await WaitForNotificationAsync("deleted but still open: /srv/deleted/app/old.log 7.92 MiB (sleep, PID");
 
-        // A rule without a delay starts the scan when it fires, so the result may not be ready.
-        await Wait.ForAsync(
-            "the rule without a delay starts a scan",
-            () => File.ReadAllTextAsync(notifications),
-            all => all.Contains("/srv/half/app", StringComparison.Ordinal) || all.Contains("scan of /srv/half", StringComparison.Ordinal));
+        // A rule without a delay starts the scan when it fires, and the notification does not wait for it.
+        await WaitForNotificationAsync("the scan of /srv/half has no result yet");
 
         Task WaitForNotificationAsync(string text) =>
             Wait.ForAsync(text, () => File.ReadAllTextAsync(notifications), all => all.Contains(text, StringComparison.Ordinal));

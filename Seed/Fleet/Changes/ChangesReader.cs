@@ -91,7 +91,7 @@ internal sealed class ChangesReader(
         var scan = (scanQuery, forNotification) switch
         {
             (null, _) or ({ Path: "" }, true) => null,
-            (_, true) => DiskUsageReader.RequestForNotificationAsync(nodes, node.NodeId, scanQuery, clock),
+            (_, true) => DiskUsageReader.RequestForNotificationAsync(nodes, node.NodeId, scanQuery),
             _ => DiskUsageReader.RequestAsync(nodes, node.NodeId, scanQuery, SourceTimeout),
         };
         var gracePeriod = Task.Delay(NotificationSourceTimeout, clock, cancellationToken);

@@ -13,9 +13,6 @@ internal static class DiskUsageReader
     /// <summary>Allows for the round trip to a distant agent, which answers from memory without waiting for the scan.</summary>
     private static readonly TimeSpan NotificationTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Notifications wait about this long for other alerts of their group anyway.</summary>
-    private static readonly TimeSpan QuickScanDuration = TimeSpan.FromMilliseconds(300);
-
     /// <returns><see cref="DiskUsage"/> or <see cref="QueryRefused"/>.</returns>
     public static async Task<IMessage> RequestAsync(ICanTell nodes, string nodeId, DiskUsageQuery query, TimeSpan timeout)
     {
@@ -34,21 +31,20 @@ internal static class DiskUsageReader
 
     /// <summary>
     /// Returns the scan for an alert that has just fired. If there is no recent one, because the rule has no delay or a long one, it starts
-    /// another and uses it if it completes at once.
+    /// another for the operator who responds, but does not wait for it.
     /// </summary>
     /// <inheritdoc cref="RequestAsync" path="/returns"/>
-    public static async Task<IMessage> RequestForNotificationAsync(ICanTell nodes, string nodeId, DiskUsageQuery query, TimeProvider time)
+    public static async Task<IMessage> RequestForNotificationAsync(ICanTell nodes, string nodeId, DiskUsageQuery query)
     {
-        var previous = await RequestAsync(nodes, nodeId, query, NotificationTimeout).ConfigureAwait(false);
-        if (previous is not DiskUsage usage || usage.State == DiskScanStates.Running || (usage.Total is not null && IsRecent(usage))
-            || await StartForAlertAsync(nodes, nodeId, query.Path, NotificationTimeout).ConfigureAwait(false) is not DiskUsage)
+        var response = await RequestAsync(nodes, nodeId, query, NotificationTimeout).ConfigureAwait(false);
+        if (response is not DiskUsage usage || usage.State == DiskScanStates.Running || (usage.Total is not null && IsRecent(usage)))
         {
-            return previous;
+            return response;
         }
 
-        await Task.Delay(QuickScanDuration, time).ConfigureAwait(false);
-        var latest = await RequestAsync(nodes, nodeId, query, NotificationTimeout).ConfigureAwait(false);
-        return usage.Total is null || latest is DiskUsage { State: DiskScanStates.Complete or DiskScanStates.Partial } ? latest : previous;
+        // The agent reports a rejection again when an operator requests a scan.
+        _ = StartForAlertAsync(nodes, nodeId, query.Path, NotificationTimeout);
+        return usage.State == DiskScanStates.None ? new DiskUsage { Path = query.Path, State = DiskScanStates.Running } : usage;
     }
 
     public static bool IsRecent(DiskUsage usage) => usage.AgeMs <= TimeSpan.MillisecondsPerMinute;

@@ -197,17 +197,11 @@ public sealed class DiskScanTests : IDisposable
         Assert.Contains(DiskScan.EnabledKey, Assert.Throws<IOException>(() => runner.Handle(new() { Path = "/", Start = true })).Message);
     }
 
-    private static async Task<DiskUsage> WaitForResultAsync(DiskScanRunner runner, DiskUsageQuery query)
+    private static Task<DiskUsage> WaitForResultAsync(DiskScanRunner runner, DiskUsageQuery query) => Task.Run(() =>
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        DiskUsage usage;
-        while ((usage = runner.Handle(query)).State == DiskScanStates.Running)
-        {
-            await Task.Delay(10, timeout.Token);
-        }
-
-        return usage;
-    }
+        Assert.True(SpinWait.SpinUntil(() => runner.Handle(query).State != DiskScanStates.Running, TimeSpan.FromMinutes(1)));
+        return runner.Handle(query);
+    });
 
     private DiskScanRunner CreateRunner(TimeProvider time) => new(new HelperClient(_root.Path, time), _root.Path, isEnabled: true, time);
 
