@@ -48,6 +48,11 @@ public sealed record ProgramContext(
                 e => (string?)e.Value ?? "",
                 OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
         var terminals = TerminalStatus.Detect();
+        if (OperatingSystem.IsWindows())
+        {
+            UseUnicodeOutput(terminals);
+        }
+
         TextWriter output = terminals.IsOutputTerminal || !OperatingSystem.IsLinux()
             ? Console.Out
             : new PipedOutputWriter(Console.Out, PipedOutputWriter.IsStandardOutputClosed);
@@ -58,4 +63,22 @@ public sealed record ProgramContext(
     /// Writes a single line to stderr, prefixed with the program name. Credentials are redacted and control characters are escaped.
     /// </summary>
     public void WriteError(string text) => Error.WriteLine($"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}");
+
+    /// <summary>
+    /// Writes UTF-16 to a console and UTF-8 to a file or pipe, instead of using the console's code page. Unlike UTF-8, selecting UTF-16
+    /// does not change the code page that the shell is left with.
+    /// </summary>
+    private static void UseUnicodeOutput(TerminalStatus terminals)
+    {
+        Console.OutputEncoding = Encoding.Unicode;
+        if (!terminals.IsOutputTerminal)
+        {
+            Console.SetOut(new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true });
+        }
+
+        if (!terminals.IsErrorTerminal)
+        {
+            Console.SetError(new StreamWriter(Console.OpenStandardError()) { AutoFlush = true });
+        }
+    }
 }

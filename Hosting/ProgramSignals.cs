@@ -21,15 +21,23 @@ public sealed class ProgramSignals : IDisposable
     public ProgramSignals(Action<string> onStop, Action? onHangup = null, Action<int>? forceExit = null)
     {
         _onStop = onStop;
-        _onHangup = onHangup;
+
+        // Windows ends all processes of a console that is closed.
+        _onHangup = OperatingSystem.IsWindows() ? null : onHangup;
         _forceExit = forceExit ?? Environment.Exit;
-        foreach (var signal in new[] { PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGHUP })
+        List<PosixSignal> signals = [PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGHUP];
+        if (OperatingSystem.IsWindows())
+        {
+            signals.Add(PosixSignal.SIGQUIT); // Ctrl-Break.
+        }
+
+        foreach (var signal in signals)
         {
             _registrations.Add(PosixSignalRegistration.Create(signal, context =>
             {
                 context.Cancel = true;
                 HandleSignal(context.Signal);
-                if (OperatingSystem.IsWindows() && context.Signal != PosixSignal.SIGINT)
+                if (OperatingSystem.IsWindows() && context.Signal is PosixSignal.SIGTERM or PosixSignal.SIGHUP)
                 {
                     // On console close or system shutdown, Windows terminates the process when this handler returns, or after 5 seconds.
                     _disposed.Wait(TimeSpan.FromSeconds(5));

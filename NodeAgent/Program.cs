@@ -2,6 +2,11 @@ using ClusterMonitor.Hosting.Links;
 using ClusterMonitor.NodeAgent;
 using ClusterMonitor.NodeAgent.Cli;
 
+if (!SupportedPlatforms.Check(Console.Error))
+{
+    return ExitCodes.Failure;
+}
+
 // The agent has only one link per seed, so socket completions run inline on the polling thread. This avoids waking two more threads per
 // message.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");

@@ -1,5 +1,4 @@
 using System.Runtime.Versioning;
-using System.ServiceProcess;
 using ClusterMonitor.NodeAgent.Cli;
 
 namespace ClusterMonitor.NodeAgent;
@@ -33,11 +32,10 @@ internal static class WindowsProgram
     {
         var isService = args is ["--service", ..];
         var isSystemWide = isService || WindowsPermissions.IsAdministrator;
-        var dataDirectory = Path.Combine(
-            Environment.GetFolderPath(isSystemWide
-                ? Environment.SpecialFolder.CommonApplicationData
-                : Environment.SpecialFolder.LocalApplicationData),
-            "ClusterMonitor");
+        var service = WindowsServiceInfo.Agent;
+        var dataDirectory = isSystemWide
+            ? service.DataDirectory
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData), service.FolderName);
         if (isSystemWide)
         {
             try
@@ -55,10 +53,10 @@ internal static class WindowsProgram
         context = context with { Environment = AddDefaultPaths(context.Environment, dataDirectory) };
         if (isService)
         {
-            return AgentService.Run(context, dataDirectory, args[1..]);
+            return WindowsServiceHost.Run(service, "agent.log", context, hosted => AgentCommand.Build(hosted).RunAsync(args[1..]));
         }
 
-        if (!isSystemWide || !ShouldStartService(args) || !AgentService.IsInstalled())
+        if (!isSystemWide || !ShouldStartService(args) || !service.IsInstalled)
         {
             return await AgentCommand.Build(context).RunAsync(args).ConfigureAwait(false);
         }
@@ -69,10 +67,10 @@ internal static class WindowsProgram
             return exitCode;
         }
 
-        var error = AgentService.Restart();
+        var error = WindowsServiceHost.Restart(service.Name);
         context.WriteError(error is null
-            ? $"service {AgentService.Name} is running and will start automatically with Windows; logs are in {dataDirectory}"
-            : $"failed to start service {AgentService.Name}: {error}; see the log in {dataDirectory}");
+            ? $"service {service.Name} is running and will start automatically with Windows; logs are in {dataDirectory}"
+            : $"failed to start service {service.Name}: {error}; see the log in {dataDirectory}");
         return error is null ? ExitCodes.Success : ExitCodes.Failure;
     }
 
@@ -90,119 +88,5 @@ internal static class WindowsProgram
         }
 
         return variables;
-    }
-}
-
-/// <summary>Hosts the agent as a Windows service.</summary>
-[SupportedOSPlatform("windows")]
-internal sealed class AgentService : ServiceBase
-{
-    public const string Name = "ClusterMonitorAgent";
-
-    private static readonly TimeSpan ServiceTimeout = TimeSpan.FromSeconds(20);
-
-    // During shutdown, Windows terminates services after WaitToKillServiceTimeout, which defaults to 5 seconds.
-    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(4);
-
-    private readonly CancellationTokenSource _stopSource = new();
-    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ProgramContext _context;
-    private readonly string[] _args;
-    private Task<int> _runTask = Task.FromResult(ExitCodes.Success);
-
-    private AgentService(ProgramContext context, string[] args)
-    {
-        _context = context with { StopToken = _stopSource.Token, OnReady = _ready.SetResult };
-        _args = args;
-        ServiceName = Name;
-        CanShutdown = true;
-        AutoLog = false;
-    }
-
-    /// <summary>Runs until the service is stopped. Services have no console, so all messages are written to a log file.</summary>
-    public static int Run(ProgramContext context, string dataDirectory, string[] args)
-    {
-        FileModes.CreateFolder(dataDirectory, FileModes.GroupFolder);
-        using var log = new RotatingFileWriter(Path.Combine(dataDirectory, "agent.log"), maxSize: 10 << 20, maxBackups: 5);
-        using var service = new AgentService(context with { Error = log }, args);
-        try
-        {
-            Run(service);
-            return ExitCodes.Success;
-        }
-        catch (UsageError)
-        {
-            return ExitCodes.Usage;
-        }
-    }
-
-    public static bool IsInstalled() => Array.Exists(ServiceController.GetServices(), s => s.ServiceName == Name);
-
-    /// <summary>Starts or restarts the service so that it loads the certificate and seed address saved by <c>join</c>.</summary>
-    /// <returns>An error message, or null if the service is running.</returns>
-    public static string? Restart()
-    {
-        using var service = new ServiceController(Name);
-        try
-        {
-            if (service.Status != ServiceControllerStatus.Stopped)
-            {
-                service.Stop();
-                service.WaitForStatus(ServiceControllerStatus.Stopped, ServiceTimeout);
-            }
-
-            service.Start();
-            service.WaitForStatus(ServiceControllerStatus.Running, ServiceTimeout);
-            return null;
-        }
-        catch (Exception e) when (e is InvalidOperationException or System.ServiceProcess.TimeoutException)
-        {
-            return e.GetBaseException().Message.TrimEnd('.');
-        }
-    }
-
-    /// <summary>
-    /// Starts the agent. Startup fails if the node has not joined a cluster or its settings are invalid. If the service started and then
-    /// exited instead, Windows would keep restarting it.
-    /// </summary>
-    protected override void OnStart(string[] args)
-    {
-        RequestAdditionalTime(ServiceTimeout);
-        _runTask = Task.Run(() => AgentCommand.Build(_context).RunAsync(_args));
-        if (Task.WaitAny(_ready.Task, _runTask) == 1 && _runTask.Result == ExitCodes.Usage)
-        {
-            ExitCode = ExitCodes.Usage;
-            throw new UsageError("the agent failed to start; see its log for details");
-        }
-
-        _ = _runTask.ContinueWith(
-            task =>
-            {
-                if (!_stopSource.IsCancellationRequested)
-                {
-                    Environment.Exit(task.Result);
-                }
-            },
-            TaskScheduler.Default);
-    }
-
-    protected override void OnStop()
-    {
-        RequestAdditionalTime(ServiceTimeout);
-        _stopSource.Cancel();
-        _runTask.Wait(ServiceTimeout);
-    }
-
-    // RequestAdditionalTime would throw here because the service is still in the Running state.
-    protected override void OnShutdown()
-    {
-        _stopSource.Cancel();
-        _runTask.Wait(ShutdownTimeout);
-    }
-
-    protected override void Dispose(bool disposing)
-    {
-        _stopSource.Dispose();
-        base.Dispose(disposing);
     }
 }

@@ -2,13 +2,22 @@ using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Seed.Host.Startup;
 
-var context = ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random());
-
-// The dashboard's child process runs the same executable, which can be named clustermonitor.
-if (UnifiedCli.IsRequested(ref args, Environment.ProcessPath) && !EmbeddedDashboard.IsRequested(context))
+if (!SupportedPlatforms.Check(Console.Error))
 {
-    var runner = UnifiedCommand.Build(context);
-    return await runner.RunAsync(JobCommand.NormalizeArguments(runner.Root.Context, args));
+    return ExitCodes.Failure;
 }
 
-return await SeedCommand.Build(context).RunAsync(args);
+var context = ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random());
+return await (OperatingSystem.IsWindows() ? WindowsSeedProgram.RunAsync(context, args, RunAsync) : RunAsync(context, args));
+
+static Task<int> RunAsync(ProgramContext context, string[] args)
+{
+    // The dashboard's child process runs the same executable, which can be named clustermonitor.
+    if (UnifiedCli.IsRequested(ref args, Environment.ProcessPath) && !EmbeddedDashboard.IsRequested(context))
+    {
+        var runner = UnifiedCommand.Build(context);
+        return runner.RunAsync(JobCommand.NormalizeArguments(runner.Root.Context, args));
+    }
+
+    return SeedCommand.Build(context).RunAsync(args);
+}

@@ -125,7 +125,7 @@ internal sealed class SeedLink : IAsyncDisposable
     {
         if (run.Context.IsUnifiedCli && run.Settings.IsDefault(SeedLocator.DataKey))
         {
-            throw new UserError(StoppedSeedHints.DescribeMissingSeed(InstalledServices.HasUnit(InstalledServices.Seed)));
+            throw new UserError(StoppedSeedHints.DescribeMissingSeed(InstalledServices.HasSeed));
         }
     }
 

@@ -5,8 +5,6 @@ internal static class StoppedSeedHints
 {
     public const string Title = "the seed is not running";
 
-    private const string ServiceDataPath = "/var/lib/clustermonitor";
-
     /// <summary>Exists only if the host was booted with systemd. See sd_booted(3).</summary>
     private const string SystemdPath = "/run/systemd/system";
 
@@ -19,7 +17,13 @@ internal static class StoppedSeedHints
             return [];
         }
 
-        if (folder.Path == ServiceDataPath && Directory.Exists(SystemdPath))
+        var isService = folder.Path == InstalledServices.SeedDataDirectory;
+        if (isService && OperatingSystem.IsWindows())
+        {
+            return [$"start it with `net start {WindowsServiceInfo.Seed.Name}`"];
+        }
+
+        if (isService && Directory.Exists(SystemdPath))
         {
             return ["start it with `sudo systemctl start clustermonitor-seed`"];
         }
@@ -27,13 +31,12 @@ internal static class StoppedSeedHints
         var program = UnifiedCli.Invocation;
         var data = folder.Path == Path.GetFullPath("data") ? "" : $" {folder.CommandLineOption}";
         var start = $"start it with `{program} seed run{data}`";
-
-        // Only a clone can install the service.
-        return UnifiedCli.IsRunFromClone ? [start, $"to start it at boot, run `{program} seed install{data}`"] : [start];
+        return UnifiedCli.CanInstallService ? [start, $"to start it at boot, run `{program} seed install{data}`"] : [start];
     }
 
     public static string DescribeMissingSeed(bool isInstalled) => isInstalled
-        ? "no seed found that this account can use; the seed is installed as a service, so use sudo or join the clustermonitor group"
+        ? "no seed found that this account can use; the seed is installed as a service, so "
+            + (OperatingSystem.IsWindows() ? "run the terminal as administrator, or log in" : "use sudo or join the clustermonitor group")
         : $"no seed found; start one with `{UnifiedCli.Invocation} seed run`, or log in to a remote seed with "
             + $"`{UnifiedCli.Invocation} login`. No seed service is installed on this host";
 

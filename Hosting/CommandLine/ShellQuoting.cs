@@ -12,6 +12,17 @@ public static partial class ShellQuoting
             ? text
             : Quote(text);
 
+    /// <summary>Quotes a path on this host. On Windows, the result is valid in PowerShell and cmd.</summary>
+    public static string QuoteLocalPath(string path)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            return QuoteIfNeeded(path);
+        }
+
+        return path.All(c => char.IsLetterOrDigit(c) || @"\/._-+:".Contains(c, StringComparison.Ordinal)) ? path : $"\"{path}\"";
+    }
+
     public static string Quote(string text) => $"'{SpecialInQuotesRegex().Replace(text, @"'\$0'")}'";
 
     // Within single quotes, fish treats a backslash as an escape character if it precedes a quote or another backslash.

@@ -11,10 +11,13 @@ public static partial class UnifiedCli
     public const string ModeArgument = "--unified-cli";
 
     /// <summary>Gets the command as the user types it. The launcher of a clone is not on the PATH.</summary>
-    public static string Invocation => ShellQuoting.QuoteIfNeeded(Environment.GetEnvironmentVariable("CLUSTERMONITOR_LAUNCHER") ?? Name);
+    public static string Invocation => ShellQuoting.QuoteLocalPath(Environment.GetEnvironmentVariable("CLUSTERMONITOR_LAUNCHER") ?? Name);
 
     /// <summary>Gets a value indicating whether the process was started by the launcher of a clone.</summary>
     public static bool IsRunFromClone => Invocation != Name;
+
+    /// <summary>Gets a value indicating whether <c>seed install</c> is available.</summary>
+    public static bool CanInstallService => IsRunFromClone && OperatingSystem.IsLinux();
 
     /// <summary>Determines whether the process was started as <c>clustermonitor</c>, and removes <see cref="ModeArgument"/>.</summary>
     /// <param name="executablePath">The path of the process. A .NET tool shim is named after its command.</param>

@@ -137,7 +137,7 @@ public static class EnrollmentClient
         using var connection = await ILinkConnection.OpenAsync(options.Seed, cancellationToken).ConfigureAwait(false);
         restartTimeout(StepTimeout);
         byte[] seedCertificateData = [];
-        await using var tls = await options.CryptoProvider.CreateClient(null, []).ConnectAsync(
+        await using var tls = await options.CryptoProvider.CreateEndpoint(null, []).ConnectAsync(
             connection.Stream,
             options.Seed.Host,
             null,

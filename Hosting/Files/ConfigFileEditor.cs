@@ -54,7 +54,7 @@ public static class ConfigFileEditor
         try
         {
             var result = parse(tempPath);
-            File.Move(tempPath, file, overwrite: true);
+            FileModes.Move(tempPath, file);
             return result;
         }
         catch (HoconException e)

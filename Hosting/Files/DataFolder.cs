@@ -19,7 +19,7 @@ public sealed class DataFolder
     public string Path { get; }
 
     /// <summary>Gets the shell-quoted <c>--data</c> option for this directory.</summary>
-    public string CommandLineOption => $"--data {ShellQuoting.QuoteIfNeeded(Path)}";
+    public string CommandLineOption => $"--data {ShellQuoting.QuoteLocalPath(Path)}";
 
     /// <summary>Gets the directory that contains <c>ca.key</c> and <c>ca.crt</c> (mode 0700).</summary>
     public string CaDirectory => Combine("ca");
@@ -142,13 +142,15 @@ public sealed class DataFolder
                 "access denied; run PowerShell as administrator, or specify a different directory with --data",
             UnauthorizedAccessException =>
                 $"permission denied; use sudo, run as the owner of {path}, or specify a different directory with --data",
-            IOException when cause.HResult is NoSpaceErrno or DiskFullHResult => "no space left on device; free up disk space",
+            _ when IsDiskFull(cause) => "no space left on device; free up disk space",
             IOException when cause.HResult is ReadOnlyFileSystemErrno or WriteProtectedHResult =>
                 "read-only file system; specify a writable directory with --data",
             _ => $"{cause.Message.TrimEnd('.')}; specify a different directory with --data",
         };
         return new UserError($"cannot {operation} {path}: {reason}", cause);
     }
+
+    public static bool IsDiskFull(Exception? error) => error is IOException { HResult: NoSpaceErrno or DiskFullHResult };
 
     // On Linux, .NET reports the errno value as the HResult.
     private const int NoSpaceErrno = 28;

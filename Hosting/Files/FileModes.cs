@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Hosting.Files;
 
-/// <summary>File permission constants and helpers. On Windows, access is controlled by the directory's ACL instead of file modes.</summary>
+/// <summary>File permission constants and helpers. On Windows, ACLs take the place of file modes.</summary>
 public static class FileModes
 {
     /// <summary>Mode 0600: read and write access for the owner only.</summary>
@@ -47,15 +47,9 @@ public static class FileModes
     {
         // Use a unique name because several processes may share the directory.
         var tempPath = $"{path}.{Path.GetRandomFileName()}.new";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = mode;
-        }
-
         try
         {
-            using (var stream = new FileStream(tempPath, options))
+            using (var stream = CreateNew(tempPath, mode))
             {
                 stream.Write(content);
                 if (!OperatingSystem.IsWindows())
@@ -68,7 +62,7 @@ public static class FileModes
             }
 
             FileOwnership.InheritFromFolder(tempPath);
-            Replace(path, tempPath);
+            Move(tempPath, path);
         }
         catch (Exception e)
         {
@@ -94,11 +88,23 @@ public static class FileModes
         }
     }
 
+    private static FileStream CreateNew(string path, UnixFileMode mode)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
+        if (OperatingSystem.IsWindows())
+        {
+            return mode.HasFlag(UnixFileMode.OtherRead) ? new FileStream(path, options) : WindowsPermissions.CreatePrivateFile(path);
+        }
+
+        options.UnixCreateMode = mode;
+        return new FileStream(path, options);
+    }
+
     /// <summary>
-    /// Replaces a file. On Windows, the move fails while another process, such as a virus scanner, has the file open, so it is retried for
-    /// up to one second.
+    /// Moves a file, replacing the destination. On Windows, the move fails while another process, such as a virus scanner, has either file
+    /// open, so it is retried for up to one second.
     /// </summary>
-    private static void Replace(string path, string source)
+    public static void Move(string source, string path)
     {
         if (!OperatingSystem.IsWindows() || !SpinWait.SpinUntil(TryMove, TimeSpan.FromSeconds(1)))
         {

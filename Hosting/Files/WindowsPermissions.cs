@@ -8,18 +8,18 @@ namespace ClusterMonitor.Hosting.Files;
 [SupportedOSPlatform("windows")]
 public static class WindowsPermissions
 {
-    /// <summary>
-    /// The SID of <c>NT SERVICE\ClusterMonitorAgent</c>, the account that the installer assigns to the agent. The SID is derived from the
-    /// name and can be printed with <c>sc showsid</c>.
-    /// </summary>
-    private const string AgentServiceSid = "S-1-5-80-3768441106-3716403846-2070870052-2799220413-3918548413";
+    /// <summary>OWNER RIGHTS. On a network share, the owner of a service's files is the computer's account.</summary>
+    private const string OwnerRightsSid = "S-1-3-4";
+
+    /// <summary>Gets or sets the service that belongs to this program, and that can access the directories that it creates.</summary>
+    public static WindowsServiceInfo Service { get; set; } = WindowsServiceInfo.Agent;
 
     public static bool IsAdministrator { get; } =
         new WindowsPrincipal(WindowsIdentity.GetCurrent()).IsInRole(WindowsBuiltInRole.Administrator);
 
     /// <summary>
-    /// Creates a directory that only Administrators, SYSTEM, the agent service and the current user can access. Missing parent directories
-    /// are also created.
+    /// Creates a directory that only Administrators, SYSTEM, the program's service and the current user can access. Missing parent
+    /// directories are also created.
     /// </summary>
     public static void CreateFolder(string path)
     {
@@ -27,8 +27,50 @@ public static class WindowsPermissions
         if (!folder.Exists)
         {
             folder.Parent?.Create();
-            folder.Create(CreateSecurity(GetTrustedSids()));
+            folder.Create(CreateFolderSecurity());
         }
+    }
+
+    /// <summary>Replaces the permissions of a directory and its contents if all users can access it, as after a copy.</summary>
+    /// <returns>True if the permissions were replaced.</returns>
+    /// <exception cref="UserError">The permissions cannot be changed.</exception>
+    public static bool RestrictFolder(string path)
+    {
+        if (IsPrivate(path))
+        {
+            return false;
+        }
+
+        const string Hint = "run as administrator, or move the data directory to an NTFS volume";
+        try
+        {
+            new DirectoryInfo(path).SetAccessControl(CreateFolderSecurity());
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or InvalidOperationException or NotSupportedException)
+        {
+            throw new UserError($"{path} is accessible to other users, and its permissions cannot be changed; {Hint}", e);
+        }
+
+        return IsPrivate(path) ? true : throw new UserError($"{path} is accessible to other users; {Hint}");
+    }
+
+    /// <summary>Creates a file that other users cannot access. In a private directory, it inherits the permissions.</summary>
+    internal static FileStream CreatePrivateFile(string path)
+    {
+        var file = new FileInfo(path);
+        if (IsPrivate(file.DirectoryName!))
+        {
+            return new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
+        }
+
+        var security = new FileSecurity();
+        security.SetAccessRuleProtection(isProtected: true, preserveInheritance: false);
+        foreach (var account in GetTrustedSids().Append(new SecurityIdentifier(OwnerRightsSid)))
+        {
+            security.AddAccessRule(new FileSystemAccessRule(account, FileSystemRights.FullControl, AccessControlType.Allow));
+        }
+
+        return file.Create(FileMode.CreateNew, FileSystemRights.Write, FileShare.None, bufferSize: 4096, FileOptions.None, security);
     }
 
     /// <summary>
@@ -42,7 +84,7 @@ public static class WindowsPermissions
             && !GetTrustedSids().Contains(owner))
         {
             throw new UserError(
-                $"{path} is owned by another user ({owner}) who could tamper with the agent; remove the directory and try again");
+                $"{path} is owned by another user ({owner}) who could tamper with the service; remove the directory and try again");
         }
     }
 
@@ -75,15 +117,31 @@ public static class WindowsPermissions
         return error;
     }
 
-    private static string? ValidateAccess(string path, FileSystemSecurity security, ProgramPathPart part) => security
+    private static string? ValidateAccess(string path, FileSystemSecurity security, ProgramPathPart part) => GetAllowEntries(security)
+        .Where(entry => entry.AllowsTampering(part))
+        .Select(entry => $"{path} is writable by {entry.UnprivilegedGroupName}; remove that group's write access")
+        .FirstOrDefault();
+
+    private static bool IsPrivate(string directory)
+    {
+        try
+        {
+            var security = new DirectoryInfo(directory).GetAccessControl(AccessControlSections.Access);
+            return GetAllowEntries(security).All(entry => entry.UnprivilegedGroupName is null);
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or NotSupportedException or InvalidOperationException)
+        {
+            // The permissions cannot be read, or the file system has none.
+            return false;
+        }
+    }
+
+    private static IEnumerable<WindowsAccessEntry> GetAllowEntries(FileSystemSecurity security) => security
         .GetAccessRules(includeExplicit: true, includeInherited: true, typeof(SecurityIdentifier))
         .Cast<FileSystemAccessRule>()
         .Where(rule => rule.AccessControlType == AccessControlType.Allow)
         .Select(rule => new WindowsAccessEntry(
-            rule.IdentityReference.Value, (int)rule.FileSystemRights, rule.PropagationFlags.HasFlag(PropagationFlags.InheritOnly)))
-        .Where(entry => entry.AllowsTampering(part))
-        .Select(entry => $"{path} is writable by {entry.UnprivilegedGroupName}; remove that group's write access")
-        .FirstOrDefault();
+            rule.IdentityReference.Value, (int)rule.FileSystemRights, rule.PropagationFlags.HasFlag(PropagationFlags.InheritOnly)));
 
     private static SecurityIdentifier[] GetTrustedSids()
     {
@@ -92,13 +150,14 @@ public static class WindowsPermissions
         [
             new(WellKnownSidType.BuiltinAdministratorsSid, null),
             new(WellKnownSidType.LocalSystemSid, null),
-            new(AgentServiceSid),
+            new(Service.Sid),
             user.User!,
         ];
     }
 
-    private static DirectorySecurity CreateSecurity(SecurityIdentifier[] trusted)
+    private static DirectorySecurity CreateFolderSecurity()
     {
+        var trusted = GetTrustedSids();
         var security = new DirectorySecurity();
         if (IsAdministrator)
         {

@@ -1,4 +1,3 @@
-using System.Net.Security;
 using System.Security.Authentication;
 
 namespace ClusterMonitor.Hosting.Links;
@@ -115,10 +114,9 @@ internal sealed class LinkListener : IDisposable
             }
 
             hasStarted = true;
-            var sslStream = new SslStream(connection.Stream);
-            (var peerCertificate, rejection) = await tls.AcceptAsync(sslStream, _now(), timeoutSource.Token).ConfigureAwait(false);
-            stream = new LinkStream(connection, sslStream);
-            isHttp = sslStream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http11;
+            (var tlsStream, isHttp, var peerCertificate, rejection) =
+                await tls.AcceptAsync(connection.Stream, _now(), timeoutSource.Token).ConfigureAwait(false);
+            stream = new LinkStream(connection, tlsStream);
             using (peerCertificate)
             {
                 peer = peerCertificate is null
@@ -129,7 +127,7 @@ internal sealed class LinkListener : IDisposable
             rejection ??= authorizer.AuthorizePeer(peer!);
             if (rejection is null)
             {
-                handshake = await ReadHelloAsync(sslStream, timeoutSource.Token).ConfigureAwait(false);
+                handshake = await ReadHelloAsync(tlsStream, timeoutSource.Token).ConfigureAwait(false);
                 if (peer!.Role == PeerRoles.Agent)
                 {
                     connection.DeferHeartbeats();

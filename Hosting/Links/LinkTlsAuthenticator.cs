@@ -12,12 +12,12 @@ namespace ClusterMonitor.Hosting.Links;
 internal sealed class LinkTlsAuthenticator
 {
     private readonly X509Certificate2Collection _caCertificates;
-    private readonly TlsClient _client;
+    private readonly TlsEndpoint _endpoint;
 
-    private LinkTlsAuthenticator(TlsClient client, X509Certificate2Collection caCertificates, FileStamp fileStamp)
+    private LinkTlsAuthenticator(TlsEndpoint endpoint, X509Certificate2Collection caCertificates, FileStamp fileStamp)
     {
         _caCertificates = caCertificates;
-        _client = client;
+        _endpoint = endpoint;
         FileStamp = fileStamp;
     }
 
@@ -36,7 +36,7 @@ internal sealed class LinkTlsAuthenticator
             return certificates.Count > 0 ? certificates : throw new CryptographicException("no PEM certificate found");
         });
         return new LinkTlsAuthenticator(
-            ReadFile(files.Certificate, _ => (security ?? LinkCryptoProvider.Default).CreateClient(pkcs12, caCertificates)),
+            ReadFile(files.Certificate, _ => (security ?? LinkCryptoProvider.Default).CreateEndpoint(pkcs12, caCertificates)),
             caCertificates,
             fileStamp);
     }
@@ -44,37 +44,15 @@ internal sealed class LinkTlsAuthenticator
     /// <summary>
     /// Performs the server handshake. The handshake completes even for a rejected peer, so that the reason can be sent to the peer.
     /// </summary>
-    /// <returns>The peer's certificate, if any, and the rejection reason, which is null if the peer is accepted.</returns>
-    public async Task<(X509Certificate2? Certificate, string? RejectionReason)> AcceptAsync(
-        SslStream tls, DateTimeOffset now, CancellationToken cancellationToken)
+    public async Task<AcceptedTlsConnection> AcceptAsync(Stream socket, DateTimeOffset now, CancellationToken cancellationToken)
     {
         (X509Certificate2? Certificate, string? RejectionReason) peer = (null, "no certificate was presented");
-        var options = new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext = _client.ServerContext,
-
-            // Links and enrollment do not use ALPN, so the negotiated protocol identifies a download.
-            ApplicationProtocols = [SslApplicationProtocol.Http11],
-
-            // Every link still needs a full handshake. See OpenSslContext.
-            AllowTlsResume = OpenSslContext.CanShare,
-            ClientCertificateRequired = true,
-            EnabledSslProtocols = SslProtocols.Tls13,
-            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            CertificateChainPolicy = CreateChainPolicy(now),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-            {
-                peer = ValidateCertificate(certificate as X509Certificate2, chain, errors, now);
-                return true;
-            },
-        };
-        await tls.AuthenticateAsServerAsync(options, cancellationToken).ConfigureAwait(false);
-        if (options.AllowTlsResume)
-        {
-            OpenSslContext.CompleteHandshake(tls);
-        }
-
-        return peer;
+        var (stream, isHttp) = await _endpoint.AcceptAsync(
+            socket,
+            CreateChainPolicy(now),
+            (certificate, chain, errors) => peer = ValidateCertificate(certificate, chain, errors, now),
+            cancellationToken).ConfigureAwait(false);
+        return new AcceptedTlsConnection(stream, isHttp, peer.Certificate, peer.RejectionReason);
     }
 
     /// <summary>Performs the client handshake and verifies that the peer is a seed.</summary>
@@ -88,7 +66,7 @@ internal sealed class LinkTlsAuthenticator
         (X509Certificate2? Certificate, string? RejectionReason) peer = (null, "no certificate was presented");
         try
         {
-            var tls = await _client.ConnectAsync(
+            var tls = await _endpoint.ConnectAsync(
                 socket,
                 host,
                 CreateChainPolicy(now),
@@ -182,6 +160,11 @@ internal sealed class LinkTlsAuthenticator
         return policy;
     }
 }
+
+/// <param name="IsHttp">Whether the client negotiated HTTP. Links and enrollment do not use ALPN, so this identifies a download.</param>
+/// <param name="Certificate">The peer's certificate, or null if it presented none.</param>
+/// <param name="RejectionReason">The reason why the certificate is not accepted, or null if it is.</param>
+internal sealed record AcceptedTlsConnection(Stream Stream, bool IsHttp, X509Certificate2? Certificate, string? RejectionReason);
 
 internal static class LinkSocketOptions
 {

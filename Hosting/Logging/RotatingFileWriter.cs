@@ -91,6 +91,10 @@ public sealed class RotatingFileWriter : TextWriter
                 file.UnixFileMode = FileModes.OwnerFile;
             }
         }
+        else if (!File.Exists(_path))
+        {
+            FileModes.WriteAtomically(_path, [], FileModes.OwnerFile);
+        }
 
         return new FileStream(_path, options);
     }

@@ -26,7 +26,7 @@ public sealed record Secret(string Reference)
 
     public static Secret? TryParse(string text) =>
         (text.StartsWith(EnvPrefix, StringComparison.Ordinal) && text.Length > EnvPrefix.Length)
-        || (text.StartsWith(FilePrefix, StringComparison.Ordinal) && Path.IsPathFullyQualified(text[FilePrefix.Length..]))
+        || (text.StartsWith(FilePrefix, StringComparison.Ordinal) && IsAbsolute(text[FilePrefix.Length..]))
             ? new Secret(text)
             : null;
 
@@ -47,6 +47,9 @@ public sealed record Secret(string Reference)
             ? throw new SecretException($"secret {Reference} is empty or not set; set it on the {hostRole} host")
             : value;
     }
+
+    /// <summary>A seed on Windows also parses the references that its Linux agents resolve.</summary>
+    private static bool IsAbsolute(string path) => path.StartsWith('/') || Path.IsPathFullyQualified(path);
 
     private string ReadFile(string path)
     {

@@ -6,9 +6,9 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// </summary>
 internal static class ChildProcessEnvironment
 {
-    private static readonly string[] UnixVariableNames = ["PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
+    private static readonly ImmutableArray<string> UnixVariableNames = ["PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
 
-    private static readonly string[] WindowsVariableNames =
+    public static readonly ImmutableArray<string> WindowsVariableNames =
     [
         "PATH", "PATHEXT", "ComSpec", "SystemRoot", "SystemDrive", "windir", "TEMP", "TMP", "OS", "COMPUTERNAME", "NUMBER_OF_PROCESSORS",
         "PROCESSOR_ARCHITECTURE", "ProgramData", "ProgramFiles", "ProgramFiles(x86)", "ProgramW6432", "CommonProgramFiles",

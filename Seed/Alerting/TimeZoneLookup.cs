@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ClusterMonitor.Client;
 
 namespace ClusterMonitor.Seed.Alerting;
 
@@ -32,7 +33,15 @@ internal static class TimeZoneLookup
         ["Pacific/Truk"] = "Pacific/Chuuk",
     };
 
-    public static bool TryFind(string name, [NotNullWhen(true)] out TimeZoneInfo? zone) =>
-        TimeZoneInfo.TryFindSystemTimeZoneById(name, out zone)
-        || (CurrentNames.TryGetValue(name, out var currentName) && TimeZoneInfo.TryFindSystemTimeZoneById(currentName, out zone));
+    public static bool TryFind(string name, [NotNullWhen(true)] out TimeZoneInfo? zone)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            zone = WindowsTimeZones.Find(name);
+            return zone is not null;
+        }
+
+        return TimeZoneInfo.TryFindSystemTimeZoneById(name, out zone)
+            || (CurrentNames.TryGetValue(name, out var currentName) && TimeZoneInfo.TryFindSystemTimeZoneById(currentName, out zone));
+    }
 }

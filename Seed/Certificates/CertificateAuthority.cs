@@ -10,8 +10,8 @@ namespace ClusterMonitor.Seed.Certificates;
 /// The private CA of the cluster. Only peers with a certificate from this CA can connect, and the certificate determines their role. All
 /// keys use ECDSA P-256, and subjects have the form <c>CN=name, OU=role, O=ClusterMonitor</c>.
 /// </summary>
-/// <param name="certificate">The CA certificate, including its private key.</param>
-internal sealed class CertificateAuthority(X509Certificate2 certificate, ClockMonitor time) : IDisposable
+/// <param name="caKey">The private key of the CA. This instance owns and disposes of the key and the certificate.</param>
+internal sealed class CertificateAuthority(X509Certificate2 certificate, LocalPrivateKey caKey, ClockMonitor time) : IDisposable
 {
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(3652);
 
@@ -44,7 +44,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, ClockMo
             {
                 if (_certificate.NotAfter - time.GetUtcNow() < RenewalWindow)
                 {
-                    // The previous certificate is not disposed, because another thread may be signing with it.
+                    // The previous certificate is not disposed, because another thread may be using it.
                     _certificate = Renew(_certificate);
                 }
 
@@ -56,32 +56,31 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, ClockMo
     /// <summary>Gets the hash that join tokens include, so that a client can verify the seed on first contact.</summary>
     public byte[] Fingerprint => CaIdentity.GetFingerprint(Certificate);
 
-    public static CertificateAuthority Create(ECDsa key, ClockMonitor time)
+    public static CertificateAuthority Create(LocalPrivateKey key, ClockMonitor time)
     {
-        var keyId = Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()).AsSpan(0, 4));
+        var keyId = Convert.ToHexStringLower(SHA256.HashData(key.PublicKey.ExportSubjectPublicKeyInfo()).AsSpan(0, 4));
         var request = CreateCaRequest(BuildSubjectName($"ClusterMonitor CA {keyId}", organizationalUnit: null), key);
         var now = time.GetUtcNow();
         var notBefore = now < ValidFrom ? now - ClockSkewAllowance : ValidFrom;
-        return new CertificateAuthority(request.CreateSelfSigned(notBefore, now + Lifetime), time);
+        return new CertificateAuthority(SelfSign(request, key, notBefore, now + Lifetime), key, time);
     }
 
     /// <exception cref="CryptographicException">
     /// The key does not match the certificate, or the certificate is not a CA certificate.
     /// </exception>
-    public static CertificateAuthority FromCertificate(X509Certificate2 certificate, ECDsa key, ClockMonitor time)
+    public static CertificateAuthority FromCertificate(X509Certificate2 certificate, LocalPrivateKey key, ClockMonitor time)
     {
         if (!certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(b => b.CertificateAuthority))
         {
             throw new CryptographicException("not a CA certificate");
         }
 
-        using var publicKey = certificate.GetECDsaPublicKey() ?? throw new CryptographicException("certificate does not have an ECDSA key");
-        if (!publicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.ExportSubjectPublicKeyInfo()))
+        if (!certificate.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.PublicKey.ExportSubjectPublicKeyInfo()))
         {
             throw new CryptographicException("private key does not match the certificate");
         }
 
-        return new CertificateAuthority(certificate.CopyWithPrivateKey(key), time);
+        return new CertificateAuthority(X509CertificateLoader.LoadCertificate(certificate.RawData), key, time);
     }
 
     /// <param name="key">The public key of the peer.</param>
@@ -128,7 +127,10 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, ClockMo
         var now = time.GetUtcNow();
         var notBefore = Max(time.GetRetentionTime() - ClockSkewAllowance, Certificate.NotBefore);
         var notAfter = now + lifetime < Certificate.NotAfter ? now + lifetime : Certificate.NotAfter;
-        return request.Create(Certificate, notBefore, notAfter, GenerateSerialNumber());
+        lock (_lock)
+        {
+            return request.Create(Certificate.SubjectName, caKey.CreateSignatureGenerator(), notBefore, notAfter, GenerateSerialNumber());
+        }
     }
 
     /// <summary>
@@ -139,22 +141,17 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, ClockMo
     /// The request is malformed, has an invalid signature, or uses an unsupported key type.
     /// </exception>
     public X509Certificate2 Issue(
-        byte[] certificateRequest, string name, string role, TimeSpan lifetime, string nodeId = "", CertificateClaims? claims = null)
-    {
-        var signingRequest = CertificateRequest.LoadSigningRequest(certificateRequest, HashAlgorithmName.SHA256);
-        using var key = signingRequest.PublicKey.GetECDsaPublicKey();
-        if (key is null || key.KeySize != 256)
-        {
-            throw new CryptographicException("only ECDSA P-256 keys are supported");
-        }
-
-        return Issue(signingRequest.PublicKey, name, role, lifetime, nodeId, claims);
-    }
+        byte[] certificateRequest, string name, string role, TimeSpan lifetime, string nodeId = "", CertificateClaims? claims = null) =>
+        Issue(LinkCryptoProvider.Default.ReadSigningRequest(certificateRequest), name, role, lifetime, nodeId, claims);
 
     /// <summary>Returns true if this CA issued the certificate. The validity period is not checked.</summary>
     public bool IsIssuerOf(X509Certificate2 certificate) => CertificateNames.IsIssuedBy(certificate, Certificate);
 
-    public void Dispose() => _certificate.Dispose();
+    public void Dispose()
+    {
+        _certificate.Dispose();
+        caKey.Dispose();
+    }
 
     /// <summary>
     /// Extends the validity period. The key and subject are kept so that issued certificates stay valid. The start date is kept so that a
@@ -162,15 +159,18 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, ClockMo
     /// </summary>
     private X509Certificate2 Renew(X509Certificate2 current)
     {
-        using var key = current.GetECDsaPrivateKey()!;
-        var request = CreateCaRequest(current.SubjectName, key);
+        var request = CreateCaRequest(current.SubjectName, caKey);
         request.CertificateExtensions.Add(CaIdentity.CreateExtension(current));
-        return request.CreateSelfSigned(current.NotBefore, time.GetUtcNow() + Lifetime);
+        return SelfSign(request, caKey, current.NotBefore, time.GetUtcNow() + Lifetime);
     }
 
-    private static CertificateRequest CreateCaRequest(X500DistinguishedName subject, ECDsa key)
+    private static X509Certificate2 SelfSign(
+        CertificateRequest request, LocalPrivateKey key, DateTimeOffset notBefore, DateTimeOffset notAfter) =>
+        request.Create(request.SubjectName, key.CreateSignatureGenerator(), notBefore, notAfter, RandomNumberGenerator.GetBytes(8));
+
+    private static CertificateRequest CreateCaRequest(X500DistinguishedName subject, LocalPrivateKey key)
     {
-        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(subject, key.PublicKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(
             certificateAuthority: true, hasPathLengthConstraint: true, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
 
@@ -25,20 +24,14 @@ internal static class CertificateAuthorityStore
 
         if (!File.Exists(keyFile))
         {
-            using var newKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            FileModes.WriteAtomically(keyFile, Encoding.ASCII.GetBytes(newKey.ExportPkcs8PrivateKeyPem() + "\n"), FileModes.OwnerFile);
+            using var newKey = LinkCryptoProvider.Default.CreateKey();
+            FileModes.WriteAtomically(keyFile, Encoding.ASCII.GetBytes(newKey.ExportPem() + "\n"), FileModes.OwnerFile);
         }
 
         KeyFileHelper.RestrictPermissions(keyFile, FileModes.OwnerFile, log);
-        using var key = KeyFileHelper.Read(keyFile, "restore it from a backup", path =>
-        {
-            var importedKey = ECDsa.Create();
-            importedKey.ImportFromPem(File.ReadAllText(path));
-            return importedKey;
-        });
         if (!File.Exists(certificateFile))
         {
-            using var newAuthority = CertificateAuthority.Create(key, time);
+            using var newAuthority = CertificateAuthority.Create(ReadKey(keyFile), time);
             LocalCertificateFile.WriteCaCertificate(certificateFile, newAuthority.Certificate);
             log($"Created the cluster CA with fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
         }
@@ -46,7 +39,7 @@ internal static class CertificateAuthorityStore
         using var stored = KeyFileHelper.Read(
             certificateFile, "restore it from a backup", path => X509Certificate2.CreateFromPem(File.ReadAllText(path)));
         var authority = KeyFileHelper.Read(
-            certificateFile, "restore it from a backup", _ => CertificateAuthority.FromCertificate(stored, key, time));
+            certificateFile, "restore it from a backup", _ => CertificateAuthority.FromCertificate(stored, ReadKey(keyFile), time));
         if (authority.Certificate.NotAfter > stored.NotAfter)
         {
             LocalCertificateFile.WriteCaCertificate(certificateFile, authority.Certificate);
@@ -56,6 +49,9 @@ internal static class CertificateAuthorityStore
         EnsureValidAt(authority, certificateFile, time.GetUtcNow());
         return authority;
     }
+
+    private static LocalPrivateKey ReadKey(string file) =>
+        KeyFileHelper.Read(file, "restore it from a backup", path => LinkCryptoProvider.Default.ImportKey(File.ReadAllText(path)));
 
     private static void EnsureValidAt(CertificateAuthority authority, string file, DateTimeOffset now)
     {

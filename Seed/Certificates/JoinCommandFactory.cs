@@ -28,7 +28,13 @@ internal static class JoinCommandFactory
         {
             throw new UserError(
                 $"{folder.Path} is not a seed data directory; "
-                    + $"specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
+                    + $"specify --data (the service uses {InstalledServices.SeedDataDirectory}) or start the seed first");
+        }
+
+        var isSeed = request.Role == PeerRoles.Seed;
+        if (isSeed)
+        {
+            SupportedPlatforms.EnsureSeveralSeedsAreSupported();
         }
 
         using var authority = CertificateAuthorityStore.LoadOrCreate(folder, time, warn);
@@ -40,7 +46,6 @@ internal static class JoinCommandFactory
 
         // Ignore the remote agent address when a seed joins. Seeds forward each other's advertised addresses to agents, so the advertised
         // address itself must not be a loopback address.
-        var isSeed = request.Role == PeerRoles.Seed;
         var advertised = SeedLock.ReadAddress(folder);
         var access = JoinAddressFile.Read(folder);
         var stored = access?.Address;

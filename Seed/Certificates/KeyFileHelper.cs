@@ -3,13 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Seed.Certificates;
 
-/// <summary>Reads and writes key and certificate files, and converts failures to actionable error messages.</summary>
+/// <summary>Reads key and certificate files, and converts failures to actionable error messages.</summary>
 internal static class KeyFileHelper
 {
-    // Uses a single key derivation iteration to keep startup fast. The password is empty, and the key is protected by file permissions
-    // instead.
-    private static readonly PbeParameters EmptyPasswordParameters = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
-
     public static T Read<T>(string path, string recoveryHint, Func<string, T> read)
     {
         try
@@ -26,29 +22,22 @@ internal static class KeyFileHelper
         }
     }
 
-    public static X509Certificate2 ReadPfx(string path, string recoveryHint) => Read(path, recoveryHint, p =>
-    {
-        var certificate = X509CertificateLoader.LoadPkcs12FromFile(p, "", X509KeyStorageFlags.EphemeralKeySet);
-        if (certificate.HasPrivateKey)
-        {
-            return certificate;
-        }
-
-        certificate.Dispose();
-        throw new CryptographicException("no private key found");
-    });
-
-    /// <summary>Atomically writes a certificate and its private key.</summary>
-    public static void WritePfx(string path, X509Certificate2 certificate, ECDsa key, UnixFileMode mode)
-    {
-        using var certificateWithKey = certificate.CopyWithPrivateKey(key);
-        FileModes.WriteAtomically(path, certificateWithKey.ExportPkcs12(EmptyPasswordParameters, ""), mode);
-    }
+    public static X509Certificate2 ReadPfx(string path, string recoveryHint) =>
+        Read(path, recoveryHint, file => LinkCryptoProvider.Default.LoadCertificate(File.ReadAllBytes(file)));
 
     /// <summary>Resets the permissions of a key file if they are broader than <paramref name="mode"/>.</summary>
     public static void RestrictPermissions(string path, UnixFileMode mode, Action<string> log)
     {
-        if (!OperatingSystem.IsWindows() && FileModes.IsMorePermissiveThan(path, mode))
+        if (OperatingSystem.IsWindows())
+        {
+            // The database and the other files in the directory inherit its permissions.
+            if (Path.GetDirectoryName(path) is { } directory && WindowsPermissions.RestrictFolder(directory))
+            {
+                log($"Restricted the permissions of {directory}, which was accessible to other users; on a shared host, "
+                    + "treat its keys as compromised");
+            }
+        }
+        else if (FileModes.IsMorePermissiveThan(path, mode))
         {
             try
             {

@@ -47,10 +47,10 @@ internal static class LocalCertificateManager
             var checker = new RenewalChecker(folder, authority.Certificate, time, log, isRevoked ?? (_ => false));
             foreach (var program in GetLocalPrograms(folder, seedName, agent).Where(checker.PrepareAndCheckRenewal))
             {
-                using var key = checker.ReadReusableKey(program) ?? ECDsa.Create(ECCurve.NamedCurves.nistP256);
+                using var key = checker.ReadReusableKey(program) ?? LinkCryptoProvider.Default.CreateKey();
                 using var issued = authority.Issue(
-                    new PublicKey(key), program.Name, program.Role, CertificateAuthority.LeafLifetime, program.NodeId);
-                KeyFileHelper.WritePfx(program.Files.Certificate, issued, key, program.Mode);
+                    key.PublicKey, program.Name, program.Role, CertificateAuthority.LeafLifetime, program.NodeId);
+                FileModes.WriteAtomically(program.Files.Certificate, key.ExportPkcs12(issued), program.Mode);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -81,10 +81,10 @@ internal static class LocalCertificateManager
             var programsToRenew = GetLocalPrograms(folder, seedName, agent).Where(checker.PrepareAndCheckRenewal).ToList();
             foreach (var program in programsToRenew)
             {
-                using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+                using var key = LinkCryptoProvider.Default.CreateKey();
                 var request = new CertificateWanted
                 {
-                    CertificateRequest = ByteString.CopyFrom(CertificateNames.CreateSigningRequest(key, program.Name)),
+                    CertificateRequest = ByteString.CopyFrom(key.CreateSigningRequest(program.Name)),
                     Role = program.Role,
                     Name = program.Name,
                     NodeId = program.NodeId,
@@ -98,7 +98,7 @@ internal static class LocalCertificateManager
                 using var issued = X509CertificateLoader.LoadCertificate(response.Certificate.Span);
                 using var currentAuthority = X509CertificateLoader.LoadCertificate(response.Authority.Span);
                 LocalCertificateFile.WriteCaCertificate(program.Files.CaCertificate, currentAuthority);
-                KeyFileHelper.WritePfx(program.Files.Certificate, issued, key, program.Mode);
+                FileModes.WriteAtomically(program.Files.Certificate, key.ExportPkcs12(issued), program.Mode);
             }
 
             return programsToRenew.Count > 0;
@@ -158,7 +158,7 @@ internal static class LocalCertificateManager
         }
 
         /// <summary>Install commands pin the seed's public key, so a renewal keeps it unless the certificate has been revoked.</summary>
-        public ECDsa? ReadReusableKey(LocalProgram program)
+        public LocalPrivateKey? ReadReusableKey(LocalProgram program)
         {
             if (program.Role != PeerRoles.Seed || !File.Exists(program.Files.Certificate))
             {
@@ -168,7 +168,7 @@ internal static class LocalCertificateManager
             using var existing = KeyFileHelper.ReadPfx(program.Files.Certificate, RecoveryHint);
             var isTrusted = CertificateNames.IsIssuedBy(existing, Authority) && PeerRoles.FromCertificate(existing) == PeerRoles.Seed
                 && !IsRevoked(existing.SerialNumber);
-            return isTrusted ? existing.GetECDsaPrivateKey() : null;
+            return isTrusted ? LinkCryptoProvider.Default.LoadKey(File.ReadAllBytes(program.Files.Certificate)) : null;
         }
 
         private string? GetRenewalReason(X509Certificate2 existing, string role)

@@ -73,8 +73,7 @@ internal sealed class ControlDatabaseFile(string path)
         _ => DatabaseErrors.Describe(e),
     };
 
-    /// <remarks>On Linux, the HResult of an <see cref="IOException"/> is the errno value, and ENOSPC is 28.</remarks>
-    public static bool IsDiskFull(Exception? e) => e is SqliteException { SqliteErrorCode: SQLITE_FULL } or IOException { HResult: 28 };
+    public static bool IsDiskFull(Exception? e) => e is SqliteException { SqliteErrorCode: SQLITE_FULL } || DataFolder.IsDiskFull(e);
 
     // The database contains secrets, so it is created with restricted permissions before SQLite opens it.
     private static void CreateIfMissing(string file)

@@ -36,7 +36,7 @@ internal sealed class DiskReserve(string directory)
     {
         try
         {
-            return new DriveInfo(directory).AvailableFreeSpace < HeadroomBytes;
+            return DiskSpace.Read(directory).Available < HeadroomBytes;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -51,7 +51,7 @@ internal sealed class DiskReserve(string directory)
     {
         try
         {
-            if (!File.Exists(_path) || new DriveInfo(directory).AvailableFreeSpace >= bytes + HeadroomBytes)
+            if (!File.Exists(_path) || DiskSpace.Read(directory).Available >= bytes + HeadroomBytes)
             {
                 return false;
             }

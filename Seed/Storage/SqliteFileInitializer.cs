@@ -40,7 +40,7 @@ internal static class SqliteFileInitializer
         // VACUUM needs space for a temporary copy and for the rollback journal.
         var bytes = FileStamp.FromPath(path).Length;
         var requiredBytes = 2 * bytes;
-        var freeBytes = new DriveInfo(path).AvailableFreeSpace;
+        var freeBytes = DiskSpace.Read(Path.GetDirectoryName(Path.GetFullPath(path))!).Available;
         if (freeBytes < requiredBytes)
         {
             log(

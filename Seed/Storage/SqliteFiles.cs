@@ -19,7 +19,7 @@ internal static class SqliteFiles
         {
             if (File.Exists(database + suffix))
             {
-                File.Move(database + suffix, destination + suffix, overwrite: true);
+                FileModes.Move(database + suffix, destination + suffix);
             }
             else
             {

@@ -63,7 +63,14 @@ internal sealed class ReloadingCertificateProvider(string certificatePath, strin
     {
         var intermediates = new X509Certificate2Collection();
         intermediates.ImportFromPemFile(certificatePath);
-        return SslStreamCertificateContext.Create(
-            X509Certificate2.CreateFromPemFile(certificatePath, keyPath), intermediates, offline: true);
+        var certificate = X509Certificate2.CreateFromPemFile(certificatePath, keyPath);
+        if (OperatingSystem.IsWindows())
+        {
+            // Schannel cannot use the ephemeral key of a PEM file. See https://github.com/dotnet/runtime/issues/23749.
+            using var ephemeral = certificate;
+            certificate = X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), password: null);
+        }
+
+        return SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
     }
 }

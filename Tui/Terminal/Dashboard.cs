@@ -80,36 +80,28 @@ internal static class Dashboard
             state.Notice = (error, false);
         }
 
-        using var port = new TerminalDevice();
-        using var guard = new TerminalGuard();
-        var loop = new TerminalLoop(port, new AnsiWriter(theme.Depth, Theme.IsUtf8(options.GetEnvironmentVariable)), options);
-        using var signals = new TerminalSignalHandler(loop, port, options.AllowSuspend);
-        using var registration = cancellationToken.Register(() =>
-        {
-            port.BeginShutdown(); // Release any write that is blocked on the terminal.
-            loop.RequestExit(ExitReason.Terminated);
-        });
+        var writer = new AnsiWriter(theme.Depth, Theme.IsUtf8(options.GetEnvironmentVariable));
+        using IDashboardTerminal terminal = OperatingSystem.IsWindows()
+            ? new WindowsTerminal(writer, theme, options)
+            : new UnixTerminal(writer, options);
+        using var registration = cancellationToken.Register(() => terminal.RequestExit(ExitReason.Terminated));
         var pollerChannel = new SeedPollerChannel();
         var callbacks = new WindowCallbacks(
-            pollerChannel.Tell, () => loop.RequestExit(ExitReason.Quit), loop.RequestRedraw, loop.RequestSuspend)
+            pollerChannel.Tell, () => terminal.RequestExit(ExitReason.Quit), terminal.RequestRedraw, terminal.RequestSuspend)
         {
-            Wake = port.Wake,
-            CopyToClipboard = text => port.Write(TerminalModes.GetClipboardSequence(text)),
+            Wake = terminal.Wake,
+            CopyToClipboard = terminal.CopyToClipboard,
             SavePreferences = current => options.Preferences?.Save(current) ?? "",
         };
         using var window = new DashboardWindow(state, callbacks);
         var connectTask = ConnectAsync();
-        UnhandledExceptionEventHandler restoreTerminal = (_, _) => guard.Restore(); // Restore the terminal before the exception is printed.
-        AppDomain.CurrentDomain.UnhandledException += restoreTerminal;
         try
         {
-            // Start the guard in the background, because launching its shell takes longer than drawing the first frame.
-            _ = Task.Run(() => guard.Start(port.Attributes), CancellationToken.None);
             var exitReason = await Task.Factory.StartNew(
                 () =>
                 {
                     Thread.CurrentThread.Name = "screen"; // Identifies the thread in profilers.
-                    return loop.Run(window, options.AllowSuspend ? signals.Suspend : null);
+                    return terminal.Run(window);
                 },
                 CancellationToken.None,
                 TaskCreationOptions.LongRunning,
@@ -119,7 +111,6 @@ internal static class Dashboard
         }
         finally
         {
-            AppDomain.CurrentDomain.UnhandledException -= restoreTerminal;
             if (options.Preferences is { } file)
             {
                 await file.FlushAsync().ConfigureAwait(false);
@@ -146,7 +137,7 @@ internal static class Dashboard
             }
             catch
             {
-                loop.RequestExit(ExitReason.Terminated);
+                terminal.RequestExit(ExitReason.Terminated);
                 throw;
             }
         }

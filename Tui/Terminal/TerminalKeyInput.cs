@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
-using Terminal.Gui.App;
 using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.Terminal;
@@ -45,12 +43,5 @@ internal sealed class TerminalKeyInput : AnsiInput, IInput<char>
 /// <summary>The Terminal.Gui ANSI component factory with a custom input source.</summary>
 internal sealed class TerminalKeyInputFactory(TerminalKeyInput input) : AnsiComponentFactory
 {
-    /// <remarks>Terminal.Gui accepts a custom component factory only through an internal constructor.</remarks>
-    public static IApplication CreateApplication(TerminalKeyInput input) => (IApplication)Create(new TerminalKeyInputFactory(input));
-
     public override IInput<char> CreateInput() => input;
-
-    [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
-    [return: UnsafeAccessorType("Terminal.Gui.App.ApplicationImpl, Terminal.Gui")]
-    private static extern object Create(IComponentFactory factory);
 }

@@ -53,7 +53,7 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         Driver.SizeDetection = SizeDetectionMode.Polling;
         Application.MaximumIterationsPerSecond = ushort.MaxValue;
         _input = new TerminalKeyInput();
-        using (_app = TerminalKeyInputFactory.CreateApplication(_input))
+        using (_app = ApplicationFactory.Create(new TerminalKeyInputFactory(_input)))
         {
             _app.AppModel = AppModel.FullScreen;
             _app.Init(DriverRegistry.Names.ANSI);

@@ -45,7 +45,7 @@ internal sealed class TerminalSignalHandler : IDisposable
     /// Gets whether a shell is available to resume this job. A process started with <c>ssh -t HOST COMMAND</c> is the session leader and
     /// would never be resumed.
     /// </summary>
-    public static bool HasJobControl => OperatingSystem.IsWindows() || Libc.GetProcessGroupId(0) != Libc.GetSessionId(0);
+    public static bool HasJobControl => OperatingSystem.IsLinux() && Libc.GetProcessGroupId(0) != Libc.GetSessionId(0);
 
     /// <summary>Runs the suspend action with the SIGTSTP handler removed, because the action raises that signal.</summary>
     public void Suspend(Action suspendProcess)

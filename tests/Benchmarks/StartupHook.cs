@@ -1,8 +1,11 @@
 using ClusterMonitor.Benchmarks;
+using ClusterMonitor.Hosting.Links;
+using ClusterMonitor.Hosting.Links.Managed;
 
 /// <summary>
-/// Appends the reports of <see cref="GcMonitor"/> to the file in <c>BENCH_GC_LOG</c>, in a process that names this assembly in
-/// <c>DOTNET_STARTUP_HOOKS</c>. The runtime requires this class name, without a namespace.
+/// Configures a process that names this assembly in <c>DOTNET_STARTUP_HOOKS</c>. The runtime requires this class name, without a namespace.
+/// <c>BENCH_GC_LOG</c> is a file for the reports of <see cref="GcMonitor"/>, and <c>BENCH_CRYPTO=managed</c> selects the TLS implementation
+/// that is used on Windows.
 /// </summary>
 internal static class StartupHook
 {
@@ -11,7 +14,14 @@ internal static class StartupHook
 
     public static void Initialize()
     {
-        var path = Environment.GetEnvironmentVariable("BENCH_GC_LOG") ?? throw new InvalidOperationException("BENCH_GC_LOG is not set.");
-        Monitor = new GcMonitor(report => File.AppendAllLines(path, [report]));
+        if (Environment.GetEnvironmentVariable("BENCH_GC_LOG") is { } path)
+        {
+            Monitor = new GcMonitor(report => File.AppendAllLines(path, [report]));
+        }
+
+        if (Environment.GetEnvironmentVariable("BENCH_CRYPTO") == "managed")
+        {
+            LinkCryptoProvider.Default = new ManagedCryptoProvider();
+        }
     }
 }

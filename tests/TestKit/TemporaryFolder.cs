@@ -11,7 +11,14 @@ public sealed class TemporaryFolder : IDisposable
     {
         // The directory is renamed first, so that a write that is still queued on another thread cannot add a file during the deletion.
         var deletedPath = Path + ".deleted";
-        Directory.Move(Path, deletedPath);
-        Directory.Delete(deletedPath, recursive: true);
+        try
+        {
+            Directory.Move(Path, deletedPath);
+            Directory.Delete(deletedPath, recursive: true);
+        }
+        catch (Exception e) when (OperatingSystem.IsWindows() && e is IOException or UnauthorizedAccessException)
+        {
+            // Windows cannot delete the databases that the connection pool keeps open until the process exits.
+        }
     }
 }

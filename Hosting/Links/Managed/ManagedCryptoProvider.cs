@@ -1,19 +1,18 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Org.BouncyCastle.Asn1;
 using Org.BouncyCastle.Asn1.Nist;
 using Org.BouncyCastle.Asn1.Pkcs;
 using Org.BouncyCastle.Asn1.Sec;
-using Org.BouncyCastle.Asn1.X509;
 using Org.BouncyCastle.Crypto;
 using Org.BouncyCastle.Crypto.Parameters;
+using Org.BouncyCastle.OpenSsl;
 using Org.BouncyCastle.Pkcs;
 using Org.BouncyCastle.Security;
 using Org.BouncyCastle.X509;
 
 namespace ClusterMonitor.Hosting.Links.Managed;
 
-/// <summary>Implements key generation and TLS with BouncyCastle, which behaves the same on all Windows versions.</summary>
+/// <summary>Implements keys, signatures and TLS with BouncyCastle, which behaves the same on all Windows versions.</summary>
 internal sealed class ManagedCryptoProvider : LinkCryptoProvider
 {
     private const string NoPassword = "";
@@ -22,11 +21,32 @@ internal sealed class ManagedCryptoProvider : LinkCryptoProvider
     {
         var generator = GeneratorUtilities.GetKeyPairGenerator("ECDSA");
         generator.Init(new ECKeyGenerationParameters(SecObjectIdentifiers.SecP256r1, new SecureRandom()));
-        return new ManagedPrivateKey(generator.GenerateKeyPair());
+        return new ManagedPrivateKey(generator.GenerateKeyPair().Private);
     }
+
+    public override LocalPrivateKey ImportKey(string pem) => Parse("unencrypted ECDSA private key", () =>
+    {
+        // The result is a key pair for the SEC 1 format, and a key for PKCS #8.
+        using var reader = new PemReader(new StringReader(pem));
+        var key = reader.ReadObject();
+        return new ManagedPrivateKey(key is AsymmetricCipherKeyPair pair ? pair.Private : key as AsymmetricKeyParameter);
+    });
+
+    public override LocalPrivateKey LoadKey(byte[] pkcs12) => new ManagedPrivateKey(ReadPkcs12(pkcs12).Key);
 
     public override X509Certificate2 LoadCertificate(byte[] pkcs12) =>
         X509CertificateLoader.LoadCertificate(ReadPkcs12(pkcs12).Certificate.GetEncoded());
+
+    public override PublicKey ReadSigningRequest(byte[] request) => Parse("certificate request", () =>
+    {
+        var parsed = new Pkcs10CertificationRequest(request);
+        if (parsed.GetPublicKey() is not ECPublicKeyParameters key || !SecObjectIdentifiers.SecP256r1.Equals(key.PublicKeyParamSet))
+        {
+            throw new CryptographicException("only ECDSA P-256 keys are supported");
+        }
+
+        return parsed.Verify() ? ConvertPublicKey(key) : throw new CryptographicException("the signature of the request is invalid");
+    });
 
     public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate) => IsSignedBy(certificate, caCertificate);
 
@@ -48,8 +68,11 @@ internal sealed class ManagedCryptoProvider : LinkCryptoProvider
         }
     }
 
-    internal override TlsClient CreateClient(byte[]? pkcs12, X509Certificate2Collection caCertificates) =>
-        new ManagedTlsClient(pkcs12 is null ? null : ReadPkcs12(pkcs12));
+    internal override TlsEndpoint CreateEndpoint(byte[]? pkcs12, X509Certificate2Collection caCertificates) =>
+        new ManagedTlsEndpoint(pkcs12 is null ? null : ReadPkcs12(pkcs12));
+
+    internal static PublicKey ConvertPublicKey(ECPublicKeyParameters key) =>
+        PublicKey.CreateFromSubjectPublicKeyInfo(SubjectPublicKeyInfoFactory.CreateSubjectPublicKeyInfo(key).GetDerEncoded(), out _);
 
     internal static byte[] WritePkcs12(AsymmetricKeyParameter key, byte[] certificate)
     {
@@ -64,37 +87,27 @@ internal sealed class ManagedCryptoProvider : LinkCryptoProvider
         return stream.ToArray();
     }
 
-    private static ManagedIdentity ReadPkcs12(byte[] pkcs12)
+    private static ManagedIdentity ReadPkcs12(byte[] pkcs12) => Parse("unencrypted PKCS #12 file", () =>
+    {
+        var store = new Pkcs12StoreBuilder().Build();
+        store.Load(new MemoryStream(pkcs12), NoPassword.ToCharArray());
+        var name = store.Aliases.FirstOrDefault(store.IsKeyEntry) ?? throw new CryptographicException("the file contains no private key");
+        return new ManagedIdentity(store.GetKey(name).Key, store.GetCertificate(name).Certificate);
+    });
+
+    private static T Parse<T>(string format, Func<T> parse)
     {
         try
         {
-            var store = new Pkcs12StoreBuilder().Build();
-            store.Load(new MemoryStream(pkcs12), NoPassword.ToCharArray());
-            var name = store.Aliases.FirstOrDefault(store.IsKeyEntry)
-                ?? throw new CryptographicException("the file contains no private key");
-            return new ManagedIdentity(store.GetKey(name).Key, store.GetCertificate(name).Certificate);
+            return parse();
         }
         catch (Exception e) when (e is not CryptographicException)
         {
-            // BouncyCastle throws various exception types for a corrupt file.
-            throw new CryptographicException($"not a valid unencrypted PKCS #12 file: {e.Message}", e);
+            // BouncyCastle throws various exception types for corrupt input.
+            throw new CryptographicException($"not a valid {format}: {e.Message}", e);
         }
     }
 }
 
 /// <summary>A certificate and its private key.</summary>
 internal sealed record ManagedIdentity(AsymmetricKeyParameter Key, Org.BouncyCastle.X509.X509Certificate Certificate);
-
-internal sealed class ManagedPrivateKey(AsymmetricCipherKeyPair keyPair) : LocalPrivateKey
-{
-    public override byte[] CreateSigningRequest(string name) => new Pkcs10CertificationRequest(
-        "SHA256WITHECDSA", new X509Name([X509Name.CN], [name]), keyPair.Public, new DerSet(), keyPair.Private).GetEncoded();
-
-    public override byte[] ExportPkcs12(X509Certificate2 certificate) =>
-        ManagedCryptoProvider.WritePkcs12(keyPair.Private, certificate.RawData);
-
-    public override void Dispose()
-    {
-        // BouncyCastle stores keys in managed memory, so there is nothing to release.
-    }
-}

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Storage;
+
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
 internal static class DataDiskUsage
@@ -10,11 +12,11 @@ internal static class DataDiskUsage
     {
         try
         {
-            var disk = new DriveInfo(folder.SeedDirectory);
+            var disk = DiskSpace.Read(folder.SeedDirectory);
 
             // Match df, which does not count space reserved for root as free.
-            var used = disk.TotalSize - disk.TotalFreeSpace;
-            return used + disk.AvailableFreeSpace > 0 ? used / (double)(used + disk.AvailableFreeSpace) : double.NaN;
+            var used = disk.Total - disk.Free;
+            return used + disk.Available > 0 ? used / (double)(used + disk.Available) : double.NaN;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

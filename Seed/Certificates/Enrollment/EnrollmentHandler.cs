@@ -194,11 +194,10 @@ internal sealed class EnrollmentHandler(
     {
         try
         {
-            using var key = CertificateRequest.LoadSigningRequest(certificateRequest, HashAlgorithmName.SHA256).PublicKey
-                .GetECDsaPublicKey();
-            return key is { KeySize: 256 };
+            _ = LinkCryptoProvider.Default.ReadSigningRequest(certificateRequest);
+            return true;
         }
-        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        catch (CryptographicException)
         {
             return false;
         }

@@ -44,6 +44,11 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
 
         if (SourceClone.Find(programDirectory) is { } clone)
         {
+            if (OperatingSystem.IsWindows())
+            {
+                return GetPrebuilt(architecture, Path.Combine(clone, "artifacts", "agents", fileName));
+            }
+
             var script = Path.Combine(clone, "packaging", "build-agent.sh");
             return GetOrBuild(script, architecture, Path.Combine(clone, "artifacts", "agents", fileName));
         }
@@ -68,6 +73,16 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
     }
 
     private static DownloadResponse CreateFileResponse(string path) => new(HttpStatusCode.OK, "") { FilePath = path };
+
+    /// <summary>The build needs a Unix shell and file modes.</summary>
+    private static DownloadResponse GetPrebuilt(string architecture, string archive) =>
+        File.Exists(archive) && File.Exists(archive + ".sha256")
+            ? CreateFileResponse(archive)
+            : new DownloadResponse(
+                HttpStatusCode.InternalServerError,
+                "a seed that runs from a clone on Windows cannot build the Linux agent; use the seed's Windows installer, or run "
+                    + $"`packaging/build-agent.sh {architecture} DIR` in a clone on Linux or WSL, "
+                    + $"and copy the files in DIR to {Path.GetDirectoryName(archive)}\n");
 
     private DownloadResponse GetOrBuild(string script, string architecture, string archive)
     {

@@ -9,7 +9,8 @@ internal static class PermissionMessages
         if (caller.HasCertificate)
         {
             var requirement = role == Role.Admin ? "the admin role" : "an operator certificate";
-            return $"permission denied: {requirement} is required; use sudo on the seed host, or log in with a token from "
+            return $"permission denied: {requirement} is required; "
+                + $"{(OperatingSystem.IsWindows() ? "run as administrator" : "use sudo")} on the seed host, or log in with a token from "
                 + $"`clustermonitor join-token create --role {role.Name}`";
         }
 

@@ -20,6 +20,10 @@ internal static class LowPriorityThread
                 // normal priority.
                 _ = SetPriority(which: 0, who: 0, NiceValue);
             }
+            else
+            {
+                Thread.CurrentThread.Priority = ThreadPriority.BelowNormal;
+            }
 
             return work();
         });

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Storage;
+
 namespace ClusterMonitor.Seed.Host.Backup;
 
 /// <summary>The data for one scheduled backup, such as a seed's files or a PostgreSQL database.</summary>
@@ -22,7 +24,7 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
 
     /// <summary>Gets the function that returns the free and total bytes of the disk that holds a directory.</summary>
     public Func<string, (long Free, long Total)> GetSpace { get; init; } =
-        path => new DriveInfo(path) is var drive ? (drive.AvailableFreeSpace, drive.TotalSize) : default;
+        path => DiskSpace.Read(path) is var disk ? (disk.Available, disk.Total) : default;
 
     /// <summary>Returns the new backup.</summary>
     /// <exception cref="UserError">The backup failed. It leaves no file behind.</exception>
@@ -36,7 +38,7 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
             try
             {
                 source.WriteAndVerify(file + UnverifiedSuffix, cancellationToken);
-                File.Move(file + UnverifiedSuffix, file, overwrite: true);
+                FileModes.Move(file + UnverifiedSuffix, file);
             }
             finally
             {
@@ -48,10 +50,11 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
+            var serviceHint = OperatingSystem.IsWindows()
+                ? $@"which for the service is NT SERVICE\{WindowsServiceInfo.Seed.Name}, or the computer's account on a share"
+                : "and under systemd add the directory to ReadWritePaths= with `systemctl edit clustermonitor-seed`";
             throw new UserError(
-                $"cannot write to {schedule.Directory}: {e.Message.TrimEnd('.')}; give the seed's user write access, and under systemd "
-                    + "add the directory to ReadWritePaths= with `systemctl edit clustermonitor-seed`",
-                e);
+                $"cannot write to {schedule.Directory}: {e.Message.TrimEnd('.')}; give write access to the seed's user, {serviceHint}", e);
         }
     }
 

@@ -112,7 +112,7 @@ internal static class BackupFile
                 stream.Flush(flushToDisk: true);
             }
 
-            File.Move(tempPath, file, overwrite: true);
+            FileModes.Move(tempPath, file);
         }
         finally
         {

@@ -4,7 +4,8 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Host.Backup;
 
-/// <summary>Represents a file in a backup, with its path relative to the data directory, Unix file mode and contents.</summary>
+/// <summary>Represents a file in a backup, with its Unix file mode and contents.</summary>
+/// <param name="Path">The path relative to the data directory, with forward slashes on all operating systems.</param>
 internal sealed record BackupEntry(string Path, int Mode, byte[] Data);
 
 /// <summary>
@@ -86,6 +87,9 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
     public static bool ShouldInclude(string path) =>
         !ExcludedPatterns.Any(n => FileSystemName.MatchesSimpleExpression(n, Path.GetFileName(path), ignoreCase: false));
 
+    public static string GetEntryPath(DataFolder folder, string path) =>
+        Path.GetRelativePath(folder.Path, path).Replace(Path.DirectorySeparatorChar, '/');
+
     public static bool IsInside(string folder, string path) =>
         path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
@@ -137,8 +141,17 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
     private static bool IsDatabaseFile(string database, string path) =>
         path == database || path.StartsWith(database + "-", StringComparison.Ordinal);
 
-    private static BackupEntry ReadEntry(DataFolder folder, string path) => new(
-        Path.GetRelativePath(folder.Path, path),
-        OperatingSystem.IsWindows() ? 0 : (int)File.GetUnixFileMode(path),
-        ReadBytes(path));
+    private static BackupEntry ReadEntry(DataFolder folder, string path) =>
+        new(GetEntryPath(folder, path), (int)GetMode(folder, path), ReadBytes(path));
+
+    /// <summary>On Windows, returns the mode that the file needs after a restore on Linux.</summary>
+    private static UnixFileMode GetMode(DataFolder folder, string path)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            return File.GetUnixFileMode(path);
+        }
+
+        return IsInside(folder.DashboardDirectory, path) ? FileModes.GroupFile : FileModes.OwnerFile;
+    }
 }

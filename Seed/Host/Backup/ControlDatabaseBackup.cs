@@ -9,7 +9,7 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
     private readonly ControlDatabaseFile _file = new(folder.ConfigDatabaseFile);
 
     /// <summary>Gets the path of the copy within a backup.</summary>
-    public string EntryPath => Path.GetRelativePath(folder.Path, _file.FilePath);
+    public string EntryPath => BackupFileSet.GetEntryPath(folder, _file.FilePath);
 
     private bool HasContent => FileStamp.FromPath(_file.FilePath).Length > 0;
 

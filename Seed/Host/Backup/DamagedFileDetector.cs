@@ -42,7 +42,7 @@ internal static class DamagedFileDetector
                 X509CertificateLoader.LoadCertificate(content).Dispose();
                 return true;
             case (_, ".pfx"):
-                X509CertificateLoader.LoadPkcs12(content, "", X509KeyStorageFlags.EphemeralKeySet).Dispose();
+                LinkCryptoProvider.Default.LoadCertificate(content).Dispose();
                 return true;
             default:
                 return true;

@@ -186,7 +186,7 @@ internal sealed partial class DataFolderRestorer
         {
             var original = Regex.Unescape(match.Groups["path"].Value);
             var restored = _files
-                .Where(f => original.EndsWith(Path.DirectorySeparatorChar + f.Value.Path, StringComparison.Ordinal))
+                .Where(f => original.Replace('\\', '/').EndsWith($"/{f.Value.Path}", StringComparison.Ordinal))
                 .OrderByDescending(f => f.Key.Length)
                 .FirstOrDefault();
             if (restored.Key is null || restored.Key == original || IsStillValid(original, restored.Key, configPath))

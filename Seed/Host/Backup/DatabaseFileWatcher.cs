@@ -40,7 +40,7 @@ internal sealed class DatabaseFileWatcher : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static string FormatRestoreHint(DataFolder folder, string file) =>
-        $"run `clustermonitor restore {ShellQuoting.QuoteIfNeeded(file)} {folder.CommandLineOption}`, and start the seed again";
+        $"run `clustermonitor restore {ShellQuoting.QuoteLocalPath(file)} {folder.CommandLineOption}`, and start the seed again";
 
     protected override void PreStart() => Self.Tell(default(Poll));
 

@@ -28,15 +28,19 @@ internal static class BackgroundSeed
     {
         var logFile = run.GetDataFolder().SeedLogFile;
         string[] command = [.. DashboardProcess.GetProgramCommand(), .. Environment.GetCommandLineArgs()[1..]];
-        var startInfo = new ProcessStartInfo("/bin/sh", ["-c", """exec setsid "$@" </dev/null 2>>"$0" """, logFile, .. command])
-        {
-            RedirectStandardOutput = true,
-            Environment = { [EnvironmentVariable] = "1" },
-        };
+        var startInfo = OperatingSystem.IsWindows() ? CreateWindowsStartInfo(command) : CreateUnixStartInfo(command, logFile);
+        startInfo.RedirectStandardOutput = true;
+        startInfo.Environment[EnvironmentVariable] = "1";
         run.Context.WriteError("restarting the seed in the background");
         using var process = Process.Start(startInfo)!;
         if (await process.StandardOutput.ReadLineAsync().ConfigureAwait(false) is null)
         {
+            if (startInfo.RedirectStandardError)
+            {
+                var error = await process.StandardError.ReadToEndAsync().ConfigureAwait(false);
+                await run.Context.Error.WriteAsync(error).ConfigureAwait(false);
+            }
+
             throw new UserError($"the seed failed to start in the background and is not running; see {logFile}");
         }
 
@@ -46,10 +50,17 @@ internal static class BackgroundSeed
     public static async Task<int> PrintHintsAsync(CommandInvocation run)
     {
         var program = UnifiedCli.Invocation;
-        await run.PrintAsync(UnifiedCli.IsRunFromClone
+        await run.PrintAsync(UnifiedCli.CanInstallService
             ? $"It will not start again after a reboot, unless you run `{program} seed install`."
             : "It will not start again after a reboot.").ConfigureAwait(false);
         return await run.PrintAsync($"Run `{program}` to open the dashboard, or `{program} seed stop` to stop the seed.")
             .ConfigureAwait(false);
     }
+
+    private static ProcessStartInfo CreateUnixStartInfo(string[] command, string logFile) =>
+        new("/bin/sh", ["-c", """exec setsid "$@" </dev/null 2>>"$0" """, logFile, .. command]);
+
+    /// <summary>The process gets a hidden console of its own, so it is not ended when the user closes the current one.</summary>
+    private static ProcessStartInfo CreateWindowsStartInfo(string[] command) =>
+        new(command[0], command[1..]) { CreateNoWindow = true, RedirectStandardInput = true, RedirectStandardError = true };
 }

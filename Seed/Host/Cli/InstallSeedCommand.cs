@@ -59,6 +59,13 @@ internal static class InstallSeedCommand
 
     public static async Task<int> RunAsync(CommandInvocation run)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            throw new UserError(
+                "this command requires Linux; on Windows, the seed's installer creates the service (see docs/windows.md), "
+                    + "and `clustermonitor backup` and `clustermonitor restore` move the data to it");
+        }
+
         var clone = SourceClone.Find(AppContext.BaseDirectory) ?? throw new UserError(
             "this command must be run as ./clustermonitor in a clone; to start an installed seed, run "
                 + "`sudo systemctl enable --now clustermonitor-seed`");

@@ -84,6 +84,7 @@ internal static class JoinSeedCommand
 
     private static async Task JoinAsync(CommandInvocation run, HostPort firstSeed, JoinToken token)
     {
+        SupportedPlatforms.EnsureSeveralSeedsAreSupported();
         var context = run.Context;
         var settings = run.Settings;
         var folder = new DataFolder(settings.GetString("monitor.data"));

@@ -18,7 +18,8 @@ internal static class SeedCommandExtensions
         if (run.Context.IsUnifiedCli && run.GetDataFolder() is var folder && !Directory.Exists(folder.SeedDirectory))
         {
             throw new UserError(
-                $"no seed data found in {folder.Path}; run this command on the seed host (with sudo if the seed runs as a service), "
+                $"no seed data found in {folder.Path}; run this command on the seed host "
+                    + $"({InstalledServices.Elevated} if the seed runs as a service), "
                     + "or set --data to the seed's data directory");
         }
     }

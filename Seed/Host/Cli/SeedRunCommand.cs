@@ -75,6 +75,10 @@ internal static class SeedRunCommand
 
         using var signals = new ProgramSignals(OnSignal, showDashboard ? () => { } : null);
         using var stopRegistration = context.StopToken.Register(() => OnSignal("stop requested"));
+        using var stopRequests = OperatingSystem.IsWindows()
+            ? new StopRequestFile(folder).Watch(context.Time, () => OnSignal("stop requested"))
+            : null;
+        context.OnReady();
         using var dashboard = showDashboard ? new DashboardProcess(settings) : null;
         using var systemd = new SystemdNotifier(context.Environment, context.Time);
         systemd.NotifyStarting();

@@ -26,22 +26,46 @@ internal static class StopSeedCommand
             return await run.PrintAsync($"No seed is running with data directory {folder.Path}.").ConfigureAwait(false);
         }
 
+        await (OperatingSystem.IsWindows() ? StopOnWindowsAsync(folder, run.Context.Time) : StopOnLinuxAsync(folder, run.Context.Time))
+            .ConfigureAwait(false);
+        return await run.PrintAsync($"Stopped the seed with data directory {folder.Path}.").ConfigureAwait(false);
+    }
+
+    private static async Task StopOnLinuxAsync(DataFolder folder, TimeProvider time)
+    {
         var pid = SeedLock.FindOwner(folder) ?? throw new UserError(
             $"cannot find the process that uses {folder.Path}; run this command with sudo or, for a container, stop the container");
         EnsureIsSeed(pid, folder);
         await RequestStopAsync(pid).ConfigureAwait(false);
-        var startTimestamp = run.Context.Time.GetTimestamp();
+        await WaitUntilStoppedAsync(folder, time, $"run `kill -9 {pid}`").ConfigureAwait(false);
+    }
+
+    private static async Task StopOnWindowsAsync(DataFolder folder, TimeProvider time)
+    {
+        var request = new StopRequestFile(folder);
+        request.Create();
+        try
+        {
+            await WaitUntilStoppedAsync(folder, time, "end its process in Task Manager").ConfigureAwait(false);
+        }
+        finally
+        {
+            request.Delete();
+        }
+    }
+
+    private static async Task WaitUntilStoppedAsync(DataFolder folder, TimeProvider time, string forceHint)
+    {
+        var startTimestamp = time.GetTimestamp();
         while (IsLocked(folder))
         {
-            if (run.Context.Time.GetElapsedTime(startTimestamp) > StopTimeout)
+            if (time.GetElapsedTime(startTimestamp) > StopTimeout)
             {
-                throw new UserError($"the seed did not stop within {StopTimeout.TotalSeconds}s; to force it, run `kill -9 {pid}`");
+                throw new UserError($"the seed did not stop within {StopTimeout.TotalSeconds}s; to force it, {forceHint}");
             }
 
-            await Task.Delay(PollInterval, run.Context.Time).ConfigureAwait(false);
+            await Task.Delay(PollInterval, time).ConfigureAwait(false);
         }
-
-        return await run.PrintAsync($"Stopped the seed with data directory {folder.Path}.").ConfigureAwait(false);
     }
 
     private static bool IsLocked(DataFolder folder)

@@ -57,13 +57,19 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
                 "monitor.seed.storage.provider", "SQLite.MS unless monitor.seed.storage.connection-string is set");
         }
 
+        var seeds = SeedRosterStore.Read(folder.SeedListFile);
+        if (seeds.Seeds.Length > 1 || File.Exists(folder.JoinedSeedFile))
+        {
+            SupportedPlatforms.EnsureSeveralSeedsAreSupported();
+        }
+
         var name = settings.GetNodeName("monitor.name", hostName);
         var clock = ClockFile.Load(folder, context.Time, new ReferenceClocks(context.Time, name, ClockStatus.GetSynchronizedTime));
         return new SeedOptions(settings, folder, name, clock, context.Random)
         {
             GetEnvironmentVariable = context.Environment.GetValueOrDefault,
             GetDiskUsage = DataDiskUsage.CreateUsageProvider(folder),
-            Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
+            Seeds = new SeedRosterStore(seeds),
             Web = WebSettings.From(settings),
             Backups = BackupSchedule.From(settings, folder),
             BlockSeconds = ReadBlockSeconds(settings),

@@ -13,7 +13,7 @@ using CertificateRequest = System.Security.Cryptography.X509Certificates.Certifi
 
 namespace ClusterMonitor.Hosting.Tests.Links;
 
-/// <summary>Tests that the managed key handling and TLS used by Windows agents interoperate with the .NET implementation.</summary>
+/// <summary>Tests that the managed key handling and TLS used on Windows interoperate with the .NET implementation.</summary>
 public sealed class ManagedTlsClientTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();
@@ -30,7 +30,7 @@ public sealed class ManagedTlsClientTests : IDisposable
         var server = new TlsServerProtocol();
         server.Accept(new WrongKeyTlsServer(serverCertificate.RawData));
         var serverTask = PumpAsync(server, serverStream);
-        var e = await Assert.ThrowsAsync<AuthenticationException>(() => _security.CreateClient(null, []).ConnectAsync(
+        var e = await Assert.ThrowsAsync<AuthenticationException>(() => _security.CreateEndpoint(null, []).ConnectAsync(
             clientStream, "north", null, (_, _, _, _) => true, CancellationToken.None));
         Assert.Contains("decrypt_error", e.Message, StringComparison.Ordinal);
         await clientStream.DisposeAsync();
@@ -44,7 +44,7 @@ public sealed class ManagedTlsClientTests : IDisposable
         var (clientStream, serverStream) = await CreateStreamPairAsync();
         await using var server = new SslStream(serverStream);
         var acceptTask = server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = serverCertificate });
-        await using var client = await _security.CreateClient(null, []).ConnectAsync(
+        await using var client = await _security.CreateEndpoint(null, []).ConnectAsync(
             clientStream, "north", null, (_, _, _, _) => true, CancellationToken.None);
         await acceptTask;
         var sent = new byte[3_000_000];

@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.Hosting.Tests.Links;
 
+[LinuxOnly]
 public sealed class OpenSslContextTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();
@@ -30,8 +31,9 @@ public sealed class OpenSslContextTests : IDisposable
         {
             await ConnectAsync(host, async server =>
             {
-                var (certificate, rejection) = await authenticator.AcceptAsync(server, DateTimeOffset.UtcNow, CancellationToken.None);
+                var (tls, _, certificate, rejection) = await authenticator.AcceptAsync(server, DateTimeOffset.UtcNow, default);
                 Assert.Equal(("web-1", null), (certificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false), rejection));
+                return tls;
             });
         }
     }
@@ -44,22 +46,30 @@ public sealed class OpenSslContextTests : IDisposable
             ServerCertificateContext = SslStreamCertificateContext.Create(_certificates.Issue("seed", PeerRoles.Seed), null, offline: true),
         };
         var host = Guid.NewGuid().ToString("N");
-        await ConnectAsync(host, server => server.AuthenticateAsServerAsync(options));
+        await ConnectAsync(host, async server => await AcceptAsync(server));
         await ConnectAsync(host, async server =>
         {
-            await server.AuthenticateAsServerAsync(options);
-            Assert.Throws<AuthenticationException>(() => OpenSslContext.CompleteHandshake(server));
+            var tls = await AcceptAsync(server);
+            Assert.Throws<AuthenticationException>(() => OpenSslContext.CompleteHandshake(tls));
+            return tls;
         });
+
+        async Task<SslStream> AcceptAsync(Stream server)
+        {
+            var tls = new SslStream(server);
+            await tls.AuthenticateAsServerAsync(options);
+            return tls;
+        }
     }
 
     /// <summary>Connects as a client that resumes its session with the host, and reads far enough to receive any new tickets.</summary>
-    private async Task ConnectAsync(string host, Func<SslStream, Task> accept)
+    private async Task ConnectAsync(string host, Func<Stream, Task<Stream>> accept)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var socket = new TcpClient();
         await socket.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
-        await using var server = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(), ownsSocket: true));
+        var accepting = accept(new NetworkStream(await listener.AcceptSocketAsync(), ownsSocket: true));
         await using var client = new SslStream(socket.GetStream());
         var options = new SslClientAuthenticationOptions
         {
@@ -67,7 +77,8 @@ public sealed class OpenSslContextTests : IDisposable
             ClientCertificateContext = _client,
             RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
         };
-        await Task.WhenAll(accept(server), client.AuthenticateAsClientAsync(options));
+        await Task.WhenAll(accepting, client.AuthenticateAsClientAsync(options));
+        await using var server = await accepting;
         await server.WriteAsync(new byte[1]);
         await client.ReadExactlyAsync(new byte[1]);
     }

@@ -98,7 +98,8 @@ public sealed class WindowsApiTests
         var context = new AssemblyLoadContext("windows");
         context.LoadFromAssemblyPath(
             Path.Combine(AppContext.BaseDirectory, "runtimes/win/lib/net10.0/System.ServiceProcess.ServiceController.dll"));
-        var type = context.LoadFromAssemblyPath(typeof(AgentService).Assembly.Location).GetType(typeof(AgentService).FullName!)!;
+        var assembly = context.LoadFromAssemblyPath(typeof(WindowsServiceHost).Assembly.Location);
+        var type = assembly.GetType(typeof(WindowsServiceHost).FullName!)!;
         var service = RuntimeHelpers.GetUninitializedObject(type);
         GC.SuppressFinalize(service);
         using var stop = new CancellationTokenSource();

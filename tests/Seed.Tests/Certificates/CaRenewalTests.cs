@@ -14,7 +14,7 @@ public sealed class CaRenewalTests
         var clock = new ManualTimeProvider(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var leafKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var authority = CertificateAuthority.Create(key, new ClockMonitor(clock));
+        using var authority = CertificateAuthority.Create(new SystemPrivateKey(key), new ClockMonitor(clock));
         using var original = authority.Certificate;
         for (var year = 0; year < 30; year++)
         {

@@ -1,22 +1,27 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Links.Managed;
 using ClusterMonitor.Seed.Certificates;
 
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
-public sealed class CertificateAuthorityTests : IDisposable
+public sealed class SystemCertificateAuthorityTests() : CertificateAuthorityTests(new SystemCryptoProvider());
+
+public sealed class ManagedCertificateAuthorityTests() : CertificateAuthorityTests(new ManagedCryptoProvider());
+
+[LinuxOnly]
+public abstract class CertificateAuthorityTests(LinkCryptoProvider crypto) : IDisposable
 {
     private static readonly ManualTimeProvider Clock = new(DateTimeOffset.Parse("2026-11-21T20:00:00Z"));
 
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-    private readonly CertificateAuthority _authority;
-
-    public CertificateAuthorityTests() => _authority = CertificateAuthority.Create(_key, new ClockMonitor(Clock));
+    private readonly CertificateAuthority _authority = CertificateAuthority.Create(crypto.CreateKey(), new ClockMonitor(Clock));
 
     public void Dispose()
     {
         _authority.Dispose();
         _key.Dispose();
+        GC.SuppressFinalize(this);
     }
 
     [Fact]
@@ -45,8 +50,41 @@ public sealed class CertificateAuthorityTests : IDisposable
         var p384Request = new CertificateRequest("CN=x", p384, HashAlgorithmName.SHA256).CreateSigningRequest();
         foreach (var request in new byte[][] { forged, [1, 2, 3], rsaRequest, p384Request })
         {
-            Assert.Throws<CryptographicException>(() => _authority.Issue(request, "x", PeerRoles.Agent, TimeSpan.FromDays(1)));
+            Assert.Throws<CryptographicException>(() => crypto.ReadSigningRequest(request));
         }
+    }
+
+    [Fact]
+    public void Keys_requests_and_certificates_are_accepted_by_both_providers()
+    {
+        using var caKey = crypto.CreateKey();
+        using var original = CertificateAuthority.Create(crypto.ImportKey(caKey.ExportPem()), new ClockMonitor(Clock));
+        foreach (var other in new LinkCryptoProvider[] { new SystemCryptoProvider(), new ManagedCryptoProvider() })
+        {
+            using var restored = CertificateAuthority.FromCertificate(
+                original.Certificate, other.ImportKey(caKey.ExportPem()), new ClockMonitor(Clock));
+            using var key = crypto.CreateKey();
+            var publicKey = other.ReadSigningRequest(key.CreateSigningRequest("a"));
+            using var issued = restored.Issue(publicKey, "a", PeerRoles.Agent, TimeSpan.FromDays(1));
+            Assert.True(crypto.IsIssuedBy(issued, original.Certificate));
+            using var loaded = other.LoadKey(key.ExportPkcs12(issued));
+            Assert.Equal(issued.PublicKey.ExportSubjectPublicKeyInfo(), loaded.PublicKey.ExportSubjectPublicKeyInfo());
+        }
+    }
+
+    [Fact]
+    public void ImportKey_accepts_both_formats_of_a_private_key_and_nothing_else()
+    {
+        foreach (var pem in new[] { _key.ExportPkcs8PrivateKeyPem(), _key.ExportECPrivateKeyPem().ReplaceLineEndings("\r\n") })
+        {
+            using var key = crypto.ImportKey(pem);
+            Assert.Equal(_key.ExportSubjectPublicKeyInfo(), key.PublicKey.ExportSubjectPublicKeyInfo());
+        }
+
+        using var rsa = RSA.Create(2048);
+        var truncated = _key.ExportPkcs8PrivateKeyPem()[..90];
+        string[] invalid = ["", truncated, _key.ExportSubjectPublicKeyInfoPem(), rsa.ExportPkcs8PrivateKeyPem()];
+        Assert.All(invalid, pem => Assert.Throws<CryptographicException>(() => crypto.ImportKey(pem)));
     }
 
     [Theory]
@@ -78,8 +116,7 @@ public sealed class CertificateAuthorityTests : IDisposable
     [Fact]
     public void Does_not_recognize_a_certificate_from_another_CA_with_the_same_name()
     {
-        using var otherKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var other = CertificateAuthority.Create(otherKey, new ClockMonitor(Clock));
+        using var other = CertificateAuthority.Create(crypto.CreateKey(), new ClockMonitor(Clock));
         using var issued = other.Issue(new PublicKey(_key), "x", PeerRoles.Agent, TimeSpan.FromDays(1));
         Assert.False(_authority.IsIssuerOf(issued));
         Assert.False(_authority.IsIssuerOf(_authority.Certificate));

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Notifications.Formatting;
 using ClusterMonitor.Seed.Alerting.Outbound;
 using SystemProcess = System.Diagnostics.Process;
+using ChildProcessEnvironment = ClusterMonitor.NodeAgent.Collectors.ChildProcessEnvironment;
 using ProcessStartInfo = System.Diagnostics.ProcessStartInfo;
 
 namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
@@ -20,7 +21,9 @@ internal sealed record CommandChannel(
     private static readonly TimeSpan OutputDrainTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The environment variables that are passed through for executable lookup and locale settings.</summary>
-    private static readonly ImmutableArray<string> InheritedVariables = ["PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
+    private static readonly ImmutableArray<string> InheritedVariables = OperatingSystem.IsWindows()
+        ? ChildProcessEnvironment.WindowsVariableNames
+        : ["PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
 
     public string Destination => $"command {Command[0]}";
 
@@ -31,8 +34,9 @@ internal sealed record CommandChannel(
         var command = fields.GetRequiredStrings("command");
         if (!Path.IsPathFullyQualified(command[0]))
         {
+            var example = OperatingSystem.IsWindows() ? "C:/tools/notify.exe" : "/usr/local/bin/notify";
             throw fields.CreateInvalidValueError(
-                "command", "a list that starts with an absolute executable path, such as [\"/usr/local/bin/notify\", \"--verbose\"]");
+                "command", $"a list that starts with an absolute executable path, such as [\"{example}\", \"--verbose\"]");
         }
 
         return new CommandChannel(command, [.. fields.GetPairs("environment")], dependencies);

@@ -33,7 +33,7 @@ internal static class ExplorerTables
     /// <exception cref="UserError">The chart has failed, or the result is too large.</exception>
     public static string FormatCsv(BoardFrame frame, string zoneId, string? earlierName)
     {
-        var zone = TimeZoneInfo.TryFindSystemTimeZoneById(zoneId, out var found) ? found : TimeZoneInfo.Utc;
+        var zone = Alerting.TimeZoneLookup.TryFind(zoneId, out var found) ? found : TimeZoneInfo.Utc;
         List<(string Heading, IReadOnlyList<double> Values)> columns = [];
         foreach (var panel in frame.Panels)
         {
