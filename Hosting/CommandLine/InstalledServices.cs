@@ -9,7 +9,8 @@ public static class InstalledServices
     /// <summary>The directories that the packages and install.sh use.</summary>
     private static readonly string[] UnitDirectories = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
 
-    public static string SeedDataDirectory => OperatingSystem.IsWindows() ? WindowsServiceInfo.Seed.DataDirectory : "/var/lib/clustermonitor";
+    public static string SeedDataDirectory =>
+        OperatingSystem.IsWindows() ? WindowsServiceInfo.Seed.DataDirectory : "/var/lib/clustermonitor";
 
     public static bool HasSeed => OperatingSystem.IsWindows() ? WindowsServiceInfo.Seed.IsInstalled : HasUnit(Seed);
 

@@ -6,7 +6,8 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// </summary>
 internal static class ChildProcessEnvironment
 {
-    private static readonly ImmutableArray<string> UnixVariableNames = ["PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
+    private static readonly ImmutableArray<string> UnixVariableNames =
+        ["PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
 
     public static readonly ImmutableArray<string> WindowsVariableNames =
     [

@@ -79,7 +79,8 @@ public sealed class FileTests : IDisposable
         File.WriteAllText(_directory.File("main.conf"), "include \"~/other.conf\"");
         File.WriteAllText(_directory.File("other.conf"), "a = 1");
 
-        Assert.Equal("{a:1}", HoconFile.Read("~/main.conf", name => name == "HOME" ? _directory.Path : null).ToCompactString());
+        var home = OperatingSystem.IsWindows() ? "USERPROFILE" : "HOME";
+        Assert.Equal("{a:1}", HoconFile.Read("~/main.conf", name => name == home ? _directory.Path : null).ToCompactString());
         Assert.Contains(
             "use an absolute path",
             Assert.Throws<HoconException>(() => HoconFile.Read("~/main.conf", _ => null)).Message,

@@ -82,7 +82,7 @@ public sealed class ActorSystemFactoryTests
     [Fact]
     public void Logs_repeated_journal_errors_only_once()
     {
-        using var written = new StringWriter();
+        using var written = new StringWriter { NewLine = "\n" };
         using var log = CreateLog(written, "info");
         foreach (var text in new[] { "no server", "no server", "no table", "no server" })
         {

@@ -7,7 +7,7 @@ public abstract class DataFolderTestBase : IDisposable
 
     public void Dispose()
     {
-        TempDirectory.Delete(Folder.Path);
+        TemporaryFolder.Delete(Folder.Path);
         GC.SuppressFinalize(this);
     }
 }

@@ -9,6 +9,8 @@ public sealed class ConcurrentStringWriter : TextWriter
 {
     private readonly StringBuilder _text = new();
 
+    public ConcurrentStringWriter() => NewLine = "\n";
+
     public override Encoding Encoding => Encoding.UTF8;
 
     public override void Write(char value) => Write(new ReadOnlySpan<char>(in value));

@@ -1,5 +1,5 @@
 namespace ClusterMonitor.TestKit;
 
-/// <summary>Marks a test or test class that <see cref="PlatformTestFramework"/> skips on other operating systems.</summary>
-[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+/// <summary>Marks a test, class or assembly that <see cref="PlatformTestFramework"/> skips on other operating systems.</summary>
+[AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
 public sealed class LinuxOnlyAttribute : Attribute;

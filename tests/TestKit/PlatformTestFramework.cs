@@ -15,7 +15,8 @@ public sealed class PlatformTestFramework(IMessageSink messageSink) : XunitTestF
     protected override ITestFrameworkDiscoverer CreateDiscoverer(IAssemblyInfo assemblyInfo) =>
         new Discoverer(assemblyInfo, SourceInformationProvider, DiagnosticMessageSink);
 
-    private static bool NeedsLinux(MemberInfo member) => Array.Exists(LinuxMarkers, marker => member.IsDefined(marker, inherit: true));
+    private static bool NeedsLinux(ICustomAttributeProvider target) =>
+        Array.Exists(LinuxMarkers, marker => target.IsDefined(marker, inherit: true));
 
     private sealed class Discoverer(IAssemblyInfo assembly, ISourceInformationProvider sources, IMessageSink messageSink)
         : XunitTestFrameworkDiscoverer(assembly, sources, messageSink)
@@ -33,7 +34,11 @@ public sealed class PlatformTestFramework(IMessageSink messageSink) : XunitTestF
             return ReportDiscoveredTestCase(skipped, includeSourceInformation, messageBus);
         }
 
-        private static bool IsLinuxTest(ITestMethod test) => test.Method.GetCustomAttributes(typeof(FactAttribute)).Any()
-            && (NeedsLinux(test.Method.ToRuntimeMethod()) || NeedsLinux(test.TestClass.Class.ToRuntimeType()));
+        private static bool IsLinuxTest(ITestMethod test)
+        {
+            var type = test.TestClass.Class.ToRuntimeType();
+            return test.Method.GetCustomAttributes(typeof(FactAttribute)).Any()
+                && (NeedsLinux(test.Method.ToRuntimeMethod()) || NeedsLinux(type) || NeedsLinux(type.Assembly));
+        }
     }
 }

@@ -5,15 +5,16 @@ public sealed class TemporaryFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("cm-test-").FullName;
 
-    public string File(string name) => System.IO.Path.Combine(Path, name);
-
-    public void Dispose()
+    /// <summary>
+    /// Deletes a directory. It is renamed first, so that an operation that is still queued on another thread cannot add a file during the
+    /// deletion.
+    /// </summary>
+    public static void Delete(string path)
     {
-        // The directory is renamed first, so that a write that is still queued on another thread cannot add a file during the deletion.
-        var deletedPath = Path + ".deleted";
+        var deletedPath = path + ".deleted";
         try
         {
-            Directory.Move(Path, deletedPath);
+            Directory.Move(path, deletedPath);
             Directory.Delete(deletedPath, recursive: true);
         }
         catch (Exception e) when (OperatingSystem.IsWindows() && e is IOException or UnauthorizedAccessException)
@@ -21,4 +22,8 @@ public sealed class TemporaryFolder : IDisposable
             // Windows cannot delete the databases that the connection pool keeps open until the process exits.
         }
     }
+
+    public string File(string name) => System.IO.Path.Combine(Path, name);
+
+    public void Dispose() => Delete(Path);
 }

@@ -9,7 +9,7 @@ public sealed class ReportTableWriterTests
     [Fact]
     public void Piped_status_output_is_plain_text_without_escape_sequences()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = CreateContext(output);
         var fleet = new FleetState();
         fleet.Apply(SampleFleet.CreateFrame(26));
@@ -27,7 +27,7 @@ public sealed class ReportTableWriterTests
     [Fact]
     public void Status_marks_and_explains_inode_usage()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = CreateContext(output);
         var fleet = new FleetState();
         fleet.Apply(SampleFleet.CreateFrame(26));
@@ -41,7 +41,7 @@ public sealed class ReportTableWriterTests
     [Fact]
     public void Status_includes_the_cluster_membership_state_of_each_member()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = CreateContext(output);
         var (fleet, frame) = (new FleetState(), SampleFleet.CreateFrame(2));
         frame.Nodes[0].Identity.Address = "akka.ssl.tcp://clustermonitor@10.0.0.5:4053";

@@ -5,8 +5,8 @@ namespace ClusterMonitor.Hosting.Tests.CommandLine;
 
 public sealed class ProgramRunnerTests
 {
-    private readonly StringWriter _out = new();
-    private readonly StringWriter _error = new();
+    private readonly StringWriter _out = new() { NewLine = "\n" };
+    private readonly StringWriter _error = new() { NewLine = "\n" };
     private readonly List<MonitorSettings> _capturedSettings = [];
     private Dictionary<string, string> _environment = [];
     private Func<CommandInvocation, Task<int>>? _handler;

@@ -10,7 +10,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Cli;
 
 public sealed class AgentCommandTests : IDisposable
 {
-    private readonly StringWriter _out = new();
+    private readonly StringWriter _out = new() { NewLine = "\n" };
     private readonly ConcurrentStringWriter _error = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory();
 

@@ -222,7 +222,7 @@ public sealed class CustomSourcesTests : IDisposable
     {
         _harness.WriteProgram("orders.sh", "#!/bin/sh\nsleep 2\necho orders_open 17");
         _harness.WriteProgram("broken.sh", "#!/bin/sh\nsleep 2\necho no database >&2\nexit 1");
-        using StringWriter output = new(), errors = new();
+        using StringWriter output = new() { NewLine = "\n" }, errors = new() { NewLine = "\n" };
         var environment = DiscoveryOptOut.CreateEnvironment(new() { ["MONITOR_AGENT_METRICS"] = _harness.MetricsDirectory });
         var context = new ProgramContext("NodeAgent", output, errors, TimeProvider.System, new Random(1), environment, TerminalStatus.None);
         Assert.Equal(ExitCodes.Success, await AgentCommand.Build(context).RunAsync(["sample"]));

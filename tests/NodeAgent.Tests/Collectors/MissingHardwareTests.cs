@@ -232,7 +232,7 @@ public sealed class MissingHardwareTests : IDisposable
 
     private async Task<(int Code, string Output)> RunAsync(params string[] args)
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = new ProgramContext(
             "NodeAgent",
             output,

@@ -175,7 +175,7 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_systems.Select(s => s.Terminate()));
-        TempDirectory.Delete(_path);
+        TemporaryFolder.Delete(_path);
     }
 
     private static MonitorSettings LoadSettings() =>

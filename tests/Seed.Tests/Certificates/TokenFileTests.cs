@@ -16,7 +16,7 @@ public sealed class TokenFileTests : IDisposable
         var config = Path.Combine(_root, "agent.conf");
         await File.WriteAllTextAsync(
             config, """monitor.agent { seeds = ["127.0.0.1:1"], helper = off, jobs-socket = "", metrics-socket = "", metrics = [] }""");
-        using var error = new StringWriter();
+        using var error = new StringWriter { NewLine = "\n" };
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var context = TestCli.CreateContext(error: TextWriter.Synchronized(error)) with
         {

@@ -15,7 +15,7 @@ public sealed class AuditReplicatorTests : AkkaTestKit, IAsyncLifetime
 
     public Task DisposeAsync()
     {
-        TempDirectory.Delete(_directory);
+        TemporaryFolder.Delete(_directory);
         return Task.CompletedTask;
     }
 

@@ -79,14 +79,14 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
     /// <summary>Returns the command output, or null if the command fails, for example while the singleton is moving.</summary>
     private protected async Task<string?> QueryAsync(SeedHost seed, string folder, params string[] command)
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         string[] arguments = [.. command, "--seed", seed.Address.ToString(), "--data", GetDataFolder(folder).Path];
         return await CreateQueryRunner(CreateContext(output)).RunAsync(arguments) == ExitCodes.Success ? output.ToString() : null;
     }
 
     private protected async Task<string> RunAsync(Func<ProgramContext, ProgramRunner> program, string folder, params string[] arguments)
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         Assert.True(
             await program(CreateContext(output)).RunAsync([.. arguments, "--data", GetDataFolder(folder).Path]) == ExitCodes.Success,
             _log.ToString());

@@ -132,7 +132,7 @@ public sealed class SharedWebSettingsTests : DataFolderTestBase
         var settings = SettingsLoader.Load(
             new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0", ["MONITOR_SEED_WEB_PORT"] = "0", ["MONITOR_SEED_AGENT"] = "off" },
             HoconReader.Read(config, "seed.conf"));
-        await using var output = new StringWriter();
+        await using var output = new StringWriter { NewLine = "\n" };
         var context = TestCli.CreateContext() with { Error = TextWriter.Synchronized(output), Time = _time };
         await using var seed = await TestSeed.StartAsync(
             SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));

@@ -9,7 +9,7 @@ public sealed class PromQLEngineTests
     public async Task Every_eval_of_the_script_passes()
     {
         var lines = await File.ReadAllLinesAsync(Path.Combine(RepositoryPaths.Root, "tests/Seed.Tests/PromQL/engine.test"));
-        var log = new StringWriter();
+        var log = new StringWriter { NewLine = "\n" };
         var script = new PromQLScript("engine", log);
 
         await script.RunAsync(lines);

@@ -13,7 +13,7 @@ public sealed class JournalLockTests : IDisposable
     public void Dispose()
     {
         SqliteConnection.ClearAllPools();
-        TempDirectory.Delete(_folder.Path);
+        TemporaryFolder.Delete(_folder.Path);
     }
 
     [Fact]

@@ -44,7 +44,7 @@ internal sealed class RecordedData : TimeProvider, IDisposable
     /// <summary>Returns the output that the recorded release produced.</summary>
     public string ReadExpected(string file) => File.ReadAllText(Path.Combine(_folder, "expected", file));
 
-    public void Dispose() => TempDirectory.Delete(_folder);
+    public void Dispose() => TemporaryFolder.Delete(_folder);
 
     /// <summary>
     /// Reissues expiring certificates with the recorded CA. TLS validation uses the system clock, and certificates are valid for one year.

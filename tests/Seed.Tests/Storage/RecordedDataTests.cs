@@ -153,7 +153,7 @@ public sealed partial class RecordedDataTests : IDisposable
 
     private async Task<string> RunAsync(Func<ProgramContext, ProgramRunner> program, params string[] arguments)
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         Assert.True(
             await program(CreateContext(output)).RunAsync([.. arguments, "--data", _data.Seed.Path]) == ExitCodes.Success, _log.ToString());
         return output.ToString();

@@ -11,7 +11,7 @@ namespace ClusterMonitor.Seed.Tests.Web;
 /// <summary>Tests the HTML, JSON and Atom renderings of a status page snapshot.</summary>
 public sealed class StatusPageSnapshotTests
 {
-    private static readonly TimeZoneInfo Berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+    private static readonly TimeZoneInfo Berlin = TestTimeZones.Find("Europe/Berlin");
     private static readonly StatusComponent Website = new("Website", new() { Nodes = "role=web", Needs = 1 });
     private static readonly Past EmptyHistory = Past.Empty;
     private static readonly StatusPageSettings Settings = new("Nordhafen", [new("Shop", [Website])]);

@@ -55,7 +55,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         await (_statusPage?.DisposeAsync() ?? ValueTask.CompletedTask);
         await AuditLog.DisposeAsync();
         Http.Dispose();
-        TempDirectory.Delete(Folder.Path);
+        TemporaryFolder.Delete(Folder.Path);
     }
 
     /// <param name="statusPageSettings">The status page settings, or null to disable the status page.</param>

@@ -11,7 +11,7 @@ public sealed class CommandOutputTests
     [Fact]
     public void History_CSV_has_a_header_and_one_row_per_point()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         WriteHistory(new HistoryCsvWriter(output, isMultiSeries: false));
         Assert.Equal("time_ms,min,avg,max\r\n1000,1,1.5,2\r\n21000,3,3,NaN\r\n", output.ToString());
     }
@@ -19,7 +19,7 @@ public sealed class CommandOutputTests
     [Fact]
     public void Multi_series_CSV_includes_node_metric_and_attribute_columns()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         WriteHistory(new HistoryCsvWriter(output, isMultiSeries: true), "web,\"1\"");
         Assert.Equal(
             "time_ms,node,metric,attributes,min,avg,max\r\n"
@@ -31,13 +31,13 @@ public sealed class CommandOutputTests
     [Fact]
     public void Paged_history_is_one_JSON_object_or_one_JSON_line_per_page()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         WriteHistory(new HistoryJsonWriter(output, new MetricSelector()), pageCount: 3);
         using var json = JsonDocument.Parse(output.ToString());
         Assert.Equal(["node", "metric", "attributes", "unit", "step_s", "points"], GetPropertyNames(json.RootElement));
         Assert.Equal(6, json.RootElement.GetProperty("points").GetArrayLength());
 
-        using var lines = new StringWriter();
+        using var lines = new StringWriter { NewLine = "\n" };
         WriteHistory(new HistoryJsonLinesWriter(lines), pageCount: 3);
         Assert.Equal(3, lines.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
     }
@@ -45,7 +45,7 @@ public sealed class CommandOutputTests
     [Fact]
     public void History_table_prints_large_values_without_an_exponent()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var (context, series) = (CreateContext(output), CreateSeries());
         series.Add(31_000, 999_999.9, 1_003_660, 1_250_000_000);
         ReportTableWriter.WriteHistory(context, new HistoryAnswer(), series, new Clock(context.Time));
@@ -57,7 +57,7 @@ public sealed class CommandOutputTests
     [InlineData("system.memory.utilization", @" 0\.0% +75\.0% +100\.0%\s")]
     public void History_and_top_tables_print_only_ratios_as_percentages(string metric, string minMeanMax)
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = CreateContext(output);
         var series = new HistorySeries { Selector = new MetricSelector { Metric = metric }, Unit = "1" };
         series.Add(1000, 0, 0.75, 1);
@@ -73,7 +73,7 @@ public sealed class CommandOutputTests
     [Fact]
     public void An_oversized_table_is_rejected_with_a_hint_to_use_CSV()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = CreateContext(output);
         var error = Assert.Throws<UsageError>(() => WriteHistory(new HistoryTableWriter(context), pageCount: 10_001));
         Assert.Contains("--csv", error.Message);
@@ -112,7 +112,7 @@ public sealed class CommandOutputTests
     [Fact]
     public void History_JSON_lists_the_warnings_of_all_chunks_once()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var writer = new HistoryJsonWriter(output, new MetricSelector());
         writer.Write(new HistoryAnswer { Series = { CreateSeries() }, Warnings = { "a" } });
         writer.Write(new HistoryAnswer { Warnings = { "a", "b" } });

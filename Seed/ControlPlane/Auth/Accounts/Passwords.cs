@@ -12,8 +12,9 @@ internal static class Passwords
     // The OWASP recommendation for PBKDF2 with SHA-512.
     private const int IterationCount = 210_000;
 
-    private static readonly PasswordHasher<string> Hasher =
-        new(Options.Create(new PasswordHasherOptions { IterationCount = IterationCount }));
+    private static readonly IPasswordHasher<string> Hasher = OperatingSystem.IsWindows()
+        ? new ManagedPasswordHasher(IterationCount)
+        : new PasswordHasher<string>(Options.Create(new PasswordHasherOptions { IterationCount = IterationCount }));
 
     /// <summary>Validates a password. Returns an error message, or null if the password is valid.</summary>
     public static string? Validate(string password) =>

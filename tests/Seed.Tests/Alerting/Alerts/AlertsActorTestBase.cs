@@ -19,7 +19,7 @@ public abstract class AlertsActorTestBase : IDisposable
             l.Dispose();
         }
 
-        TempDirectory.Delete(Folder);
+        TemporaryFolder.Delete(Folder);
         GC.SuppressFinalize(this);
     }
 

@@ -48,7 +48,7 @@ public sealed class OnCallTests
     [InlineData("Australia/Lord_Howe", "2027-04-04T01:45", "2027-04-03T14:45Z", "2027-04-03T15:15Z")]
     public void Skipped_and_repeated_times_follow_the_time_zone_database(string zoneName, string time, string first, string last)
     {
-        var (local, zone) = (DateTime.Parse(time, CultureInfo.InvariantCulture), TimeZoneInfo.FindSystemTimeZoneById(zoneName));
+        var (local, zone) = (DateTime.Parse(time, CultureInfo.InvariantCulture), TestTimeZones.Find(zoneName));
 
         Assert.Equal(ToMs(first), TimeParser.GetFirstOccurrence(local, zone).ToUnixTimeMilliseconds());
         Assert.Equal(ToMs(last), TimeParser.GetLastOccurrence(local, zone).ToUnixTimeMilliseconds());

@@ -52,7 +52,7 @@ public sealed class CalendarTests
         string days, string from, string to, string after, string expectedStart, string expectedEnd)
     {
         var hours = new RecurringTimeWindow(
-            CalendarDays.TryParse([days], out _)!, ParseTime(from), ParseTime(to), TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));
+            CalendarDays.TryParse([days], out _)!, ParseTime(from), ParseTime(to), TestTimeZones.Find("Europe/Berlin"));
         var next = hours.GetNextWindow(ParseUnixMs(after))!.Value;
         Assert.Equal((ParseUnixMs(expectedStart), ParseUnixMs(expectedEnd)), next);
         Assert.Equal(next, hours.GetWindowAt(next.FromMs));
@@ -64,7 +64,7 @@ public sealed class CalendarTests
     [Fact]
     public void Daily_window_starts_at_the_same_local_time_all_year()
     {
-        var zone = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+        var zone = TestTimeZones.Find("Europe/Berlin");
         var hours = new RecurringTimeWindow(CalendarDays.EveryDay, ParseTime("03:55"), ParseTime("04:35"), zone);
         var cursorMs = ParseUnixMs("2026-01-01T00:00Z");
         for (var day = 0; day < 365; day++)
@@ -92,7 +92,7 @@ public sealed class CalendarTests
     [InlineData("2026-03", "Asia/Beirut", "2026-02-28T22:00Z", "2026-03-31T21:00Z", "March 2026")]
     public void Parses_calendar_months_and_ISO_weeks_in_the_given_time_zone(string id, string zone, string from, string to, string name)
     {
-        Assert.True(ReportPeriod.TryParse(id, TimeZoneInfo.FindSystemTimeZoneById(zone), out var period));
+        Assert.True(ReportPeriod.TryParse(id, TestTimeZones.Find(zone), out var period));
         Assert.Equal((ParseUnixMs(from), ParseUnixMs(to), id, name), (period.FromMs, period.ToMs, period.Id, period.Name));
         Assert.Equal(period, ReportPeriod.FromTimestamp(period.Kind, period.Zone, period.ToMs - 1));
         Assert.Equal(period, ReportPeriod.FromTimestamp(period.Kind, period.Zone, period.ToMs).Previous);
@@ -104,7 +104,7 @@ public sealed class CalendarTests
         var time = new DateTimeOffset(2026, 7, 1, 0, 0, 0, TimeSpan.Zero);
 
         Assert.True(TimeZoneLookup.TryFind(names.Key, out var zone));
-        Assert.Equal(TimeZoneInfo.FindSystemTimeZoneById(names.Value).GetUtcOffset(time), zone.GetUtcOffset(time));
+        Assert.Equal(TestTimeZones.Find(names.Value).GetUtcOffset(time), zone.GetUtcOffset(time));
     });
 
     [Theory]

@@ -33,7 +33,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
 
     void IDisposable.Dispose()
     {
-        TempDirectory.Delete(_folder.Path);
+        TemporaryFolder.Delete(_folder.Path);
         Dispose();
         GC.SuppressFinalize(this);
     }

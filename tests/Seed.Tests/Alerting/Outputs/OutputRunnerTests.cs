@@ -16,7 +16,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
 
     void IDisposable.Dispose()
     {
-        TempDirectory.Delete(_folder.Path);
+        TemporaryFolder.Delete(_folder.Path);
         Dispose();
         GC.SuppressFinalize(this);
     }

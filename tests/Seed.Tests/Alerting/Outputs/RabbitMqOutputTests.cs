@@ -15,7 +15,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
 
     void IDisposable.Dispose()
     {
-        TempDirectory.Delete(_folder.Path);
+        TemporaryFolder.Delete(_folder.Path);
         Dispose();
         GC.SuppressFinalize(this);
     }

@@ -16,7 +16,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
     /// <summary>The sampling interval. It must stay below 1.5 seconds, or the tracker treats the gap as a seed pause.</summary>
     private const long StepMs = 1_400;
 
-    private static readonly TimeZoneInfo Berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+    private static readonly TimeZoneInfo Berlin = TestTimeZones.Find("Europe/Berlin");
 
     private readonly Dictionary<string, NodeSampleReceived> _running = [];
     private readonly List<(long AtMs, Action Handler)> _schedule = [];

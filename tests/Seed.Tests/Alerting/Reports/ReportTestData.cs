@@ -7,7 +7,7 @@ internal static class ReportTestData
 {
     private const long DayMs = 86_400_000;
 
-    public static TimeZoneInfo Berlin { get; } = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+    public static TimeZoneInfo Berlin { get; } = TestTimeZones.Find("Europe/Berlin");
 
     public static ReportAnswer CreateReport(int nodes = 40, string nameFormat = "web-{0}", bool includeQuotas = true)
     {

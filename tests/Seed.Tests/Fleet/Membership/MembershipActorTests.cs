@@ -20,7 +20,7 @@ public sealed class MembershipActorTests : IDisposable
             h.Dispose();
         }
 
-        TempDirectory.Delete(_directory);
+        TemporaryFolder.Delete(_directory);
     }
 
     private MembershipHarness Start(int snapshotEvery = 1_000, long overdueMs = 600, TimeProvider? time = null)

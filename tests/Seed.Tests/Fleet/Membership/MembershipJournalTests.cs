@@ -17,7 +17,7 @@ public sealed class MembershipJournalTests : IDisposable
             h.Dispose();
         }
 
-        TempDirectory.Delete(_directory);
+        TemporaryFolder.Delete(_directory);
     }
 
     [Fact]

@@ -89,7 +89,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     public void Dispose()
     {
         _kit?.Sys.Terminate().Wait(WaitTimeout);
-        TempDirectory.Delete(_directory);
+        TemporaryFolder.Delete(_directory);
     }
 
     public SqlHistoryStore OpenHistory(Action<string> onWarning) =>

@@ -183,7 +183,7 @@ public sealed class LegacyNameTests : IDisposable
 
     private static async Task<string> RunAsync(string program, string[] args)
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = new ProgramContext(
             program, output, output, TimeProvider.System, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
         Assert.Equal(0, await Build(context).RunAsync(args));

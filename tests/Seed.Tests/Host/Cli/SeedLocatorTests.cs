@@ -50,7 +50,7 @@ public sealed class SeedLocatorTests : DataFolderTestBase
     public void A_deleted_config_is_ignored_with_a_warning()
     {
         File.Delete(_config);
-        using var error = new StringWriter();
+        using var error = new StringWriter { NewLine = "\n" };
 
         Assert.True(Load(SeedLookup.Local, error).IsDefault("monitor.name"));
         Assert.Contains($"{_config} does not exist", error.ToString(), StringComparison.Ordinal);

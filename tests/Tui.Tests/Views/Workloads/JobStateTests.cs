@@ -12,7 +12,7 @@ public sealed class JobStateTests
     [InlineData("good", "succeeded")]
     public void Tables_show_the_display_name_and_JSON_keeps_the_state(string state, string displayName)
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var context = new ProgramContext(
             "Tui", output, output, TimeProvider.System, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
         var job = new WorkloadLine { Name = "backup", State = state };
