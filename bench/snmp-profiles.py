@@ -2,7 +2,7 @@
 """Replays device recordings with snmpsim and prints the metrics that a seed receives, for comparison with the vendors' MIBs.
 
 Each device is polled once by `check add` and then by the check. The exit code is 1 if a device is not polled.
-Requires the Debian package snmpsim. docs/dev/snmp-profiles.md lists public recordings.
+Requires the Debian package snmpsim. docs/dev/snmp.md lists public recordings.
 """
 import argparse
 import http.client

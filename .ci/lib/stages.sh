@@ -72,7 +72,7 @@ stage_faults() {
   check 'an overloaded seed' timeout 900 python3 bench/faults/overload.py --quick --built Release
 }
 
-# See docs/reference/seed-health.md.
+# See docs/reference/reliability.md.
 stage_failover() {
   local scenario=(timeout 600 python3 bench/faults/supervisor.py --quick --built Release --topology) standby
   check 'a crash and a stall with a standby seed' "${scenario[@]}" standby &

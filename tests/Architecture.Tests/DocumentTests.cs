@@ -3,12 +3,13 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Architecture.Tests;
 
-/// <summary>Verifies the links, paths, index and length of the documentation.</summary>
+/// <summary>Verifies the links, paths, titles, index and length of the documentation.</summary>
 public sealed class DocumentTests
 {
     private const string IndexPath = "docs/README.md";
 
     private static readonly Regex LinkPattern = new(@"\]\((?<to>[^)\s]+)\)");
+    private static readonly Regex IndexRowPattern = new(@"^\| \[[^\]]+\]\((?<to>[^)\s]+)\) \| [^|\s]", RegexOptions.Multiline);
     private static readonly Regex InlineCodePattern = new("`(?<text>[^`\n]+)`");
     private static readonly Regex PathPattern = new(@"^[\w./-]+$");
 
@@ -59,12 +60,23 @@ public sealed class DocumentTests
     }
 
     [Fact]
-    public void Every_page_is_listed_in_the_docs_index()
+    public void The_index_lists_every_page_with_a_description()
     {
-        var pages = Repository.Files.Where(f => f.StartsWith("docs/", StringComparison.Ordinal)
-            && f.EndsWith(".md", StringComparison.Ordinal) && f != IndexPath);
-        Violations.AssertNone(pages.Except(GetRelativeLinks(IndexPath).Select(link => link.Path)));
+        var described = IndexRowPattern.Matches(Repository.Read(IndexPath)).Select(row => $"docs/{row.Groups["to"].Value}");
+        Violations.AssertNone(
+            from page in GetPages().Except(described)
+            select $"{IndexPath} has no table row with a link to {page} and a description");
     }
+
+    [Fact]
+    public void Every_page_starts_with_a_title() =>
+        Violations.AssertNone(GetPages().Where(page => !GetFirstLine(page).StartsWith("# ", StringComparison.Ordinal)));
+
+    [Fact]
+    public void No_two_pages_have_the_same_title() => Violations.AssertNone(
+        from pages in GetPages().GroupBy(GetFirstLine, StringComparer.OrdinalIgnoreCase)
+        where pages.Count() > 1
+        select $"{pages.Key}: {string.Join(", ", pages)}");
 
     [Fact]
     public void No_hand_written_reference_page_exceeds_2500_words() =>
@@ -72,6 +84,11 @@ public sealed class DocumentTests
 
     [Fact]
     public void The_architecture_overview_does_not_exceed_2500_words() => Assert.InRange(CountWords("docs/dev/architecture.md"), 1, 2_500);
+
+    private static IEnumerable<string> GetPages() => Repository.Files
+        .Where(f => f.StartsWith("docs/", StringComparison.Ordinal) && f.EndsWith(".md", StringComparison.Ordinal) && f != IndexPath);
+
+    private static string GetFirstLine(string document) => Repository.Read(document).Split('\n')[0].Trim();
 
     private static IEnumerable<string> GetHandWrittenReferencePages() => Repository.Files
         .Where(f => Path.GetDirectoryName(f) == "docs/reference")

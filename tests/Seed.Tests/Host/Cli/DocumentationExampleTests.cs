@@ -98,10 +98,10 @@ public sealed class DocumentationExampleTests
     [InlineData("docs/reference/checks.md")]
     [InlineData("docs/reference/receivers.md")]
     [InlineData("docs/reference/web.md")]
-    [InlineData("docs/reference/single-sign-on.md")]
+    [InlineData("docs/reference/sign-in.md")]
     [InlineData("docs/reference/status-pages.md")]
     [InlineData("docs/reference/web-server.md")]
-    [InlineData("docs/reference/log-rules.md")]
+    [InlineData("docs/reference/logs.md")]
     [InlineData("docs/reference/jobs.md")]
     public void Inline_settings_are_valid_HOCON(string path) => Assert.All(
         MarkdownDocument.Load(path).InlineCode.Where(code => SettingRegex.IsMatch(code) && !code.Contains('…')),

@@ -14,13 +14,13 @@ public sealed class ReferencePageTests
 
     private static readonly (string Type, string Title, string Setup)[] Applications =
     [
-        ("postgresql", "PostgreSQL", "databases.md#postgresql"),
-        ("mysql", "MySQL and MariaDB", "databases.md#mysql-and-mariadb"),
-        ("redis", "Redis and Valkey", "databases.md#redis-and-valkey"),
-        ("rabbitmq", "RabbitMQ", "databases.md#rabbitmq"),
-        ("nginx", "nginx", "web-servers.md#nginx"),
-        ("apache", "Apache", "web-servers.md#apache"),
-        ("haproxy", "HAProxy", "web-servers.md#haproxy"),
+        ("postgresql", "PostgreSQL", "supported-applications.md#postgresql"),
+        ("mysql", "MySQL and MariaDB", "supported-applications.md#mysql-and-mariadb"),
+        ("redis", "Redis and Valkey", "supported-applications.md#redis-and-valkey"),
+        ("rabbitmq", "RabbitMQ", "supported-applications.md#rabbitmq"),
+        ("nginx", "nginx", "supported-applications.md#nginx"),
+        ("apache", "Apache", "supported-applications.md#apache"),
+        ("haproxy", "HAProxy", "supported-applications.md#haproxy"),
     ];
 
     [Fact]
