@@ -331,7 +331,8 @@ fleet_joined() {
         echo 'echo >>/root/starts; exec sleep infinity' >"$work/$m/root/root/shop"
         {
             echo 'monitor.agent.actions.restart = [shop.service]'
-            sed -n '/^monitor.agent.actions.run.upgrade/,/^}/{s|https://files.example.org|http://10.99.0.1:8000|;p}' "$here/docs/install.md"
+            sed -n '/^monitor.agent.actions.run.upgrade/,/^}/{s|https://files.example.org|http://10.99.0.1:8000|;p}' \
+                "$here/docs/reference/installation.md"
         } >>"$work/$m/root/etc/clustermonitor/agent.conf"
     done
     until_true 60 on seed clustermonitor node action app-1,app-2,app-3 restart shop.service --dry-run

@@ -146,11 +146,11 @@ check_platform() {
         *) fail "this command requires Linux on amd64 or arm64, not $(uname -sm); monitor this host with a check or a scrape target" ;;
     esac
     getconf GNU_LIBC_VERSION >/dev/null 2>&1 ||
-        fail 'the agent requires glibc and does not support musl; run it in a container (see "Containers" in docs/install.md)'
+        fail 'the agent requires glibc and does not support musl; use a container (see "Containers" in docs/reference/installation.md)'
     [ "$(getconf LONG_BIT)" = 64 ] ||
         fail 'the agent requires a 64-bit system, but only the kernel of this host is 64-bit; monitor it with a check or a scrape target'
     [ -d /run/systemd/system ] ||
-        fail 'systemd is not running; install the agent manually (see "Other Linux distributions" in docs/install.md)'
+        fail 'systemd is not running; install the agent manually (see "Other Linux distributions" in docs/reference/installation.md)'
     for tool in bash tar gzip sha256sum find flock setsid chroot useradd; do
         command -v "$tool" >/dev/null || fail "$tool is not installed; install it and run this command again"
     done
