@@ -61,6 +61,20 @@ internal static class AgentCommand
             AgentStatusCommand.AddTo(agent);
             UninstallAgentCommand.AddTo(agent);
         }
+        else
+        {
+            var service = WindowsServiceInfo.Agent;
+            AddLinuxCommand(agent, "status", $"run `sc.exe query {service.Name}`, and see agent.log in {service.DataDirectory}");
+            AddLinuxCommand(agent, "uninstall", "remove the agent in the list of installed apps");
+        }
+    }
+
+    private static void AddLinuxCommand(ProgramCommand parent, string name, string alternative)
+    {
+        var command = parent.AddCommand(name, "Requires Linux");
+        command.Command.Hidden = true;
+        command.Command.TreatUnmatchedTokensAsErrors = false;
+        command.SetHandlerWithLoader((_, _) => throw new UserError($"this command requires Linux; on Windows, {alternative}"));
     }
 
     private static void ConfigureRun(ProgramCommand command)

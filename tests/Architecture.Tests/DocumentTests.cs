@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.Architecture.Tests;
 
 /// <summary>Verifies the links, paths, titles, index and length of the documentation.</summary>
+[LinuxOnly]
 public sealed class DocumentTests
 {
     private const string IndexPath = "docs/README.md";

@@ -81,6 +81,7 @@ public sealed class LayeringTests
         select $"{source} may not use {target}: {dependency.Source} -> {dependency.Target}");
 
     [Fact]
+    [LinuxOnly]
     public void Namespaces_follow_folders() => Violations.AssertNone(
         from file in Repository.Sources
         let declared = Regex.Match(Repository.Read(file), @"^namespace (?<name>[\w.]+);", RegexOptions.Multiline)

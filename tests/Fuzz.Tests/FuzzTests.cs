@@ -11,6 +11,7 @@ public sealed class FuzzTests
 
     [Theory]
     [MemberData(nameof(TargetNames))]
+    [LinuxOnly]
     public void Fuzzed_input_is_parsed_or_rejected_with_an_expected_exception(string name)
     {
         var corpus = FuzzRunner.LoadCorpus(Path.Combine(AppContext.BaseDirectory, "Fixtures", name)).ToList();

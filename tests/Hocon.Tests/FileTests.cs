@@ -39,6 +39,7 @@ public sealed class FileTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public void Rejects_a_device_with_unbounded_content()
     {
         var error = Assert.Throws<HoconException>(() => HoconFile.Read("/dev/zero", _ => null));

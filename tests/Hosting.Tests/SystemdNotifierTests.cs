@@ -3,6 +3,7 @@ using System.Text;
 
 namespace ClusterMonitor.Hosting.Tests;
 
+[LinuxOnly]
 public sealed class SystemdNotifierTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("notify-").FullName;

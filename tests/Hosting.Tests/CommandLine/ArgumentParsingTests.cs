@@ -150,6 +150,7 @@ public sealed class ArgumentParsingTests
     [InlineData("02:30", "2026-10-25T00:40:00Z", "Europe/Berlin", "2026-10-25T00:30:00Z")]
     [InlineData("02:30", "2026-10-25T08:00:00Z", "Europe/Berlin", "2026-10-25T01:30:00Z")]
     [InlineData("20:15", "2026-06-10T08:00:00Z", "Europe/Berlin", "2026-06-09T18:15:00Z")]
+    [LinuxOnly]
     public void Parses_a_time_of_day_as_local_time_across_daylight_saving_transitions(
         string text, string now, string zone, string expected)
     {
@@ -163,6 +164,7 @@ public sealed class ArgumentParsingTests
     [InlineData("2026-03-30", "Europe/Berlin", "2026-03-29T22:00:00Z")]
     [InlineData("2018-11-04", "America/Sao_Paulo", "2018-11-04T03:00:00Z")] // Clocks jump from 00:00 to 01:00.
     [InlineData("2026-11-01", "America/Havana", "2026-11-01T04:00:00Z")] // 00:00 occurs twice.
+    [LinuxOnly]
     public void Start_of_day_is_the_first_instant_of_the_local_date(string day, string zone, string expected) =>
         Assert.Equal(
             DateTimeOffset.Parse(expected), TimeParser.GetStartOfDay(DateOnly.Parse(day), TimeZoneInfo.FindSystemTimeZoneById(zone)));

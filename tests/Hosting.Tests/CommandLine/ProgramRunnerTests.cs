@@ -128,6 +128,7 @@ public sealed class ProgramRunnerTests
     [InlineData("--log-level", "status", "--data", "/d", "--log")]
     [InlineData("", "--data", "st")]
     [InlineData("", "status", "st")]
+    [LinuxOnly]
     public async Task Bash_completion_suggests_commands_and_options_by_position(string expectedCompletion, params string[] typedWords)
     {
         Assert.Equal(0, await Run("completion", "bash"));

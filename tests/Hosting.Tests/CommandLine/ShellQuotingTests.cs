@@ -2,6 +2,7 @@ using ClusterMonitor.Hosting.CommandLine;
 
 namespace ClusterMonitor.Hosting.Tests.CommandLine;
 
+[LinuxOnly]
 public sealed class ShellQuotingTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace ClusterMonitor.Hosting.Tests.Files;
 
 [System.Runtime.Versioning.SupportedOSPlatform("linux")]
+[LinuxOnly]
 public sealed class TrustedPathValidatorTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -31,6 +31,7 @@ public sealed class LinkIdleTests
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task A_deferred_heartbeat_counts_from_its_arrival_and_is_read_with_the_next_frame()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

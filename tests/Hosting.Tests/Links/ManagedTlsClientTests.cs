@@ -14,6 +14,7 @@ using CertificateRequest = System.Security.Cryptography.X509Certificates.Certifi
 namespace ClusterMonitor.Hosting.Tests.Links;
 
 /// <summary>Tests that the managed key handling and TLS used on Windows interoperate with the .NET implementation.</summary>
+[LinuxOnly]
 public sealed class ManagedTlsClientTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();

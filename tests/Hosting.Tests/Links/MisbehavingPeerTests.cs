@@ -8,6 +8,7 @@ using ClusterMonitor.Messages;
 namespace ClusterMonitor.Hosting.Tests.Links;
 
 /// <summary>Verifies that malformed input from a peer with a valid certificate closes only that peer's link.</summary>
+[LinuxOnly]
 public sealed class MisbehavingPeerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

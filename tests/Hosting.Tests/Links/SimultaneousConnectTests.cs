@@ -3,6 +3,7 @@ using Akka.Actor.Dsl;
 namespace ClusterMonitor.Hosting.Tests.Links;
 
 /// <summary>Seeds connect as soon as they discover each other, so two seeds often connect to each other at the same time.</summary>
+[LinuxOnly]
 public sealed class SimultaneousConnectTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

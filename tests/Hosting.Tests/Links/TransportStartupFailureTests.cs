@@ -5,6 +5,7 @@ using System.Net.Sockets;
 namespace ClusterMonitor.Hosting.Tests.Links;
 
 /// <summary>A transport failure must abort actor system startup, because Akka.NET would otherwise wait indefinitely.</summary>
+[LinuxOnly]
 public sealed class TransportStartupFailureTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -62,6 +62,7 @@ public sealed class LoggingTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public void SIGHUP_invokes_the_hangup_handler_without_stopping()
     {
         var calls = new List<string>();

@@ -173,6 +173,7 @@ public sealed class SettingsTests : IDisposable
     [InlineData("~/state", "/home/ann/state")]
     [InlineData("./~", "./~")]
     [InlineData("/srv/~x", "/srv/~x")]
+    [LinuxOnly]
     public void Expands_a_leading_tilde_to_the_home_directory(string input, string path)
     {
         Assert.Equal(path, Load(new() { ["HOME"] = "/home/ann", ["MONITOR_DATA"] = input }).GetString("monitor.data"));

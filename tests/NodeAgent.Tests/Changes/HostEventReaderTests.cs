@@ -4,6 +4,7 @@ using ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 namespace ClusterMonitor.NodeAgent.Tests.Changes;
 
+[LinuxOnly]
 public sealed class HostEventReaderTests : IDisposable
 {
     // 02:40 in Berlin, in the second occurrence of that hour.

@@ -17,6 +17,7 @@ public sealed class AmbientCapabilitiesTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [LinuxOnly]
     public async Task Child_process_inherits_CAP_NET_RAW_only_when_requested(bool inherit)
     {
         var startInfo = ChildStartInfo.Create(["/bin/cat", "/proc/self/status"], []) with

@@ -6,6 +6,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 public sealed class LocalProberTests
 {
     [Fact]
+    [LinuxOnly]
     public async Task Process_check_passes_only_when_the_process_is_running()
     {
         var processName = Path.GetFileName(Environment.ProcessPath)!;
@@ -26,11 +27,13 @@ public sealed class LocalProberTests
     [InlineData("yes | head -c 3000000", CheckOutcome.Good, "y")]
     [InlineData("(yes 2>&3 | head -n 1 >/dev/null) 3>&1; echo no broken pipe", CheckOutcome.Good, "no broken pipe")]
     [InlineData("(while echo; do sleep 0.1; done) & echo started", CheckOutcome.Good, "started")]
+    [LinuxOnly]
     public async Task Command_check_reports_the_exit_code_and_first_output_line(string command, CheckOutcome outcome, string reason) =>
         await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand(command))
             .AssertOutcomeAsync(outcome, reason);
 
     [Fact]
+    [LinuxOnly]
     public async Task Command_does_not_inherit_secrets_from_the_agent_environment()
     {
         Environment.SetEnvironmentVariable("CHECK_TEST_SECRET", "swordfish");
@@ -40,6 +43,7 @@ public sealed class LocalProberTests
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Timed_out_command_is_killed_along_with_its_child_processes()
     {
         var directory = Directory.CreateTempSubdirectory();

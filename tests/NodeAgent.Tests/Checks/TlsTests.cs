@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
+[LinuxOnly]
 public sealed class TlsTests : IDisposable
 {
     private const string UnknownCaReason =

@@ -34,6 +34,7 @@ public sealed class AgentCommandTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Sample_with_json_prints_one_object_per_line_with_scaled_values()
     {
         Assert.Equal(ExitCodes.Success, await RunAsync("sample", "--count", "2", "--json"));

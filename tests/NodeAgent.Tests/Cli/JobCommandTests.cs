@@ -5,6 +5,7 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Tests.Cli;
 
 /// <summary>Runs <c>NodeAgent job</c> as a process from a shell in which <c>$JOB</c> expands to <c>NodeAgent job test --</c>.</summary>
+[LinuxOnly]
 public sealed class JobCommandTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -93,6 +93,7 @@ public sealed class BlockedFilesystemTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public void Queries_do_not_allocate_on_the_runner_thread()
     {
         using var file = new KernelFile("/proc/version");

@@ -24,6 +24,7 @@ public sealed class BtrfsMetadataTests
     [InlineData("/dev/disk/by-label/data", "sdb1")]
     [InlineData("/dev/mapper/crypt", "dm-3")]
     [InlineData("/dev/sdz", null)]
+    [LinuxOnly]
     public void The_device_of_btrfs_is_found_by_name(string source, string? expected)
     {
         using var tree = new KernelTree().WithFile("sys/class/block/sdb1/ro", "0").WithFile("sys/block/dm-3/dm/name", "crypt");

@@ -6,6 +6,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class BtrfsMonitorTests : IDisposable
 {
     private const string FileSystem = "sys/fs/btrfs/5d1c7e40-22f1";

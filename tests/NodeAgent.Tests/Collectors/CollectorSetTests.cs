@@ -76,6 +76,7 @@ public sealed class CollectorSetTests
     }
 
     [Fact]
+    [LinuxOnly]
     public void Real_collectors_return_values_that_match_the_schema_on_every_tick()
     {
         using var set = new CollectorSet(

@@ -4,6 +4,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class ContainerCrashTests : IDisposable
 {
     private const string CrashedSeries = "container.crashed{container=shop}";

@@ -2,6 +2,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class ContainerNamingTests : IDisposable
 {
     private static readonly string Id = new('a', 64);

@@ -2,6 +2,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class ContainerStatusTests : IDisposable
 {
     private const string UnhealthySeries = "container.unhealthy{container=shop}";

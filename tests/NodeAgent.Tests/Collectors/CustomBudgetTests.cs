@@ -3,6 +3,7 @@ using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsHarness;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class CustomBudgetTests : IDisposable
 {
     private readonly CustomMetricsHarness _harness = new();

@@ -4,6 +4,7 @@ using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsHarness;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class CustomCounterStartTests : IDisposable
 {
     private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);

@@ -4,6 +4,7 @@ using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsHarness;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class CustomMetricsSourceTests : IDisposable
 {
     private readonly CustomMetricsHarness _harness = new();

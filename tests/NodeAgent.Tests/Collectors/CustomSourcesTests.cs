@@ -5,6 +5,7 @@ using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsHarness;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class CustomSourcesTests : IDisposable
 {
     private const string Script = "#!/bin/sh\necho ran 1";

@@ -4,6 +4,7 @@ using static ClusterMonitor.NodeAgent.Tests.Collectors.MissingHardwareTests;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class DiskHealthTests : IDisposable
 {
     private const int HourSeconds = 3600;

@@ -2,6 +2,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class DiskWriterCollectorTests : IDisposable
 {
     private readonly KernelTree _tree = new KernelTree()

@@ -12,6 +12,7 @@ public sealed class ExpectedMountTests : IDisposable
     [InlineData(23, false, false)]
     [InlineData(25, false, true)]
     [InlineData(25, true, false)]
+    [LinuxOnly]
     public void A_disk_without_an_fstab_entry_is_expected_after_a_day_unless_it_is_an_image(int hours, bool isImage, bool isExpected)
     {
         _machine.WithFile("proc/self/mountinfo", $"20 1 8:17 / {_machine.Root}/data rw - ext4 /dev/sdb1 rw\n")

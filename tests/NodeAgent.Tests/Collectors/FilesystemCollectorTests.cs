@@ -54,6 +54,7 @@ public sealed class FilesystemCollectorTests
     }
 
     [Fact]
+    [LinuxOnly]
     public void Reads_the_size_of_the_real_root_file_system()
     {
         Assert.True(NativeMethods.TryGetFileSystemSize("/\0"u8, out var size));

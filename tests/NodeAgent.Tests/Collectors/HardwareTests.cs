@@ -4,6 +4,7 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class HardwareTests
 {
     [Theory]

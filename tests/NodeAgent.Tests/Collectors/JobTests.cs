@@ -142,6 +142,7 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Accepts_reports_over_the_socket_and_records_invalid_reports_as_a_fault()
     {
         var path = Path.Combine(_directory, "socket");

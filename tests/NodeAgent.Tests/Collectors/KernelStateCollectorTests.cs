@@ -1,5 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class KernelStateCollectorTests : IDisposable
 {
     private readonly KernelTree _machine = new();

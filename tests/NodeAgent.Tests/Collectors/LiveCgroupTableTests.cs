@@ -5,6 +5,7 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class LiveCgroupTableTests : IDisposable
 {
     private static readonly string ContainerId = new('a', 64);

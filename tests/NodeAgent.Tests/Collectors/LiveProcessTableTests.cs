@@ -1,5 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class LiveProcessTableTests : IDisposable
 {
     private const string CommandLine = "python3\0/srv/app.py\0--password\0hunter2\0";

@@ -2,6 +2,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux.Guests;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class LxcGuestTests : IDisposable
 {
     private readonly KernelTree _tree = new KernelTree()

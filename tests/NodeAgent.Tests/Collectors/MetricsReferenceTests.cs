@@ -9,6 +9,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 /// <summary>Generates the metric reference and verifies that every collector is documented.</summary>
+[LinuxOnly]
 public sealed class MetricsReferenceTests : IDisposable
 {
     private const string Introduction = """

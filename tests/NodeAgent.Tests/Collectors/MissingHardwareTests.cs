@@ -5,6 +5,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 /// <summary>Tests the detection of missing hardware. Each new collector reloads the inventory file, which simulates a reboot.</summary>
+[LinuxOnly]
 public sealed class MissingHardwareTests : IDisposable
 {
     private const string Uuid = "8c1f52a0-77de-41b3-9a60-2f5d0c3e91b7";

@@ -1,5 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class NetDevCollectorTests
 {
     [Fact]

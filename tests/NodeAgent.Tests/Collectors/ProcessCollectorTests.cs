@@ -2,6 +2,7 @@ using System.Diagnostics;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class ProcessCollectorTests
 {
     [Fact]

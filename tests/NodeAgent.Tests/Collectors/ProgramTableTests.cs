@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class ProgramTableTests : IDisposable
 {
     private static readonly int PageSize = Environment.SystemPageSize;

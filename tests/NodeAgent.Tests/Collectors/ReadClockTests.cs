@@ -5,6 +5,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 public sealed class ReadClockTests
 {
     [Fact]
+    [LinuxOnly]
     public async Task A_frequent_program_marks_the_sample_that_delivers_its_run()
     {
         using var harness = new CustomMetricsHarness { Time = new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1000)) };

@@ -1,6 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 /// <summary>Verifies that I/O passing through stacked devices is counted only once.</summary>
+[LinuxOnly]
 public sealed class StackedDeviceTests
 {
     private const string DiskCounters = "1 0 8 1 1 0 8 1 0 1 1";

@@ -61,6 +61,7 @@ public sealed class StatCollectorTests
     }
 
     [Fact]
+    [LinuxOnly]
     public void First_tick_reports_counters_but_no_utilization()
     {
         var values = ProcFixture.Collect(new StatCollector(ProcFixture.GetProcPath("vm-6.18")));
@@ -71,6 +72,7 @@ public sealed class StatCollectorTests
     }
 
     [Fact]
+    [LinuxOnly]
     public void Adds_series_for_a_core_that_comes_online()
     {
         using var tree = new KernelTree().WithFile("proc/stat", "cpu  10 0 0 90 0 0 0 0\ncpu0 10 0 0 90 0 0 0 0\nctxt 1\n");

@@ -4,6 +4,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class ThinPoolTests : IDisposable
 {
     private const string DataSeries = "hw.thin_pool.utilization{device=pve/data,resource=data,type=thin pool}";

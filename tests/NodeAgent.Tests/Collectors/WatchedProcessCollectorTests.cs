@@ -1,5 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
+[LinuxOnly]
 public sealed class WatchedProcessCollectorTests : IDisposable
 {
     private readonly string _procRoot = Directory.CreateTempSubdirectory("watched-").FullName;

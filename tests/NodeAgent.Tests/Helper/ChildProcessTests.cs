@@ -3,6 +3,7 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
+[LinuxOnly]
 public sealed class ChildProcessTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("child-").FullName;

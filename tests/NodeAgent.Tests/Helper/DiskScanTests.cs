@@ -6,6 +6,7 @@ using ClusterMonitor.NodeAgent.Helper.DiskScans;
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>Scans real directories below a host root whose mount table is written by the test.</summary>
+[LinuxOnly]
 public sealed class DiskScanTests : IDisposable
 {
     private const int Mebibyte = 1 << 20;

@@ -3,6 +3,7 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
+[LinuxOnly]
 public sealed class HelperTests : IDisposable
 {
     private const string PodmanListPath = "/v4.0.0/libpod/containers/json?all=true";

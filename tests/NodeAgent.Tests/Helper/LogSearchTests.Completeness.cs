@@ -5,6 +5,7 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>Verifies that each allowed log is either searched or reported in a warning.</summary>
+[LinuxOnly]
 public sealed partial class LogSearchTests
 {
     [Fact]

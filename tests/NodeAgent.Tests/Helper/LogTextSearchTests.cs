@@ -1,6 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>Verifies that formatting, encodings and dates in messages do not hide lines.</summary>
+[LinuxOnly]
 public sealed class LogTextSearchTests : LogSearchTestBase
 {
     [FactRequires(TestJournal.Requirements)]

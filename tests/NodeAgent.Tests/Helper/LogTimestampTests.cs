@@ -40,6 +40,7 @@ public sealed class LogTimestampTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
+    [LinuxOnly]
     public void Resolves_the_repeated_hour_at_the_end_of_daylight_saving_time(int utcHour)
     {
         var time = new DateTimeOffset(2024, 10, 27, utcHour, 30, 0, TimeSpan.Zero);

@@ -4,6 +4,7 @@ using ClusterMonitor.NodeAgent.Tests.Collectors;
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>Tests the helper tasks that run host tools, using shell scripts that imitate those tools.</summary>
+[LinuxOnly]
 public sealed class MachineTasksTests : IDisposable
 {
     private readonly KernelTree _tree = new();

@@ -6,6 +6,7 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>Tests actions end to end, from a seed request through the helper to the host tools.</summary>
+[LinuxOnly]
 public sealed class NodeActionRunnerTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("actions-").FullName;

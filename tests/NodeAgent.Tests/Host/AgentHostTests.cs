@@ -7,6 +7,7 @@ using ClusterMonitor.NodeAgent.Uplink;
 namespace ClusterMonitor.NodeAgent.Tests.Host;
 
 /// <summary>Tests the full agent, except for its collectors, over real links against a fake seed.</summary>
+[LinuxOnly]
 public sealed class AgentHostTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory();

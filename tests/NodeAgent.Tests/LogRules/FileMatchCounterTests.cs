@@ -4,6 +4,7 @@ using LogSource = ClusterMonitor.NodeAgent.Helper.Logs.LogSource;
 
 namespace ClusterMonitor.NodeAgent.Tests.LogRules;
 
+[LinuxOnly]
 public sealed class FileMatchCounterTests : LogRuleTestBase
 {
     private readonly LogCountBuffer _buffer = new("", 3600, TimeProvider.System);

@@ -4,6 +4,7 @@ using LogSource = ClusterMonitor.NodeAgent.Helper.Logs.LogSource;
 
 namespace ClusterMonitor.NodeAgent.Tests.LogRules;
 
+[LinuxOnly]
 public sealed class LogAccessGrantTests : LogRuleTestBase
 {
     [Theory]

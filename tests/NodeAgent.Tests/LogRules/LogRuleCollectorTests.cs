@@ -8,6 +8,7 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.LogRules;
 
+[LinuxOnly]
 public sealed class LogRuleCollectorTests : LogRuleTestBase
 {
     private const string JournalRemote = "/lib/systemd/systemd-journal-remote";

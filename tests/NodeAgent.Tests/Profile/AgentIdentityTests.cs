@@ -75,6 +75,7 @@ public sealed class AgentIdentityTests : IDisposable
         Assert.Throws<UserError>(() => AgentIdentity.Open(Data, "../x", new Random(1)));
 
     [Fact]
+    [LinuxOnly]
     public void MachineInfoReader_reads_the_OS_cores_memory_and_boot_time()
     {
         Assert.Equal(

@@ -53,6 +53,7 @@ public sealed class RunRecorderTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public void The_record_is_overwritten_in_place_if_no_new_file_can_be_created()
     {
         // Within PATH_MAX (4,096 bytes), there is room for the name of the record, but not for that of a temporary file.

@@ -6,6 +6,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Sampling;
 /// Measures allocations per sample, which are independent of the hardware and determine how often an agent collects garbage. The end-to-end
 /// tests cover idle wakeups.
 /// </summary>
+[LinuxOnly]
 public sealed class SampleAllocationTests
 {
     private const int Seconds = 600;

@@ -2,6 +2,7 @@ using ClusterMonitor.NodeAgent.Snmp;
 
 namespace ClusterMonitor.NodeAgent.Tests.Snmp;
 
+[LinuxOnly]
 public sealed class UserSecurityModelTests
 {
     private const UsmFlags AuthPriv = UsmFlags.Authenticated | UsmFlags.Encrypted;

@@ -6,6 +6,7 @@ using ClusterMonitor.Seed.Host.Backup;
 
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
+[LinuxOnly]
 public sealed class CaRenewalTests
 {
     [Fact]

@@ -11,6 +11,7 @@ public sealed class CertificateRevocationTests : TrustTestBase
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [LinuxOnly]
     public async Task A_renewal_does_not_escape_a_revocation_on_a_disconnected_seed(bool isByName)
     {
         var peer = await JoinAsync();

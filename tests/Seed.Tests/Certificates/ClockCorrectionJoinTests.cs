@@ -46,6 +46,7 @@ public sealed class ClockCorrectionJoinTests
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task A_backdated_certificate_is_not_renewed_until_it_is_due()
     {
         _system.Offset = -Jump;

@@ -4,6 +4,7 @@ using ClusterMonitor.NodeAgent.Profile;
 
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
+[LinuxOnly]
 public sealed class CloneDetectionTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("clone-").FullName;

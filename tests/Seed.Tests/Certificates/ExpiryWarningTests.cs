@@ -34,6 +34,7 @@ public sealed class ExpiryWarningTests : SeedApiTestBase
     [InlineData(90, 14, true)]
     [InlineData(6, 2, false)]
     [InlineData(6, -1, true)]
+    [LinuxOnly]
     public void The_warning_period_of_a_web_certificate_depends_on_its_lifetime(int lifetimeDays, int daysLeft, bool hasWarning)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Certificates;
 
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
+[LinuxOnly]
 public sealed class LocalCertificateManagerTests : DataFolderTestBase
 {
     private static readonly DateTimeOffset Start = DateTimeOffset.Parse("2026-11-21T20:00:00Z");

@@ -150,6 +150,7 @@ public sealed class RoleTests : TrustTestBase
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task A_certificate_close_to_expiry_is_renewed_over_its_existing_link()
     {
         var files = Seed.CreateCertificateFiles("web-1");

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
 /// <summary>Tests a seed whose uptime exceeds the lifetime of its certificate.</summary>
+[LinuxOnly]
 public sealed class SeedCertificateRenewalTests
 {
     [Fact]

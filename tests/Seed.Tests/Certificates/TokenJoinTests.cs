@@ -96,6 +96,7 @@ public sealed class TokenJoinTests : TrustTestBase
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task An_unwritable_data_directory_is_detected_before_the_token_is_consumed()
     {
         var token = await Seed.CreateTokenAsync();

@@ -6,6 +6,7 @@ using ClusterMonitor.Seed.Certificates;
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
 /// <summary>Tests malicious peers without a certificate and man-in-the-middle attacks over real sockets.</summary>
+[LinuxOnly]
 public sealed class UnauthenticatedPeerTests : TrustTestBase
 {
     [Theory]

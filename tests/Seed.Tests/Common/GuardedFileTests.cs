@@ -20,6 +20,7 @@ public sealed class GuardedFileTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Rules_and_their_secrets_stay_in_effect_while_their_mount_hangs()
     {
         var secret = Write("url", "https://hooks.example/token");

@@ -22,6 +22,7 @@ public sealed class FileMirrorTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
+    [LinuxOnly]
     public void A_joined_seed_receives_the_file_with_its_includes_and_secrets()
     {
         _a.Write("ops.token", "s3cret\n");
@@ -89,6 +90,7 @@ public sealed class FileMirrorTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public void A_repeated_write_failure_has_the_same_message()
     {
         // The name is valid, but the name of its temporary file is too long. A full disk fails at the same point.
@@ -148,6 +150,7 @@ public sealed class FileMirrorTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
     public void An_absolute_include_does_not_make_seeds_publish_in_turns()
     {
         _a.Write("more.conf", "y = 1\n");
@@ -199,6 +202,7 @@ public sealed class FileMirrorTests : IDisposable
     [Theory]
     [InlineData("", false)]
     [InlineData("x = 2\n", true)]
+    [LinuxOnly]
     public void A_file_in_a_new_directory_is_published_only_if_it_was_edited(string edit, bool isPublished)
     {
         _a.Write("sec/url", "s3cret\n");

@@ -40,6 +40,7 @@ public sealed class RulesFileWriterTests : ConfigTestBase
     }
 
     [Fact]
+    [LinuxOnly]
     public void Writes_to_the_target_when_the_rules_file_is_a_symbolic_link()
     {
         var targetPath = Path.Combine(Folder.Path, "mine.conf");

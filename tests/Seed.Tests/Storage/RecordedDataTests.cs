@@ -11,6 +11,7 @@ using ClusterMonitor.Tui.Commands;
 namespace ClusterMonitor.Seed.Tests.Storage;
 
 /// <summary>Verifies that the seed, its commands, dashboard queries and agents can read all data stored by an earlier release.</summary>
+[LinuxOnly]
 public sealed partial class RecordedDataTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);

@@ -62,6 +62,7 @@ public sealed class WebSettingsTests : WebTestKit
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Serves_a_renewed_certificate_with_its_intermediate_chain()
     {
         using var rootKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -133,6 +134,7 @@ public sealed class WebSettingsTests : WebTestKit
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Redirects_plain_HTTP_GET_requests_to_HTTPS_and_rejects_POST()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -153,6 +155,7 @@ public sealed class WebSettingsTests : WebTestKit
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
+    [LinuxOnly]
     public async Task WebSockets_work_over_TLS_with_HTTP_1_1_and_HTTP_2(string version)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -5,6 +5,7 @@ using ClusterMonitor.Hosting.Net;
 namespace ClusterMonitor.Tui.Tests.Forms;
 
 /// <summary>Runs the commands for new nodes in a real shell, for every generated address that a seed accepts.</summary>
+[LinuxOnly]
 public sealed class JoinCommandTests : IDisposable
 {
     private const string Pin = "sha256//a+/=";

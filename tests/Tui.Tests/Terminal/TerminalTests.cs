@@ -5,6 +5,7 @@ using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.Tests.Terminal;
 
+[LinuxOnly]
 public sealed class TerminalTests : IDisposable
 {
     /// <summary>Ctrl+D, which makes a terminal in canonical mode flush pending input to the reader.</summary>

@@ -87,6 +87,7 @@ public sealed class ApplicationCollectorTests
     [InlineData("# TYPE pg_up gauge\npg_up 0\n", 0)]
     [InlineData("mongodb_up{cluster_role=\"mongod\"} 0\n", 0)]
     [InlineData("haproxy_up 1\nhaproxy_server_up{server=\"a\"} 0\nlink_up{port=\"1\"} 0\nlink_up{port=\"2\"} 1\n", 1)]
+    [LinuxOnly]
     public async Task Up_gauge_of_an_exporter_is_reported_as_the_state_of_its_target(string metrics, double expected)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", metrics);
@@ -97,6 +98,7 @@ public sealed class ApplicationCollectorTests
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Secret_file_is_used_at_the_next_poll_after_it_is_created()
     {
         using var folder = new TemporaryFolder();
@@ -118,6 +120,7 @@ public sealed class ApplicationCollectorTests
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Discovered_exporter_that_fails_after_a_restart_is_down()
     {
         var status = "200 OK";

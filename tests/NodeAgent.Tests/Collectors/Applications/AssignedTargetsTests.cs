@@ -24,6 +24,7 @@ public sealed class AssignedTargetsTests : IDisposable
     [InlineData("prometheus = \"file://FILE\"", "must be an http or https URL")]
     [InlineData("redis = \"FILE\"", "redis is not a setting")]
     [InlineData("kubernetes = \"https://cluster.invalid\"", "kubernetes is not a setting")]
+    [LinuxOnly]
     public void References_to_local_resources_are_rejected(string settings, string error)
     {
         File.WriteAllText(_folder.File("secret.conf"), "token = secret");
@@ -152,6 +153,7 @@ public sealed class AssignedTargetsTests : IDisposable
     [InlineData("shop", "/metrics?format=text", "shop", "replaces the discovered endpoint pdf_exporter")]
     [InlineData("shop", "/probe", "pdf_exporter,shop", "^$")]
     [InlineData("pdf_exporter", "/probe", "pdf_exporter", "if they differ, rename the target")]
+    [LinuxOnly]
     public async Task Target_replaces_a_discovered_endpoint_with_a_notice(string name, string path, string expectedNames, string pattern)
     {
         await using var server = new FakeHttpServer((_, _) => ("200 OK", "orders 3\n"));

@@ -8,6 +8,7 @@ using static ClusterMonitor.Messages.ApplicationState;
 namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
 
 /// <summary>The readers in these tests record their addresses instead of connecting to them.</summary>
+[LinuxOnly]
 public sealed class DiscoveryTests : IDisposable
 {
     private readonly DiscoveryHost _host = new();

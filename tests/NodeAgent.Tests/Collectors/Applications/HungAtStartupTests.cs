@@ -6,6 +6,7 @@ using static ClusterMonitor.Messages.ApplicationState;
 namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
 
 /// <summary>Covers discovered servers that have not responded since the agent started.</summary>
+[LinuxOnly]
 public sealed class HungAtStartupTests : IDisposable
 {
     private const int Pid = 20;

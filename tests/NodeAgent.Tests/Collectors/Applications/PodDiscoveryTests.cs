@@ -167,6 +167,7 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     [Theory]
     [InlineData("kubepods/besteffort")]
     [InlineData("../besteffort")]
+    [LinuxOnly]
     public async Task An_exporter_in_a_pod_is_not_scraped_twice(string parentCgroup)
     {
         var id = new string('a', 64);

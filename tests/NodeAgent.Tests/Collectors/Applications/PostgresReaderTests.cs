@@ -252,6 +252,7 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
     }
 
     [Fact]
+    [LinuxOnly]
     public void Debian_config_and_process_titles_are_read_without_a_login()
     {
         using var tree = new KernelTree()

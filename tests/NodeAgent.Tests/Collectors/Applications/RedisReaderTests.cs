@@ -266,6 +266,7 @@ public sealed class RedisReaderTests : IDisposable
     [InlineData("-ERR max number of clients reached\r\n", ApplicationUnreachable, "client limit")]
     [InlineData("-ERR unknown command 'INFO'\r\n", ApplicationNeedsSetup, "INFO command is disabled")]
     [InlineData("$100\r\ntruncated", ApplicationUnreachable, "closed the connection")]
+    [LinuxOnly]
     public async Task Unexpected_reply_is_described_in_the_status(string reply, ApplicationState state, string message)
     {
         await using var server = CreateServer(reply);

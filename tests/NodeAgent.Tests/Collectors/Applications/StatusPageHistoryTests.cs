@@ -28,6 +28,7 @@ public sealed class StatusPageHistoryTests : IAsyncLifetime
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Haproxy_server_lost_in_DNS_is_down_but_unused_slots_are_not()
     {
         using var agent = CreateAgent("haproxy");

@@ -5,6 +5,7 @@ using static ClusterMonitor.Messages.ApplicationState;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
 
+[LinuxOnly]
 public sealed class WebServerReaderTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

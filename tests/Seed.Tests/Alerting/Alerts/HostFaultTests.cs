@@ -3,6 +3,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux;
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 /// <summary>Takes the faults of docs/reference/host-faults.md from the kernel's files to the default rules' notifications.</summary>
+[LinuxOnly]
 public sealed class HostFaultTests : IDisposable
 {
     private const string Temperature = "sys/class/hwmon/hwmon0/temp1_input";

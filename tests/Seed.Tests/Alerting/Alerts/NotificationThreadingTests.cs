@@ -76,6 +76,7 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Telegram_resolution_is_a_reply_to_the_firing_message()
     {
         await using var telegram = new FakeTelegramServer();

@@ -105,6 +105,7 @@ public sealed class RuleLinterTests
     }
 
     [Fact]
+    [LinuxOnly]
     public void Known_metrics_include_every_metric_collected_on_this_host()
     {
         var all = CollectorCatalog.CreateAll(new LinuxMachine("", TimeProvider.System));

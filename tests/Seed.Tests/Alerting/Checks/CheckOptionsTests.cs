@@ -148,6 +148,7 @@ public sealed class CheckOptionsTests : ConfigTestBase
         Assert.Contains(expected, Assert.Throws<HoconException>(() => Read(body)).Message, StringComparison.Ordinal);
 
     [Fact]
+    [LinuxOnly]
     public void Client_certificate_requires_its_own_key()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -52,6 +52,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
 
     [Theory]
     [MemberData(nameof(Types))]
+    [LinuxOnly]
     public async Task Channel_delivers_alerts_with_extreme_values(string type)
     {
         await using var http = FakeHttpServer.WithResponse("200 OK", SuccessResponse);

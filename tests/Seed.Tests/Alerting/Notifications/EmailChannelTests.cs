@@ -104,6 +104,7 @@ public sealed class EmailChannelTests
     [Theory]
     [InlineData("", true)]
     [InlineData(", user = monitor, password = \"env:PASSWORD\"", false)]
+    [LinuxOnly]
     public async Task Self_signed_certificate_error_suggests_tls_none_only_without_credentials(string login, bool hasHint)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -4,6 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 /// <summary>Tests the Atom feed and command channels, which deliver notifications on the local host.</summary>
 [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
+[LinuxOnly]
 public sealed class FileChannelTests : IDisposable
 {
     private static readonly XNamespace Atom = "http://www.w3.org/2005/Atom";

@@ -7,6 +7,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Notifications;
 public sealed class ReceiverConfigTests
 {
     [Fact]
+    [LinuxOnly]
     public void Parses_the_documented_examples()
     {
         var receivers = NotificationTestData.ParseReceivers("""
@@ -95,6 +96,7 @@ public sealed class ReceiverConfigTests
     }
 
     [Fact]
+    [LinuxOnly]
     public void Reloads_the_rules_file_and_changes_the_definition_when_a_secret_file_changes()
     {
         var (rules, secret) = (Path.GetTempFileName(), Path.GetTempFileName());

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Certificates.Installation;
 
 namespace ClusterMonitor.Seed.Tests.Certificates.Installation;
 
+[LinuxOnly]
 public sealed class AgentArchiveProviderTests : IDisposable
 {
     private const string SuccessfulBuild = """mkdir -p "$2" && echo "$1" >>"$2/builds" && touch "$2/agent-$1.tar.gz" """;

@@ -7,6 +7,7 @@ using ClusterMonitor.Seed.Certificates;
 namespace ClusterMonitor.Seed.Tests.Certificates.Installation;
 
 /// <summary>Tests the download routes over real sockets. tests/install-command.sh tests the script that requests them.</summary>
+[LinuxOnly]
 public sealed class AgentDownloadTests : TrustTestBase
 {
     [Fact]

@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Tests.Clustering;
 
 namespace ClusterMonitor.Seed.Tests.Fleet.Changes;
 
+[LinuxOnly]
 public sealed class MultiSeedChangesTests : MultiSeedTestBase
 {
     [Fact]

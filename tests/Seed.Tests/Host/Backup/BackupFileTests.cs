@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Host.Backup;
 namespace ClusterMonitor.Seed.Tests.Host.Backup;
 
 /// <summary>Verifies which files in the data directory are backed up and restored.</summary>
+[LinuxOnly]
 public sealed class BackupFileTests : DataFolderTestBase
 {
     private static readonly ProgramContext Context = TestCli.CreateContext();

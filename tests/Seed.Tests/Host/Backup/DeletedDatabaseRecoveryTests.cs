@@ -4,6 +4,7 @@ using Microsoft.Data.Sqlite;
 namespace ClusterMonitor.Seed.Tests.Host.Backup;
 
 /// <summary>Tests recovery when the database is deleted while the seed is writing to it.</summary>
+[LinuxOnly]
 public sealed class DeletedDatabaseRecoveryTests : AkkaTestKit
 {
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("lost-database-").FullName);

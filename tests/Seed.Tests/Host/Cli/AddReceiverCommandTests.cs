@@ -161,6 +161,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
     [InlineData("opsgenie --key k --url URL")]
     [InlineData("atom --file FOLDER/alerts.xml")]
     [InlineData("command --command /bin/true")]
+    [LinuxOnly]
     public async Task Adds_each_receiver_type_non_interactively(string line)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", "{}");

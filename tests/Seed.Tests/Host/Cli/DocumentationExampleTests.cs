@@ -72,6 +72,7 @@ public sealed class DocumentationExampleTests
 
     [Theory]
     [MemberData(nameof(DocumentPaths))]
+    [LinuxOnly]
     public void Documented_config_blocks_load_without_errors(string path) =>
         Assert.All(MarkdownDocument.Load(path).GetCodeBlocks("hocon"), LoadConfig);
 

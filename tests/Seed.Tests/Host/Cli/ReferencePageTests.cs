@@ -24,6 +24,7 @@ public sealed class ReferencePageTests
     ];
 
     [Fact]
+    [LinuxOnly]
     public void The_command_reference_is_up_to_date()
     {
         var runner = UnifiedCommand.Build(TestCli.CreateContext());

@@ -27,6 +27,7 @@ public sealed class SeedLocatorTests : DataFolderTestBase
     }
 
     [Fact]
+    [LinuxOnly]
     public void A_relative_XDG_STATE_HOME_is_ignored()
     {
         Dictionary<string, string> environment = new() { ["XDG_STATE_HOME"] = "state", ["HOME"] = "/home/ann" };

@@ -93,6 +93,7 @@ public sealed class UnifiedCommandTests
     [InlineData("NodeAgent", "manual", "agent uninstall", "node list")]
     [InlineData("Tui", "--help", "node add", "seed run|backup ")]
     [InlineData("Tui", "seed --help", "list", "run ")]
+    [LinuxOnly]
     public async Task The_help_lists_only_installed_commands(string program, string line, string listed, string omitted)
     {
         var (_, output, _) = await TestCli.RunAsync(

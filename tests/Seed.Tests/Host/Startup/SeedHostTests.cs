@@ -103,6 +103,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Writes_a_restorable_backup_on_stop_when_the_data_directory_was_deleted()
     {
         var seed = await StartAsync();
@@ -181,6 +182,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task Rejects_a_file_that_is_not_a_database_and_leaves_it_unchanged()
     {
         Folder.CreateSubdirectory(Folder.SeedDirectory);

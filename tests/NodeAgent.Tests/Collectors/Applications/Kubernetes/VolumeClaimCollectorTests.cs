@@ -8,6 +8,7 @@ using ClusterMonitor.NodeAgent.Tests.Checks;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications.Kubernetes;
 
+[LinuxOnly]
 public sealed class VolumeClaimCollectorTests : IAsyncLifetime
 {
     private const string Utilization = "system.filesystem.utilization";

@@ -77,6 +77,7 @@ public sealed class DiscoveredEndpointTests
     }
 
     [Fact]
+    [LinuxOnly]
     public async Task RabbitMq_without_the_plugin_needs_setup_and_only_its_AMQP_port_is_probed_repeatedly()
     {
         await using var amqp = LoopbackServer.RespondWith(_ => "");

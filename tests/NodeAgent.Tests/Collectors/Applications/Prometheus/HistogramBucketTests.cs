@@ -42,6 +42,7 @@ public sealed class HistogramBucketTests
     [InlineData("auto", 850, 25, 0)]
     [InlineData("summed", 850, 25, 0)]
     [InlineData("auto", 0, 81, 600)]
+    [LinuxOnly]
     public async Task Buckets_use_the_allowance_for_histograms_and_a_loss_is_counted(string mode, int gauges, int histograms, int omitted)
     {
         var page = Gauges(gauges) + Unlabeled(histograms, bounds: 100);
