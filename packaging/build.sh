@@ -2,12 +2,13 @@
 # Makes what people install: Debian packages, and an archive with install.sh for other systems, which need no .NET on the machine; and tools
 # for those who have it.
 #
-# usage: packaging/build.sh [--out DIR] [--arch amd64|arm64]… [--only seed|agent|tui|windows]… [--programs DIR] [-- OPTION…]
+# usage: packaging/build.sh [--out DIR] [--arch amd64|arm64]… [--only seed|agent|tui|windows|windows-seed]… [--programs DIR] [-- OPTION…]
 #
 #   --out       where the files go                                              default artifacts/packages
 #   --arch      the processor; may be repeated                                  default both
 #   --only      one program, as a package alone; may be repeated                default all three, archive and tools
 #               windows: the agent's installer and archive for Windows, which are made by this option only
+#               windows-seed: the same for the seed, which includes the Linux agent for each --arch
 #   --programs  take published programs from DIR/ARCH/{Seed,NodeAgent,Tui} if they are there; what is published is left there
 #   --          what follows goes to `dotnet publish`: -p:PublishReadyToRun=false takes less time, for programs that start slower
 #               -p:NativeCompiler= skips the native build, so that the agent and the dashboard include .NET
@@ -19,7 +20,7 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-out=$here/artifacts/packages programs='' archs=() parts=() whole=true windows=false options=()
+out=$here/artifacts/packages programs='' archs=() parts=() whole=true windows=false windows_seed=false options=()
 while (($#)); do
     case $1 in
         --out) out=${2:?--out needs a folder}; shift 2 ;;
@@ -32,7 +33,8 @@ while (($#)); do
             case ${2-} in
                 seed | agent | tui) parts+=("$2") whole=false ;;
                 windows) windows=true whole=false ;;
-                *) echo "build.sh: --only is '${2-}'; it must be seed, agent, tui or windows" >&2; exit 2 ;;
+                windows-seed) windows_seed=true whole=false ;;
+                *) echo "build.sh: --only is '${2-}'; it must be seed, agent, tui, windows or windows-seed" >&2; exit 2 ;;
             esac
             shift 2
             ;;
@@ -47,7 +49,7 @@ fail() { echo "build.sh: $*" >&2; exit 1; }
 missing=()
 for tool in dotnet git dpkg-deb dpkg xz gzip tar cmp md5sum awk; do command -v $tool >/dev/null || missing+=("$tool"); done
 ((${#missing[@]} == 0)) || fail "not on the PATH: ${missing[*]}; install them first (.NET 10 SDK, and the packages git, dpkg, xz-utils, gzip, tar, diffutils, coreutils, gawk)"
-if $windows; then for tool in wixl msibuild zip; do command -v $tool >/dev/null || fail "not on the PATH: $tool; install the packages wixl, msitools and zip"; done; fi
+if $windows || $windows_seed; then for tool in wixl msibuild zip; do command -v $tool >/dev/null || fail "not on the PATH: $tool; install the packages wixl, msitools and zip"; done; fi
 (cd "$here" && dotnet --version >/dev/null 2>&1) || fail "dotnet has no SDK $(sed -n 's/.*"version": "\(.*\)".*/\1/p' "$here/global.json") or later; install the .NET 10 SDK"
 git -C "$here" rev-parse HEAD >/dev/null 2>&1 || fail "$here is no git clone that this user may read; versions are made of the commit"
 # step WORDS: progress, with the seconds that passed.
@@ -233,6 +235,23 @@ package() {
     if $whole; then archive "$1"; fi
 }
 
+package_windows_seed() {
+    local to=$programs/windows-seed arch parts=(agent)
+    if [[ ! -e $to/Seed.exe ]]; then
+        step "compile Seed for Windows"
+        rm -rf -- "$here/artifacts/build/windows-seed"
+        dotnet publish "$here/Seed" -c Release -r win-x64 --self-contained true --artifacts-path "$here/artifacts/build/windows-seed" \
+            -p:ContinuousIntegrationBuild=true -o "$to" -v q --nologo "${options[@]}"
+    fi
+    for arch in "${archs[@]}"; do
+        publish "$arch"
+        step "pack the agent download for $arch"
+        "$here/packaging/build-agent.sh" "$arch" "$to/agents" "$programs/$arch/NodeAgent" >/dev/null
+    done
+    step "pack Seed for Windows"
+    "$here/packaging/windows/pack.sh" "$to/Seed.exe" "$out" "$version"
+}
+
 if $windows; then
     if [[ ! -e $programs/windows/NodeAgent.exe ]]; then
         step "compile NodeAgent for Windows"
@@ -244,6 +263,7 @@ if $windows; then
     step "pack NodeAgent for Windows"
     "$here/packaging/windows/pack.sh" "$programs/windows/NodeAgent.exe" "$out" "$version"
 fi
+if $windows_seed; then package_windows_seed; fi
 if ((${#parts[@]} == 0)); then exit; fi
 
 # Programs for this machine are asked for their man pages and completion.

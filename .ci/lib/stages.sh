@@ -62,8 +62,19 @@ test_install_command() {
 }
 
 stage_windows() {
-  check "the agent's installer for Windows" packaging/build.sh --only windows --out "$scratch/windows"
+  check 'the installers for Windows' build_windows_installers
   check 'the agent on Windows: measures, joins, misses no second, upgraded, removed' .ci/agent-on-windows "$scratch/windows"
+  check 'the seed on Windows: agents, notification, dashboard, upgrade, backups, removal' .ci/seed-on-windows "$scratch/windows"
+}
+
+# Reuses the assemblies of the build stage and the Linux agent of the programs stage, so that nothing is compiled again.
+build_windows_installers() {
+  local arch
+  arch=$(dpkg --print-architecture)
+  mkdir -p "$scratch/windows-programs/$arch" &&
+    cp -r "$scratch/programs/NodeAgent" "$scratch/windows-programs/$arch/" &&
+    packaging/build.sh --only windows --only windows-seed --arch "$arch" --programs "$scratch/windows-programs" --out "$scratch/windows" \
+      -- -p:PublishReadyToRun=false "-p:CompiledAssemblies=$PWD/Seed/bin/Release/net10.0"
 }
 
 # The timeout allows for 20 starts of the seed on a busy machine. See docs/reference/reliability.md.

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""Compare the CPU time and memory of seeds that run at the same time.
+
+usage: bench/seed-cost.py [--nodes 100] [--warm 120] [--seconds 120] [--seed PROGRAM] [--baseline PROGRAM] [--no-publish | --built Release]
+
+One seed is idle and monitors its own host. Two others receive samples from agents, one with the system's TLS implementation and one with
+the managed implementation that is used on Windows. --baseline adds an idle and a live seed of another build. Requires a Release build of
+tests/Benchmarks, whose startup hook selects the implementation.
+"""
+
+import contextlib
+import json
+import os
+import sys
+import time
+
+from boards import option
+from cluster import ROOT, Cluster, cpu_seconds, free_port, private_mib, program, publish, until
+
+HOOK = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net10.0", "Benchmarks.dll")
+
+
+def get_path(name: str, default: str) -> str:
+    """Return the value of an option."""
+    return sys.argv[sys.argv.index(name) + 1] if name in sys.argv else default
+
+
+def start(cluster: Cluster, seed_program: str, nodes: int, *variables: str) -> int:
+    """Start a seed and its agents, and return its process ID when all nodes are up."""
+    cluster.seed_program = seed_program
+    cluster.prefix = ["env", f"MONITOR_SEED_WEB_PORT={free_port()}", *variables]
+    cluster.seed_process = cluster.start_seed(*(["--no-agent"] if nodes else []))
+    cluster.prefix = []
+    until("the seed to answer", cluster.status, 120, 1)
+    if nodes:
+        cluster.load("--nodes", str(nodes))
+    until("all nodes to be up", lambda: list(cluster.states().values()).count("up") == max(nodes, 1), 300, 2)
+    return int(cluster.seed_process.pid)
+
+
+def main() -> None:
+    """Print a JSON line for each seed."""
+    nodes, seconds = option("--nodes", 100), option("--seconds", 120)
+    publish("Seed", "Tui", "Load")
+    current, baseline = get_path("--seed", program("Seed")), get_path("--baseline", "")
+    variants: dict[str, tuple[str, int, list[str]]] = {
+        "idle": (current, 0, []),
+        "live": (current, nodes, []),
+        "live, managed TLS": (current, nodes, [f"DOTNET_STARTUP_HOOKS={HOOK}", "BENCH_CRYPTO=managed"]),
+    }
+    if baseline:
+        variants |= {"idle, baseline": (baseline, 0, []), "live, baseline": (baseline, nodes, [])}
+    with contextlib.ExitStack() as stack:
+        seeds = {
+            name: start(stack.enter_context(Cluster()), path, count, *variables) for name, (path, count, variables) in variants.items()
+        }
+        time.sleep(option("--warm", 120))
+        before = {name: cpu_seconds(pid) for name, pid in seeds.items()}
+
+        # Memory follows the cycle of the garbage collector, so it is averaged.
+        memory = dict.fromkeys(seeds, 0.0)
+        started = time.monotonic()
+        for _ in range(seconds):
+            time.sleep(1)
+            for name, pid in seeds.items():
+                memory[name] += private_mib(pid) / seconds
+        elapsed = time.monotonic() - started
+        for name, pid in sorted(seeds.items()):
+            cpu = (cpu_seconds(pid) - before[name]) * 1000 / elapsed
+            print(json.dumps({"seed": name, "cpu_ms_per_s": round(cpu, 2), "private_mib": round(memory[name], 1)}), flush=True)
+
+
+if __name__ == "__main__":
+    main()
