@@ -9,6 +9,7 @@ import tempfile
 from cluster import ROOT, until
 
 ADDR_NO_RANDOMIZE = 0x40000  # linux/personality.h
+SYSTEM_ENVIRONMENT = r"HKLM\System\CurrentControlSet\Control\Session Manager\Environment"
 
 
 def windows_path(path: str) -> str:
@@ -29,13 +30,13 @@ def pack_later_version(program: str, folder: str) -> str:
 
 
 class Wine:
-    """A Wine prefix. Its services inherit the environment variables."""
+    """A Wine prefix. The variables apply to its programs and services."""
 
     def __init__(self, folder: str, **variables: str) -> None:
         self.folder = folder
         # With write-xor-execute, .NET crashes under Wine seconds after it starts.
-        self.environment = os.environ | variables | {
-            "WINEPREFIX": folder, "WINEARCH": "win64", "WINEDEBUG": "-all", "DOTNET_EnableWriteXorExecute": "0", "LC_ALL": "C.UTF-8"}
+        variables |= {"DOTNET_EnableWriteXorExecute": "0"}
+        self.environment = os.environ | variables | {"WINEPREFIX": folder, "WINEARCH": "win64", "WINEDEBUG": "-all", "LC_ALL": "C.UTF-8"}
         loaders = ["/usr/lib/wine/wine64", shutil.which("wine64") or "", shutil.which("wine") or ""]
         self.loader = next(path for path in loaders if os.path.exists(path))
         # Debian's Wine has no preloader to reserve its fixed addresses. A process whose randomized heap covers one of them fails to start.
@@ -43,6 +44,8 @@ class Wine:
             print("cannot disable address space randomization, so Wine may fail at random")
         self.run("wineboot", "-i", variables={"WINEDLLOVERRIDES": "mscoree,mshtml="})
         self.run("winecfg", "-v", "win10")
+        for name, value in variables.items():
+            self.run("reg", "add", SYSTEM_ENVIRONMENT, "/v", name, "/d", value, "/f")
         self.server("-w")
         # Services end with the last program.
         self.user = subprocess.Popen(
