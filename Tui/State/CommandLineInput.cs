@@ -156,7 +156,7 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
         var (name, arguments) = Split(text);
         var available = getCommands(state);
         var first = _suggestions.FirstOrDefault();
-        var command = available.FirstOrDefault(c => c.Name == name)
+        var command = available.FirstOrDefault(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
             ?? available.FirstOrDefault(c => c.Name == LegacyNames.GetValueOrDefault(name));
         if (command is null && !(first.Open is not null && first.Text.Equals(text, StringComparison.OrdinalIgnoreCase)))
         {

@@ -24,13 +24,20 @@ internal sealed class KeyMap : IEnumerable
     /// <summary>The keys shown in the footer, in display order.</summary>
     public IReadOnlyList<KeyboardShortcut> Hints { get; private set; } = [];
 
+    public IReadOnlyList<KeyboardShortcut> Shortcuts => _keys;
+
     /// <summary>The key descriptions shown in the help view.</summary>
     public IReadOnlyList<(KeyboardShortcut[] Keys, string Text)> HelpEntries => _helpEntries;
 
-    /// <param name="helpText">The description shown in the help view, or an empty string to omit the keys from help.</param>
+    /// <summary>Returns the help text of a shortcut, or its label if it has none.</summary>
+    public string Describe(KeyboardShortcut shortcut) => _helpEntries.Find(entry => entry.Keys.Contains(shortcut)).Text ?? shortcut.Label;
+
+    /// <param name="helpText">
+    /// The description in the help view. A key has room for 29 characters. If it is empty, help shows the labels of the footer keys.
+    /// </param>
     public void Add(string helpText, params KeyboardShortcut[] keys)
     {
-        foreach (var (key, handler) in keys.SelectMany(k => k.Bindings).Where(a => a.Handler is not null))
+        foreach (var (key, handler) in keys.Where(k => !k.IsPaletteOnly).SelectMany(k => k.Bindings).Where(a => a.Handler is not null))
         {
             this[key] = handler!;
         }
@@ -45,6 +52,7 @@ internal sealed class KeyMap : IEnumerable
 
     /// <summary>Returns the shortcut of a key that the user's role cannot use, or null if the key is allowed.</summary>
     public KeyboardShortcut? FindDenied(AppState state, Key key) => _keys.Find(shortcut => !shortcut.IsAllowed(state)
+        && !shortcut.IsPaletteOnly
         && shortcut.Bindings.Any(b => key.TypedRune is { } typed ? b.Key.TypedRune == typed : b.Key == key.WithoutModifiers));
 
     public IRowList? FindList(AppState state) => _keys.Find(shortcut => shortcut.GetList is not null)?.GetList!(state);

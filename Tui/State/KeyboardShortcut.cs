@@ -6,7 +6,7 @@ namespace ClusterMonitor.Tui.State;
 /// Describes one key, or several keys with the same function. This is the single definition used by the footer, the help view, mouse
 /// handling and the command line.
 /// </summary>
-/// <param name="Name">The displayed key name, such as <c>s</c>, <c>Enter</c> or <c>+ -</c>.</param>
+/// <param name="Name">The displayed key name, such as <c>s</c>, <c>Enter</c> or <c>+ -</c>, or a command such as <c>:retire</c>.</param>
 /// <param name="Label">The footer label, which is also the command name. Empty if the key has no label.</param>
 /// <param name="Position">The sort position in the footer, lowest first, or 0 to hide the key.</param>
 /// <param name="Bindings">
@@ -15,9 +15,17 @@ namespace ClusterMonitor.Tui.State;
 internal sealed record KeyboardShortcut(string Name, string Label, int Position, params (Key Key, Action<AppState>? Handler)[] Bindings)
 {
     public KeyboardShortcut(Key key, string label, int position, Action<AppState>? handler = null)
-        : this(key.TypedRune is { Value: > ' ' } typed ? typed.ToString() : key.ToString(), label, position, (key, handler))
+        : this(FormatName(key, label), label, position, (key, handler))
     {
     }
+
+    /// <summary>Gets the placeholder key of a rare action, which runs only from the command palette.</summary>
+    public static Key PaletteOnly => Key.Empty;
+
+    public bool IsPaletteOnly => Name is [':', _, ..];
+
+    /// <summary>Gets the name under which the command palette offers the action.</summary>
+    public string CommandName => FormatCommandName(Label);
 
     /// <summary>Gets whether the key is hidden and disabled for viewers.</summary>
     public bool RequiresOperator { get; init; }
@@ -37,8 +45,8 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
     /// <summary>Gets the list in which these keys select rows, if any.</summary>
     public Func<AppState, IRowList>? GetList { get; init; }
 
-    /// <summary>The key that is sent when the hint is clicked, or null if the hint covers several keys.</summary>
-    public Key? ClickKey => Bindings is [var (key, _)] ? key : null;
+    /// <summary>The key that is sent when the hint is clicked, or null if the hint has no key or several.</summary>
+    public Key? ClickKey => !IsPaletteOnly && Bindings is [var (key, _)] ? key : null;
 
     public KeyboardShortcut WithPosition(int position) => this with { Position = position };
 
@@ -84,6 +92,18 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
         ('-', state => zoom(state, 1)),
         ('_', state => zoom(state, 1)));
 
+    private static string FormatName(Key key, string label)
+    {
+        if (key == PaletteOnly)
+        {
+            return $":{FormatCommandName(label)}";
+        }
+
+        return key.TypedRune is { Value: > ' ' } typed ? typed.ToString() : key.ToString();
+    }
+
+    private static string FormatCommandName(string label) => label.Replace(' ', '-').ToLowerInvariant();
+
     private static (Key Key, Action<AppState>? Handler)[] CreateNavigationBindings(Func<Command, Action<AppState>> createHandler) =>
     [
         (Key.CursorUp, createHandler(Command.Up)),
@@ -93,8 +113,6 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
         (Key.PageUp, createHandler(Command.PageUp)),
         (Key.PageDown, createHandler(Command.PageDown)),
         (Key.Home, createHandler(Command.Start)),
-        ('g', createHandler(Command.Start)),
         (Key.End, createHandler(Command.End)),
-        ('G', createHandler(Command.End)),
     ];
 }

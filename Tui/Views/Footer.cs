@@ -72,7 +72,7 @@ internal static class Footer
                 continue;
             }
 
-            var label = shortcut.GetLabel?.Invoke() ?? (width < MinWidthForFullLabels ? shortcut.ShortLabel : null);
+            var label = GetLabelOverride(shortcut, width);
             var key = label is null ? shortcut : shortcut with { Label = label };
             if (left + MeasureWidth(key, theme) > right)
             {
@@ -84,6 +84,17 @@ internal static class Footer
         }
     }
 
+    /// <summary>Returns null if the shortcut's own label applies. The name of a command needs no label.</summary>
+    private static string? GetLabelOverride(KeyboardShortcut shortcut, int width)
+    {
+        if (shortcut.IsPaletteOnly)
+        {
+            return "";
+        }
+
+        return shortcut.GetLabel?.Invoke() ?? (width < MinWidthForFullLabels ? shortcut.ShortLabel : null);
+    }
+
     /// <summary>Returns the result of the last command. The result is empty in the alerts view, which displays notices itself.</summary>
     private static (string Text, bool IsSuccess) GetNotice(AppState state) => state.View is AlertsView ? ("", true) : state.Notice;
 
@@ -93,7 +104,7 @@ internal static class Footer
     private static int MeasureWidth(string notice, int width) => Math.Min(DisplayWidth.GetTextWidth(notice), width - 2);
 
     private static int MeasureWidth(KeyboardShortcut key, Theme theme) =>
-        DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
+        DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + (key.Label.Length > 0 ? 1 + key.Label.Length : 0);
 
     private static void DrawErrorAbove(Screen screen, int y, string error, Theme theme)
     {

@@ -1,6 +1,7 @@
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.TimeTravel;
 using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Help;
 
 namespace ClusterMonitor.Tui.Views;
 
@@ -24,7 +25,7 @@ internal static class InputDispatcher
         { "toggle help", new KeyboardShortcut("?", "", 0, ('?', Navigator.ToggleHelp), (Key.F1, Navigator.ToggleHelp)) },
         {
             "find a node, check, application, rule or view by name, or run a command; Tab completes",
-            new KeyboardShortcut(':', "", 0, static state => state.CommandInput.Begin(state))
+            new KeyboardShortcut(':', "", 0, OpenCommandPalette)
         },
         { "redraw the screen", new KeyboardShortcut("Ctrl-L", "", 0, (Key.L.WithCtrl, static state => state.RedrawRequested = true)) },
         {
@@ -77,6 +78,10 @@ internal static class InputDispatcher
             // The history banner shows this key in every view, so it takes precedence over the view's own keys.
             state.ReturnToLive();
         }
+        else if (state.View is HelpView help && key.TypedRune is { Value: not 'q' } typed && Rune.IsLetter(typed))
+        {
+            help.BeginSearch(state, typed.ToString());
+        }
         else if (!state.View.CapturesAllKeys && OperatorKeyFilter.GetDenial(state, key) is { } denial)
         {
             state.Notice = (denial, false);
@@ -112,6 +117,17 @@ internal static class InputDispatcher
         }
 
         state.OpenSelected();
+    }
+
+    /// <summary>Closes help first, because the commands that it lists belong to the view below it.</summary>
+    private static void OpenCommandPalette(AppState state)
+    {
+        if (state.View is HelpView)
+        {
+            state.GoBack();
+        }
+
+        state.CommandInput.Begin(state);
     }
 
     private static void ClearNotice(AppState state)

@@ -142,7 +142,7 @@ internal static class Navigator
         }
         else
         {
-            state.ShowView<HelpView>();
+            OpenForSelection(state, "help");
         }
     }
 }

@@ -7,9 +7,6 @@ internal static class OperatorKeyFilter
 
     public const string AdminRequiredMessage = "admin role required; run `clustermonitor join-token create --role admin` and rejoin";
 
-    public static IReadOnlyList<KeyboardShortcut> GetAvailableKeys(AppState state) =>
-        state is { IsOperator: true, IsAdmin: true } ? state.View.Keys.Hints : [.. state.View.Keys.Hints.Where(k => k.IsAllowed(state))];
-
     /// <summary>Returns the reason why a key cannot be used, or null if it can.</summary>
     public static string? GetDenial(AppState state, Key key) =>
         state.View.Keys.FindDenied(state, key) is not { } denied ? null : denied.RequiresAdmin ? AdminRequiredMessage : AccessDeniedMessage;

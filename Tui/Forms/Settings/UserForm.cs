@@ -17,7 +17,7 @@ internal sealed class UserForm : SettingsForm
         : base(SettingsKinds.Users, entry)
     {
         _name.Validate = name => userExists(name)
-            ? $"{name} already exists; in the list, press E to edit the user or i to create a new link"
+            ? $"{name} already exists; in the list, press E to edit the user or run :new-link"
             : AccountValidators.ValidateName(name);
         var role = entry?.Format("role") is { Length: > 0 } current ? current : AccountValidators.Roles[0];
         _role = new FormField("Role", role, "Viewers read, operators also configure, admins also manage users")

@@ -18,7 +18,7 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     };
 
     public KeyboardShortcut AcknowledgeGroup =>
-        new('I', "ack group", 8, state => ToggleAcknowledgment(state, includeGroup: true))
+        new(KeyboardShortcut.PaletteOnly, "ack group", 8, state => ToggleAcknowledgment(state, includeGroup: true))
         {
             RequiresOperator = true,
             IsVisible = HasActiveTarget,

@@ -37,37 +37,36 @@ internal sealed class AlertsView : IView
         Keys = new KeyMap
         {
             {
-                "open the node or check, live or at the alert time",
-                new(Key.Enter, "open", 1, state => OpenNode(state, atAlertTime: false)) { IsVisible = CanOpen },
-                new('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
+                "open the node or check",
+                new KeyboardShortcut(Key.Enter, "open", 1, state => OpenNode(state, atAlertTime: false)) { IsVisible = CanOpen }
+            },
+            {
+                "go to the time of the alert",
+                new KeyboardShortcut('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
                 {
                     IsVisible = state => CanOpen(state) && KubernetesObjects.GetName(_list.Selected) is null,
                 }
             },
             {
-                "show what changed before the alert",
+                "show what changed before it",
                 ChangesView.CreateAlertKey(() => _list.Selected, 1) with { IsVisible = state => GetSelectedNodeId(state) is not null }
             },
-            { "show what fills the file system", DiskScans.DiskUsageView.CreateAlertKey(_ => _list.Selected, 1) },
-            { "show the full text of the alerts", AlertTextView.CreateKey(0, state => AlertTextView.Open(state, _list.MarkedOrSelected)) },
-            { "toggle acknowledgment of the alerts or their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
-            { "silence the alerts; remove the silence", alertKeys.Mute, alertKeys.Unmute },
+            { "show what fills the disk", DiskScans.DiskUsageView.CreateAlertKey(_ => _list.Selected, 1) },
+            { "show the full text", AlertTextView.CreateKey(0, state => AlertTextView.Open(state, _list.MarkedOrSelected)) },
+            { "acknowledge or unacknowledge", alertKeys.Acknowledge },
+            { "acknowledge or unacknowledge the alert's group", alertKeys.AcknowledgeGroup },
+            { "mute; unmute", alertKeys.Mute, alertKeys.Unmute },
             {
-                "switch list: firing, acknowledged, muted, history",
+                "switch between the lists",
                 new KeyboardShortcut(
                     "←→", "list", 4, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
-            {
-                "change the sort order; filter alerts",
-                new('s', "sort", 11, _ => _list.CycleSortOrder()),
-                new('/', "filter", 10, BeginFilter)
-            },
-            { "search the logs around the alert", Logs.LogsView.CreateKey(3) },
-            { "run an action; show the log", AlertKeys.CreateActionKeys(GetActionTarget) },
+            { "change the sort order", new KeyboardShortcut('s', "sort", 11, _ => _list.CycleSortOrder()) },
+            { "filter the alerts", new KeyboardShortcut('/', "filter", 10, BeginFilter) },
+            { "search the logs around it", Logs.LogsView.CreateKey(3) },
+            { "run an action; follow the log", AlertKeys.CreateActionKeys(GetActionTarget) },
             { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.Mark.WithPosition(7), CommonKeys.Processes.WithPosition(9) },
-            { "add and test an alert receiver", NewReceiver },
-            { "", NewReceiver.CreateAlias('n') },
-            { "open the alert rules", new KeyboardShortcut('R', "rules", 4, static state => state.Show(state.GetView("rules"))) },
+            { "add a receiver", NewReceiver },
             { "", CommonKeys.CreateBackKey(() => _list.Filter.Length > 0, () => _list.Filter = "") },
         };
     }

@@ -17,9 +17,9 @@ internal sealed class BoardView : IView
     public BoardView() => Keys = new KeyMap
     {
         {
-            "select a panel, or move the cursor of an enlarged chart",
+            "select, or move the cursor",
             new KeyboardShortcut(
-                "←→ ↑↓",
+                "←→",
                 "",
                 0,
                 (Key.CursorLeft, _ => Move(-1)),
@@ -27,11 +27,11 @@ internal sealed class BoardView : IView
                 (Key.CursorUp, _ => _viewport.SelectRow(-1)),
                 (Key.CursorDown, _ => _viewport.SelectRow(1)))
         },
-        { "enlarge the panel, or fold a heading", new KeyboardShortcut(Key.Enter, "enlarge", 1, _ => _viewport.Activate()) },
-        { "choose nodes or other variables", new KeyboardShortcut('v', "variables", 2, _ => ChooseVariable()) { ShortLabel = "vars" } },
+        { "enlarge, or fold a heading", new KeyboardShortcut(Key.Enter, "enlarge", 1, _ => _viewport.Activate()) },
+        { "choose nodes or variables", new KeyboardShortcut('/', "variables", 2, _ => ChooseVariable()) },
         { "", KeyboardShortcut.ForZoom((_, offset) => ZoomTo(_rangeIndex + offset), 3) },
         {
-            "show the processes at the cursor",
+            "show processes at the cursor",
             new KeyboardShortcut('p', "processes", 4, state => Investigate(state, OpenProcesses))
             {
                 ShortLabel = "procs",
@@ -39,7 +39,7 @@ internal sealed class BoardView : IView
             }
         },
         {
-            "show what changed before the cursor",
+            "show what changed before it",
             new KeyboardShortcut('W', "what changed", 4, state => Investigate(state, (s, id) => ChangesView.Open(s, id, alert: null)))
             {
                 ShortLabel = "changes",
@@ -56,7 +56,7 @@ internal sealed class BoardView : IView
         },
         {
             "create a link that shows the board on a wall screen",
-            ConfigKeys.Create('S', "wall screen", 9, GetDefinitionName, (state, name) =>
+            ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "wall screen", 9, GetDefinitionName, (state, name) =>
                 state.Form = new WallLinkForm(name, Range.Name, _board.Frame!.Variables))
         },
         { "", CommonKeys.CreateBackKey(() => _viewport.IsEnlarged, Shrink) },

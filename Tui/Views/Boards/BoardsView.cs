@@ -38,10 +38,13 @@ internal sealed class BoardsView : IView, IEntryList
         },
         {
             "create a link that shows the board on a wall screen",
-            ConfigKeys.Create('S', "wall screen", 5, () => _list.Selected?.Name, static (s, name) => s.Form = new WallLinkForm(name))
-                with { ShortLabel = "wall" }
+            ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "wall screen", 5, () => _list.Selected?.Name, static (state, name) =>
+                state.Form = new WallLinkForm(name))
         },
-        { "list or revoke wall screen links", new KeyboardShortcut('K', "wall links", 6, static s => s.ShowView<WallsView>()) },
+        {
+            "list or revoke wall screen links",
+            new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "wall links", 6, static state => state.ShowView<WallsView>())
+        },
         { "", new('/', "filter", 2, BeginFilter), CommonKeys.Mark.WithPosition(7) },
         { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
     };

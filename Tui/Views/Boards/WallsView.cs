@@ -11,7 +11,7 @@ internal sealed class WallsView : EntryListView<WallsView.Row>
         : base(WallLinkForm.Kind) => Keys = new KeyMap
     {
         {
-            "create a link that shows a board on a wall screen",
+            "create a wall screen link",
             new KeyboardShortcut('N', "new", 1, static state => state.Form = new WallLinkForm("fleet")) { RequiresOperator = true }
         },
         { "revoke the link", CreateKey('D', "revoke", 2, static (state, row) => ConfigKeys.Delete(state, WallLinkForm.Kind, row.Name)) },

@@ -19,7 +19,7 @@ internal sealed class ChangesView : IView
     {
         { "", CommonKeys.Back with { Bindings = [(Key.Esc, GoBack)] } },
         {
-            "expand or collapse the package changes",
+            "expand the package changes",
             new KeyboardShortcut('e', "packages", 1, _ => _showsPackages = !_showsPackages)
             {
                 IsVisible = state => GetResponse(state) is NodeChanges changes && changes.Events.Count(ChangesFormatter.IsPackage) > 1,

@@ -29,26 +29,32 @@ internal sealed class ChecksView : IView, IEntryList
             { RequiresOperator = true, ShortLabel = "new" }
         },
         { "edit the check", ConfigKeys.CreateEditKey(ConfigKind.Checks, () => _list.Selected?.Name, 2) },
-        { "delete the selected or marked checks", ConfigKeys.CreateDeleteKey(ConfigKind.Checks, () => _list.Selected?.Name, 5) },
-        { "pause or resume the selected or marked checks", ConfigKeys.CreatePauseKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
-        { "run the check now", ConfigKeys.Create('t', "test", 2, () => GetSelectedName(isPush: false), EntryActions.TestCheck) },
-        { "show or replace the URL of a push check", ConfigKeys.Create('u', "URL", 2, () => GetSelectedName(isPush: true), ShowPushUrl) },
+        { "delete the check", ConfigKeys.CreateDeleteKey(ConfigKind.Checks, () => _list.Selected?.Name, 5) },
+        { "pause or resume the check", ConfigKeys.CreatePauseKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
+        { "run the check now", ConfigKeys.Create('T', "test", 2, () => GetSelectedName(isPush: false), EntryActions.TestCheck) },
+        {
+            "show or replace the URL of a push check",
+            ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "URL", 2, () => GetSelectedName(isPush: true), ShowPushUrl)
+        },
         { "copy the check", ConfigKeys.Create('c', "copy", 8, () => _list.Selected?.Name, Copy) },
-        { "mute the selected or marked checks: start maintenance", ConfigKeys.Create('m', "mute", 5, () => _list.Selected?.Name, Mute) },
+        { "mute: start maintenance", ConfigKeys.Create('m', "mute", 5, () => _list.Selected?.Name, Mute) },
         {
             "warn if the check is slow",
             ConfigKeys.Create('w', "warn if slow", 5, () => GetSelectedName(isPush: false), CheckForm.EditSlowWarning)
         },
-        { "give the chart or the list more room", new KeyboardShortcut('v', "chart", 3, _ => _isChartRequested = !_isChartRequested) },
-        { "label or group the selected or marked checks", ConfigKeys.Create('T', "label", 8, () => _list.Selected?.Name, Label) },
+        { "expand the chart or the list", new KeyboardShortcut('e', "chart", 3, _ => _isChartRequested = !_isChartRequested) },
         {
-            "open the node that hosts the check",
+            "label or group the selected or marked checks",
+            ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "label", 8, () => _list.Selected?.Name, Label)
+        },
+        {
+            "open the check's node",
             new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) { IsVisible = state => GetSelectedNodeId(state) is not null }
         },
         {
-            "chart the next or previous phase",
-            new('s', "phase", 6, _ => _chart.CyclePhase(1)),
-            new('S', "", 0, _ => _chart.CyclePhase(-1))
+            "chart another phase",
+            new('y', "phase", 6, _ => _chart.CyclePhase(1)),
+            new('Y', "previous phase", 0, _ => _chart.CyclePhase(-1))
         },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 7), new('/', "filter", 4, BeginFilter) },
         { "", CommonKeys.CreateBackKey(() => _list.Filter.Length > 0, () => _list.SetFilter("")), CommonKeys.Mark.WithPosition(4) },

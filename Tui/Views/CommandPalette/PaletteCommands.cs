@@ -74,13 +74,19 @@ internal static class PaletteCommands
         new("quit", "exit the dashboard", static state => InputDispatcher.Quit(state)),
     ];
 
-    /// <summary>Returns the available commands. A built-in command takes precedence over a view or key with the same name.</summary>
+    /// <summary>
+    /// Returns the available commands, starting with the current view's actions that have no key. A built-in command takes precedence over
+    /// a view or key with the same name.
+    /// </summary>
     public static IReadOnlyList<PaletteCommand> GetAll(AppState state)
     {
-        var builtIn = Array.FindAll(BuiltInCommands, command => state.IsOperator || !OperatorCommands.Contains(command.Name));
+        var builtIn = GetBuiltIn(state);
         var views = CreateViewCommands(state).ExceptBy(builtIn.Select(command => command.Name), command => command.Name);
-        return [.. views.Concat(builtIn).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
+        return [.. CreateActionCommands(state).Concat(views).Concat(builtIn).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
     }
+
+    public static PaletteCommand[] GetBuiltIn(AppState state) =>
+        Array.FindAll(BuiltInCommands, command => state.IsOperator || !OperatorCommands.Contains(command.Name));
 
     public static IEnumerable<string> GetNodeNames(AppState state) =>
         state.Fleet.Rows.Select(r => r.Name).Order(Comparer<string>.Create(static (a, b) => NaturalOrder.Compare(a, b)));
@@ -112,12 +118,17 @@ internal static class PaletteCommands
         })
         { GetCompletions = view.GetCompletions, IsView = true };
 
+    private static IEnumerable<PaletteCommand> CreateActionCommands(AppState state) =>
+        from action in state.View.Keys.Shortcuts
+        where action.IsPaletteOnly && action.IsAllowed(state)
+        select new PaletteCommand(action.CommandName, state.View.Keys.Describe(action), action.Bindings[0].Handler!);
+
     /// <summary>Creates a command for each key hint in the footer, named after the hint's label (for example, <c>:reverse</c>).</summary>
     private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>
-        from hint in OperatorKeyFilter.GetAvailableKeys(state)
-        where hint.Name is [not ':'] && hint.ClickKey is not null
+        from hint in state.View.Keys.Hints
+        where hint.Name is [not ':'] && hint.ClickKey is not null && hint.IsAllowed(state)
         select new PaletteCommand(
-            hint.Label.Replace(' ', '-'), $"same as pressing {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
+            hint.CommandName, $"same as pressing {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
 
     private static string? OpenRuleForm(AppState state, string text)
     {

@@ -37,10 +37,10 @@ internal sealed class DiskUsageView : IView
             "scan the selected directory",
             new KeyboardShortcut(Key.Enter, "open", 1, OpenSelected) { RequiresOperator = true, IsVisible = _ => CanOpenSelected }
         },
-        { "scan again", new KeyboardShortcut('r', "rescan", 3, _ => Scan(_path)) { RequiresOperator = true } },
-        { "sort by size, recent size or file count", new KeyboardShortcut('s', "sort", 4, _ => SetOrder((_order + 1) % Orders.Length)) },
+        { "scan again", new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "rescan", 3, _ => Scan(_path)) { RequiresOperator = true } },
+        { "change the sort order", new KeyboardShortcut('s', "sort", 4, _ => SetOrder((_order + 1) % Orders.Length)) },
         {
-            "go up a level, or leave the view",
+            "go up a level, or go back",
             new KeyboardShortcut(Key.Esc, "back", 2, GoBack) { GetLabel = () => _path == _firstPath ? "back" : "up" }
         },
         { "", KeyboardShortcut.ForRowSelection(_ => _list) },

@@ -16,7 +16,7 @@ internal sealed class EventsView : IView
 
     public EventsView() => Keys = new KeyMap
     {
-        { "open the node at the event time", new KeyboardShortcut(Key.Enter, "go to event", 2, OpenSelected) },
+        { "open the node at that time", new KeyboardShortcut(Key.Enter, "go to event", 2, OpenSelected) },
         {
             "",
             KeyboardShortcut.ForRowSelection(_ => _lines, 1),

@@ -26,31 +26,31 @@ internal sealed class ExplorerView : IView
 
     public ExplorerView() => Keys = new KeyMap
     {
-        {
-            "choose a metric, or step through the common ones",
-            new KeyboardShortcut('y', "metric", 20, EditMetric),
-            new KeyboardShortcut("s S", "", 0, ('s', _ => CycleMetric(1)), ('S', _ => CycleMetric(-1)))
-        },
-        { "choose nodes by pattern or label", new KeyboardShortcut('/', "nodes", 21, EditNodes) },
+        { "choose a metric", new KeyboardShortcut('y', "metric", 20, EditMetric) },
+        { "step through common metrics", new KeyboardShortcut(", .", "", 0, (',', _ => CycleMetric(-1)), ('.', _ => CycleMetric(1))) },
+        { "choose nodes", new KeyboardShortcut('/', "nodes", 21, EditNodes) },
         { "combine the series", new KeyboardShortcut('g', "combine", 22, EditCombination) },
-        { "", new('m', "", 0, EditMetric), new('a', "", 0, EditCombination) }, // The keys of version 0.2.
-        { "compare with a day or a week earlier", new KeyboardShortcut('o', "earlier", 23, _ => CycleOffset()) },
-        { "edit the query", new KeyboardShortcut('e', "edit query", 24, EditQuery) },
+        { "overlay a day or week earlier", new KeyboardShortcut('o', "earlier", 23, _ => CycleOffset()) },
+        { "edit the query", new KeyboardShortcut('E', "edit query", 24, EditQuery) },
+        { "", new KeyboardShortcut("↑↓", "", 0, (Key.CursorUp, _ => Select(-1)), (Key.CursorDown, _ => Select(1))) },
         {
-            "select a chart of the overview, and enlarge it",
-            new KeyboardShortcut("↑↓", "", 0, (Key.CursorUp, _ => Select(-1)), (Key.CursorDown, _ => Select(1))),
+            "enlarge the selected chart",
             new KeyboardShortcut(Key.Enter, "enlarge", 1, _ => _isEnlarged = !_isEnlarged && IsOverview) { IsVisible = _ => IsOverview }
         },
         {
-            "turn the chart into an alert rule or a panel",
-            new KeyboardShortcut('w', "new alert", 2, CreateRule) { RequiresOperator = true, ShortLabel = "alert" },
+            "create an alert rule",
+            new KeyboardShortcut('w', "new alert", 2, CreateRule) { RequiresOperator = true, ShortLabel = "alert" }
+        },
+        {
+            "add the chart to a board",
             new KeyboardShortcut('b', "add to board", 3, AddToBoard) { RequiresOperator = true, ShortLabel = "board" }
         },
-        { "copy or save all series as CSV", new KeyboardShortcut('c', "export CSV", 4, Export) { ShortLabel = "copy CSV" } },
+        { "copy or save as CSV", new KeyboardShortcut('c', "export CSV", 4, Export) { ShortLabel = "copy CSV" } },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 5), CommonKeys.TimeNavigation.WithPosition(6) },
         { "", CommonKeys.CreateBackKey(() => _isEnlarged, () => _isEnlarged = false), CommonKeys.Processes },
         {
-            "", new KeyboardShortcut('u', "unmark all", 7, static state =>
+            "unmark all nodes, and return to the node list",
+            new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "unmark all", 7, static state =>
             {
                 state.Nodes.MarkedIds.Clear();
                 state.SwitchTo(state.Views[0]);
@@ -191,7 +191,7 @@ internal sealed class ExplorerView : IView
         ];
         var perLine = fields.Sum(f => f.Label.Length + DisplayWidth.GetTextWidth(f.Value) + 6) - 3 <= width ? fields.Length : 2;
         var fieldLines = fields.Length / perLine;
-        var query = TextWrapper.Wrap(isEdited ? _choices.Expression : Chart?.Query ?? "", width - "e query ".Length);
+        var query = TextWrapper.Wrap(isEdited ? _choices.Expression : Chart?.Query ?? "", width - "E query ".Length);
         var queryLines = Math.Clamp(query.Count, 1, MaxQueryLines);
         var (top, body) = area.SplitTop(fieldLines + queryLines + 2);
         var title = Chart?.Description is { Length: > 0 } description ? description : Name;
@@ -206,7 +206,7 @@ internal sealed class ExplorerView : IView
         for (var i = 0; i < queryLines; i++)
         {
             var line = string.Join(' ', query.Skip(i).Take(i == queryLines - 1 ? query.Count : 1));
-            DrawChoice(inner.X + 1, fieldLines + i, i == 0 ? 'e' : ' ', i == 0 ? "query" : "     ", line, inner.Right - 1);
+            DrawChoice(inner.X + 1, fieldLines + i, i == 0 ? 'E' : ' ', i == 0 ? "query" : "     ", line, inner.Right - 1);
         }
 
         return body;

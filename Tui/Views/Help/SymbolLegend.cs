@@ -2,9 +2,6 @@ using ClusterMonitor.Tui.Views.Alerts;
 
 namespace ClusterMonitor.Tui.Views.Help;
 
-/// <summary>A key or symbol and its description. A line without text is a heading, and the default value is a blank line.</summary>
-internal readonly record struct HelpLine(string? Key, string? Text = null, uint Color = 0);
-
 /// <summary>Explains the symbols that the dashboard draws.</summary>
 internal static class SymbolLegend
 {
@@ -20,43 +17,47 @@ internal static class SymbolLegend
         (AvailabilityUnknown, "no data: seed offline"),
     ];
 
-    public static List<HelpLine> Create(Theme theme)
+    public static List<HelpSection> Create(Theme theme)
     {
         var (critical, warning) = (AlertColors.GetGlyph(Severity.Critical), AlertColors.GetGlyph(Severity.Warning));
         var (up, down) = (theme.GetStateGlyph(AvailabilityUp), theme.GetStateGlyph(AvailabilityDown));
         return
         [
-            new("header"),
-            new($"checks{down}5", "5 checks are down; narrow screens omit the counts", theme.Error),
-            new($"alerts{critical}2{warning}1", "2 critical alerts and 1 warning are firing and unacknowledged", theme.Error),
-            new($"{up} 19  {down} 1", "number of nodes in each state", theme.Success),
-            new("live 18:04:02", "the data is current; time on the seed", theme.Success),
-            new($"nodes {theme.BreadcrumbGlyph} db-1", "path to this view; Esc goes back"),
-            new("HISTORY", "showing a past time; n returns to live data", theme.Warning),
-            default,
-            new("states"),
-            .. States.Select(s =>
-                new HelpLine(
-                    $"{theme.GetStateGlyph(s.State)} {StateNames.Format(s.State)}", s.Description, theme.GetStateColor(s.State))),
-            default,
-            new("symbols"),
-            new($"{critical}", "critical alert, or a failed action in events", theme.Error),
-            new($"{warning}", "warning alert", theme.Warning),
-            new($"{AlertColors.GetGlyph(Severity.Info)}", "informational alert"),
-            new("web-1 +4", "in problems: 4 more nodes or checks have the same cause"),
-            new("ack: ann", "in problems: acknowledged by ann"),
-            new($"{critical} {warning} {theme.ResolvedGlyph}", $"below a chart: an alert fired or resolved ({theme.ResolvedGlyph})"),
-            new(theme.SparklineGlyphs, "in a sparkline: lowest to highest"),
-            new($"{theme.MarkGlyph}", "marked row"),
-            new($"{theme.SortAscendingGlyph} {theme.SortDescendingGlyph}", "beside a heading: sort order"),
-            new($"{theme.StateTimelineGlyph}", "in the 24h timeline: up; outages use the state symbols", theme.Success),
-            new($"{theme.DotGlyph} -", "no data"),
-            new(">", "in events: an action that succeeded"),
-            new("~", "before the time of a log line: estimated"),
-            new($"97%{DiskResource.Inodes.Suffix}", "in DISK: inode usage, if higher than space usage"),
-            new($"97%{DiskResource.Metadata.Suffix}", "in DISK: btrfs metadata usage, if above 50% and space usage"),
-            new("~99.98%", "availability of a period that was not fully observed"),
-            new($"{theme.Ellipsis}", "truncated text, or still loading"),
+            new("symbols in the header",
+            [
+                new($"checks{down}5", "5 checks are down; narrow screens omit the counts", theme.Error),
+                new($"alerts{critical}2{warning}1", "2 critical alerts and 1 warning are firing and unacknowledged", theme.Error),
+                new($"{up} 19  {down} 1", "number of nodes in each state", theme.Success),
+                new("live 18:04:02", "the data is current; time on the seed", theme.Success),
+                new($"nodes {theme.BreadcrumbGlyph} db-1", "path to this view; Esc goes back"),
+                new("HISTORY", "showing a past time; n returns to live data", theme.Warning),
+            ]),
+            new("symbols for states",
+            [
+                .. States.Select(s =>
+                    new HelpLine(
+                        $"{theme.GetStateGlyph(s.State)} {StateNames.Format(s.State)}", s.Description, theme.GetStateColor(s.State))),
+            ]),
+            new("other symbols",
+            [
+                new($"{critical}", "critical alert, or a failed action in events", theme.Error),
+                new($"{warning}", "warning alert", theme.Warning),
+                new($"{AlertColors.GetGlyph(Severity.Info)}", "informational alert"),
+                new("web-1 +4", "in problems: 4 more nodes or checks have the same cause"),
+                new("ack: ann", "in problems: acknowledged by ann"),
+                new($"{critical} {warning} {theme.ResolvedGlyph}", $"below a chart: an alert fired or resolved ({theme.ResolvedGlyph})"),
+                new(theme.SparklineGlyphs, "in a sparkline: lowest to highest"),
+                new($"{theme.MarkGlyph}", "marked row"),
+                new($"{theme.SortAscendingGlyph} {theme.SortDescendingGlyph}", "beside a heading: sort order"),
+                new($"{theme.StateTimelineGlyph}", "in the 24h timeline: up; outages use the state symbols", theme.Success),
+                new($"{theme.DotGlyph} -", "no data"),
+                new(">", "in events: an action that succeeded"),
+                new("~", "before the time of a log line: estimated"),
+                new($"97%{DiskResource.Inodes.Suffix}", "in DISK: inode usage, if higher than space usage"),
+                new($"97%{DiskResource.Metadata.Suffix}", "in DISK: btrfs metadata usage, if above 50% and space usage"),
+                new("~99.98%", "availability of a period that was not fully observed"),
+                new($"{theme.Ellipsis}", "truncated text, or still loading"),
+            ]),
         ];
     }
 }

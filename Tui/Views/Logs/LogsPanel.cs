@@ -3,7 +3,7 @@ namespace ClusterMonitor.Tui.Views.Logs;
 /// <summary>Draws the parameters, warnings and lines of a log search, with the newest line at the bottom.</summary>
 internal sealed class LogsPanel
 {
-    private const string WarningsHint = " (w for details)";
+    private const string WarningsHint = " (e for details)";
 
     private int _rowsFromEnd;
     private Func<LogLine, IEnumerable<LogRow>> _wrap = _ => [];

@@ -27,15 +27,18 @@ internal sealed class LogsView : IView
     {
         { "", CommonKeys.CreateBackKey(() => _panel.ShowsAllWarnings, _panel.ToggleWarnings) },
         { "search for text; search again", new('/', "search", 2, EditText), new(Key.Enter, "", 0, Start) },
-        { "start or stop following new lines", new KeyboardShortcut('f', "follow", 3, ToggleFollow) },
+        { "follow new lines, or stop", new KeyboardShortcut('f', "follow", 3, ToggleFollow) },
         {
-            "select the nodes, sources or time range",
-            new('N', "nodes", 4, state => EditList(state, "nodes", "such as web-*,rack=a7; empty for all", _search.Nodes)),
-            new('s', "source", 5, state => EditList(state, "source", SourceHint, _search.Sources)),
-            new('r', "range", 6, EditRange)
+            "choose nodes",
+            new KeyboardShortcut('@', "nodes", 4, state => EditList(state, "nodes", "such as web-*,rack=a7; empty for all", _search.Nodes))
         },
+        {
+            "choose log sources",
+            new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "source", 5, state => EditList(state, "source", SourceHint, _search.Sources))
+        },
+        { "choose the time range", new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "range", 6, EditRange) },
         { "show older lines", new KeyboardShortcut('o', "older", 7, ShowOlder) },
-        { "show all warnings", new KeyboardShortcut('w', "warnings", 8, _ => _panel.ToggleWarnings()) },
+        { "expand the warnings", new KeyboardShortcut('e', "warnings", 8, _ => _panel.ToggleWarnings()) },
         { "", KeyboardShortcut.ForScrolling(_panel.Scroll, () => _panel.Height, 9) },
     };
 

@@ -26,7 +26,7 @@ internal sealed class MapView : IView, IMetricView
 
     public MapView() => Keys = new KeyMap
     {
-        { "next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
+        { "next or previous metric", new('y', "metric", 2, _ => CycleMetric(1)), new('Y', "previous metric", 0, _ => CycleMetric(-1)) },
         { "group by the next label", new KeyboardShortcut('g', "group", 3, CycleGroupLabel) },
         { "", new(Key.Enter, "open", 1, CommonKeys.OpenSelected), CommonKeys.Filter.WithPosition(4) },
         {

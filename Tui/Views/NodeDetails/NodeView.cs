@@ -18,41 +18,34 @@ internal sealed class NodeView : IView
 
     public NodeView() => Keys = new KeyMap
     {
+        { "zoom the charts, 1m to 30d", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
         {
-            "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d",
-            KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1)
-        },
-        {
-            "show the full text of the node's alerts",
+            "show the full text of alerts",
             AlertTextView.CreateKey(1, static state => AlertTextView.Open(state, NodeAlertLines.GetAlerts(state.Node.Id, state))) with
             {
                 IsVisible = static state => NodeAlertLines.GetAlerts(state.Node.Id, state).Count > 0,
             }
         },
         { "previous or next node", AdjacentNodeKeys.WithPosition(9) },
-        { "show what changed in the last 10 minutes", ChangesView.CreateNodeKey(3) },
+        { "show what changed", ChangesView.CreateNodeKey(3) },
         { "show what fills the disk", DiskScans.DiskUsageView.CreateNodeKey(11) },
         { "scroll the tables", KeyboardShortcut.ForScrolling(_detailRenderer.Scroll, static () => PanesPerPage, 10) },
+        { "expand the state details", new KeyboardShortcut('e', "state details", 7, _ => _showDiagnostics = !_showDiagnostics) },
+        { "show its applications", new KeyboardShortcut('P', "applications", 2) { ShortLabel = "apps" } },
         {
-            "show state details and recent state changes",
-            new KeyboardShortcut('e', "state details", 7, _ => _showDiagnostics = !_showDiagnostics)
-        },
-        { "show the node's applications", new KeyboardShortcut('P', "applications", 2) { ShortLabel = "apps" } },
-        {
-            "open the board of an SNMP device or Kubernetes reader",
+            "open a device's board",
             new KeyboardShortcut(Key.Enter, "board", 2, OpenBoard) { IsVisible = static state => FindBoard(state) is not null }
         },
-        { "mute the node: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
-        { "edit the node's labels or rename it", Settings.NodeKeys.Labels.WithPosition(6), Settings.NodeKeys.Rename },
-        { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(5), Settings.NodeKeys.Retire.WithPosition(5) },
-        { "search the node's logs", Logs.LogsView.CreateKey(4) },
-        {
-            "",
-            CommonKeys.Processes with { Position = 2, ShortLabel = "procs" },
-            CommonKeys.NewAlert.WithPosition(3),
-            CommonKeys.TimeNavigation.WithPosition(8)
-        },
-        { "enlarge or export the charts in the explorer", CommonKeys.Compare with { Label = "explore", Position = 7 } },
+        { "mute: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
+        { "edit its labels", Settings.NodeKeys.Labels.WithPosition(6) },
+        { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(5) },
+        { "rename the node", Settings.NodeKeys.Rename },
+        { "retire a stopped node", Settings.NodeKeys.Retire.WithPosition(5) },
+        { "search its logs", Logs.LogsView.CreateKey(4) },
+        { "show all its processes", CommonKeys.Processes with { Position = 2, ShortLabel = "procs" } },
+        { "create an alert rule", CommonKeys.NewAlert.WithPosition(3) },
+        { "", CommonKeys.TimeNavigation.WithPosition(8) },
+        { "open it in the explorer", CommonKeys.Compare with { Label = "explore", Position = 7 } },
         { "", CommonKeys.CreateBackKey(() => _showDiagnostics, () => _showDiagnostics = false) },
     };
 

@@ -14,7 +14,7 @@ internal sealed class ColumnChooser
         [Key.CursorDown] = _ => _selectedIndex = Math.Min(_entries.Count - 1, _selectedIndex + 1),
         [Key.CursorLeft] = _ => MoveSelected(-1),
         [Key.CursorRight] = _ => MoveSelected(1),
-        [Key.Esc, Key.Enter, 'c', 'q'] = _ => IsOpen = false,
+        [Key.Esc, Key.Enter, 'q'] = _ => IsOpen = false,
         [' '] = _ => _entries[_selectedIndex] = _entries[_selectedIndex] with { On = !_entries[_selectedIndex].On },
         ['+'] = state =>
             state.ShowPrompt(new Prompt("metric", "system.disk.io{direction=read}") { OnSubmit = text => Insert(state, text) }),
@@ -47,7 +47,7 @@ internal sealed class ColumnChooser
         var height = Math.Min(area.Height, _entries.Count + 3);
         var box = new Rect(area.X + ((area.Width - width) / 2), area.Y + ((area.Height - height) / 2), width, height);
         screen.Fill(box, theme.IsMonochrome ? Rgb.Default : theme.Panel);
-        var inner = Panel.Draw(screen, box, theme, "columns", "c close", highlighted: true);
+        var inner = Panel.Draw(screen, box, theme, "columns", "Esc close", highlighted: true);
         var rows = Math.Max(1, inner.Height - 1);
         var top = Math.Clamp(_selectedIndex - rows + 1, 0, Math.Max(0, _entries.Count - rows));
         for (var i = 0; i < rows && top + i < _entries.Count; i++)

@@ -27,21 +27,22 @@ internal sealed class NodesView : IView
     {
         ProblemListKeys = new ProblemKeys(_problems).CreateMap();
         AddSharedKeys("select the first problem", new KeyboardShortcut('!', "", 0, _ => _problems.Select(0)));
-        AddSharedKeys("filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2));
+        AddSharedKeys("filter: web, cpu>80, role=db", CommonKeys.Filter.WithPosition(2));
         AddSharedKeys(
-            "sort by the next or previous column, or click a heading",
+            "sort by another column",
             new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
-            new('S', "", 0, static state => CycleSortColumn(state, -1)));
+            new('S', "previous sort", 0, static state => CycleSortColumn(state, -1)));
         AddSharedKeys("reverse the sort order", new KeyboardShortcut('r', "reverse", 14, static state =>
         {
             state.Nodes.Reverse();
             state.Nodes.Refresh(state.Fleet);
         }));
-        var columns = new KeyboardShortcut('C', "columns", 11, state => _columnChooser.Open(state.Nodes));
-        AddSharedKeys("select and reorder columns", columns);
-        AddSharedKeys("create an alert rule for the current metric", CommonKeys.NewAlert.WithPosition(4));
-        AddSharedKeys("add a node (create a join command)", CommonKeys.AddNode.WithPosition(5));
-        AddSharedKeys("", columns.CreateAlias('c'), CommonKeys.TimeNavigation.WithPosition(7), KeyboardShortcut.ForZoom(_preview.Zoom));
+        AddSharedKeys(
+            "select and reorder columns",
+            new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "columns", 11, state => _columnChooser.Open(state.Nodes)));
+        AddSharedKeys("create an alert rule", CommonKeys.NewAlert.WithPosition(4));
+        AddSharedKeys("add a node", CommonKeys.AddNode.WithPosition(5));
+        AddSharedKeys("", CommonKeys.TimeNavigation.WithPosition(7), KeyboardShortcut.ForZoom(_preview.Zoom));
         AddSharedKeys("", new KeyboardShortcut(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive));
     }
 
@@ -163,46 +164,37 @@ internal sealed class NodesView : IView
         }
     }
 
-    /// <summary>Adds shortcuts that are not row-specific. If a problem is selected, they move the selection to the node list.</summary>
     /// <param name="isStopped">Whether the footer offers removal, which diagnosis and muting must then precede.</param>
     private static KeyMap CreateNodeKeys(bool isStopped) => new()
     {
-        {
-            "select a node (also Home, End, mouse wheel)",
-            KeyboardShortcut.ForRowSelection(static state => state.Nodes),
-            new("PgUp PgDn", "", 0)
-        },
-        { "open the node (or double-click)", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
-        {
-            "mark a node; mark all or none; compare marked nodes",
-            CommonKeys.Mark.WithPosition(8),
-            new('A', "", 0),
-            CommonKeys.Compare.WithPosition(9)
-        },
-        { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
-        { "show what changed on the node", ChangesView.CreateNodeKey(isStopped ? 1 : 16) },
-        { "show what fills the node's disk", DiskScans.DiskUsageView.CreateNodeKey(17) },
-        { "mute the selected or marked nodes: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(isStopped ? 1 : 12) },
-        { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
-        { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
+        { "", KeyboardShortcut.ForRowSelection(static state => state.Nodes) },
+        { "open the node", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
+        { "mark a node; mark all or none", CommonKeys.Mark.WithPosition(8), new('A', "", 0) },
+        { "compare the marked nodes", CommonKeys.Compare.WithPosition(9) },
+        { "show its processes", CommonKeys.Processes.WithPosition(10) },
+        { "show what changed", ChangesView.CreateNodeKey(isStopped ? 1 : 16) },
+        { "show what fills its disk", DiskScans.DiskUsageView.CreateNodeKey(17) },
+        { "mute: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(isStopped ? 1 : 12) },
+        { "run an action", Settings.NodeKeys.Action.WithPosition(15) },
+        { "edit its labels", Settings.NodeKeys.Labels.WithPosition(13) },
         { "rename the node", Settings.NodeKeys.Rename },
-        { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(2), Settings.NodeKeys.Retire.WithPosition(2) },
+        { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(2) },
+        { "retire a stopped node", Settings.NodeKeys.Retire.WithPosition(2) },
     };
 
+    /// <summary>Adds shortcuts that are not row-specific. If a problem is selected, they move the selection to the node list.</summary>
     private void AddSharedKeys(string helpText, params KeyboardShortcut[] keys)
     {
         const int PositionOffset = 3;
         NodeListKeys.Add(helpText, keys);
         _stoppedNodeKeys.Add(helpText, keys);
         Action<AppState> leaveProblems = _ => _problems.HasFocus = false;
-        foreach (var key in keys)
+        var problemKeys = Array.ConvertAll(keys, key => key with
         {
-            ProblemListKeys.Add("", key with
-            {
-                Position = key.Position > 0 ? key.Position + PositionOffset : 0,
-                Bindings = [.. key.Bindings.Select(binding => binding with { Handler = leaveProblems + binding.Handler })],
-            });
-        }
+            Position = key.Position > 0 ? key.Position + PositionOffset : 0,
+            Bindings = [.. key.Bindings.Select(binding => binding with { Handler = leaveProblems + binding.Handler })],
+        });
+        ProblemListKeys.Add(helpText, problemKeys);
     }
 
     /// <summary>Lists the keys for marked nodes, because the footer has no room for them in a narrow terminal.</summary>

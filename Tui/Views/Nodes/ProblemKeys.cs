@@ -46,20 +46,21 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
         var alertKeys = new AlertKeys(GetAlerts, () => panel.MarkedOrSelected.Sum(problem => problem.OmittedAlertCount));
         return new KeyMap
         {
-            { "open the node, check or alerts", new KeyboardShortcut(Key.Enter, "open", 1, state => Open(panel.Selected!, state)) },
+            { "open the node, check or alert", new KeyboardShortcut(Key.Enter, "open", 1, state => Open(panel.Selected!, state)) },
             {
-                "show what changed before the problem",
+                "show what changed before it",
                 ChangesView.CreateNodeKey(1) with
                 {
                     Bindings = [('W', ShowChanges)],
                     IsVisible = state => state.LiveFleet.Find(panel.Selected?.NodeId) is not null,
                 }
             },
-            { "show what fills the file system", DiskScans.DiskUsageView.CreateAlertKey(FindAlert, 1) },
-            { "show the full text of the problem", AlertTextView.CreateKey(0, ShowText) },
-            { "toggle acknowledgment of the alerts or their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
+            { "show what fills the disk", DiskScans.DiskUsageView.CreateAlertKey(FindAlert, 1) },
+            { "show the full text", AlertTextView.CreateKey(0, ShowText) },
+            { "acknowledge or unacknowledge", alertKeys.Acknowledge },
+            { "acknowledge its alert group", alertKeys.AcknowledgeGroup },
             {
-                "mute with a silence, or with maintenance if no alert has fired; remove the silence",
+                "mute; unmute",
                 alertKeys.Mute with
                 {
                     Bindings = [('m', state => Mute(state, alertKeys))],
@@ -67,8 +68,8 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
                 },
                 alertKeys.Unmute
             },
-            { "search the logs around the problem", Logs.LogsView.CreateKey(3) },
-            { "run an action; show the log", AlertKeys.CreateActionKeys(GetActionTarget) },
+            { "search the logs around it", Logs.LogsView.CreateKey(3) },
+            { "run an action; follow the log", AlertKeys.CreateActionKeys(GetActionTarget) },
             {
                 "show the node's processes",
                 CommonKeys.Processes with
@@ -78,7 +79,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
                         && CommonKeys.Processes.IsVisible(state),
                 }
             },
-            { "edit the check, or the node's labels", new KeyboardShortcut('E', "", 0, Edit) { RequiresOperator = true } },
+            { "edit the check or node labels", new KeyboardShortcut('E', "edit", 0, Edit) { RequiresOperator = true } },
             {
                 "remove a stopped node",
                 NodeKeys.Remove with

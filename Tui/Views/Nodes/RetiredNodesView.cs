@@ -22,7 +22,7 @@ internal sealed class RetiredNodesView : IView
 
     public RetiredNodesView() => Keys = new KeyMap
     {
-        { "open the node at the time when it was last up", new KeyboardShortcut(Key.Enter, "history", 1, OpenNode) },
+        { "open it at its last sample", new KeyboardShortcut(Key.Enter, "history", 1, OpenNode) },
         { "delete the node's history", new KeyboardShortcut('D', "remove", 2, ConfirmRemoval) { RequiresOperator = true } },
         { "", new KeyboardShortcut(Key.Esc, "back", 20, static state => state.GoBack()), KeyboardShortcut.ForRowSelection(_ => _list) },
     };

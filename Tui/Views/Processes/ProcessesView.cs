@@ -31,21 +31,17 @@ internal sealed class ProcessesView : IView
         Keys = new KeyMap
         {
             {
-                "",
+                "sort by another column",
                 new('s', "sort", 1, _ => _rows.CycleSortOrder(1)),
-                new('S', "", 0, _ => _rows.CycleSortOrder(-1)),
-                new('r', "", 0, _ => _rows.Reverse())
+                new('S', "previous sort", 0, _ => _rows.CycleSortOrder(-1))
             },
-            { "", new('T', "tree", 2, _ => _rows.ToggleTree()), new('v', "", 0, _ => _rows.ToggleTree()) },
+            { "reverse the sort order", new KeyboardShortcut('r', "reverse", 0, _ => _rows.Reverse()) },
+            { "show or hide the process tree", new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "tree", 2, _ => _rows.ToggleTree()) },
             { "", new KeyboardShortcut('/', "filter", 3, BeginFilter) },
-            { "", ActionKeys.CreateActionKey(GetSelectedTarget, 4) with { IsVisible = CanRunAction } },
+            { "kill the process", ActionKeys.CreateActionKey(GetSelectedTarget, 4) with { IsVisible = CanRunAction } },
             { "", CommonKeys.CreateBackKey(() => _rows.Filter.Length > 0, () => _rows.SetFilter("")) },
-            {
-                "",
-                NodeView.AdjacentNodeKeys.WithPosition(7),
-                CommonKeys.TimeNavigation.WithPosition(8),
-                CommonKeys.NewAlert
-            },
+            { "previous or next node", NodeView.AdjacentNodeKeys.WithPosition(7) },
+            { "", CommonKeys.TimeNavigation.WithPosition(8), CommonKeys.NewAlert },
             { "", KeyboardShortcut.ForRowSelection(_ => _rows) },
         };
         _table = new ViewTable<ProcessRow>

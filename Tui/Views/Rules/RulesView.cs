@@ -45,10 +45,14 @@ internal sealed class RulesView : EntryListView<RuleRow>
         },
         {
             "create a rule on a query",
-            new KeyboardShortcut('Q', "new query rule", 9, static state => state.Form = RuleForm.CreateForType("query"))
-            { RequiresOperator = true, ShortLabel = "new query" }
+            new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "new query rule", 9, static state =>
+                state.Form = RuleForm.CreateForType("query"))
+            { RequiresOperator = true }
         },
-        { "create a log rule", new KeyboardShortcut('T', "new log rule", 9, ConfigEditor.AddLogRule) { RequiresOperator = true } },
+        {
+            "create a log rule",
+            new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "new log rule", 9, ConfigEditor.AddLogRule) { RequiresOperator = true }
+        },
         { "edit the rule, or override it for some nodes", ConfigKeys.CreateEditKey(ConfigKind.Rules, () => SelectedName, 2) },
         { "pause or resume the rule", ConfigKeys.CreatePauseKey(ConfigKind.Rules, () => SelectedName, 4) },
         { "delete the rule, or reset a built-in rule", ConfigKeys.CreateDeleteKey(ConfigKind.Rules, () => SelectedName, 5) },

@@ -27,15 +27,16 @@ internal static class NodeKeys
     }) with
     { RequiresAdmin = true };
 
-    public static readonly KeyboardShortcut Rename =
-        Create(Key.F2, "rename", static (state, node) => state.Form = new RenameNodeForm(node)) with { RequiresAdmin = true };
+    public static readonly KeyboardShortcut Rename = Create(KeyboardShortcut.PaletteOnly, "rename", static (state, node) =>
+        state.Form = new RenameNodeForm(node)) with
+    { RequiresAdmin = true };
 
     public static readonly KeyboardShortcut Remove = Create('D', "remove", static (state, node) => state.Form = CreateRemoveForm(node)) with
     {
         IsVisible = static state => GetNode(state) is { IsReporting: false },
     };
 
-    public static readonly KeyboardShortcut Retire = Create('R', "retire", static (state, node) =>
+    public static readonly KeyboardShortcut Retire = Create(KeyboardShortcut.PaletteOnly, "retire", static (state, node) =>
         state.Form = CreateRetireForm(GetMarked(state, node).ConvertAll(row => row.Name))) with
     {
         IsVisible = Remove.IsVisible,

@@ -28,7 +28,7 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
             },
             { "edit the receiver (also Enter)", ConfigKeys.CreateEditKey(ConfigKind.Receivers, () => Selected?.Name, 2) },
             { "", CreateKey(Key.Enter, "", 0, static (state, row) => ConfigEditor.Edit(state, ConfigKind.Receivers, row.Name)) },
-            { "send a test notification", CreateKey('t', "test", 3, static (state, row) => EntryActions.TestReceiver(state, row.Name)) },
+            { "send a test notification", CreateKey('T', "test", 3, static (state, row) => EntryActions.TestReceiver(state, row.Name)) },
             { "pause or resume the receiver", ConfigKeys.CreatePauseKey(ConfigKind.Receivers, () => Selected?.Name, 4) },
             { "delete the receiver", ConfigKeys.CreateDeleteKey(ConfigKind.Receivers, () => Selected?.Name, 5) },
             { "", ListKeys },

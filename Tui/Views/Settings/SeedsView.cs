@@ -25,7 +25,7 @@ internal sealed class SeedsView : IView
         {
             "",
             new KeyboardShortcut(Key.Esc, "back", 20, static state => state.GoBack()),
-            new KeyboardShortcut('s', "switch list", 1, _ => _isSeedListFocused = !_isSeedListFocused),
+            new KeyboardShortcut("←→", "switch list", 1, (Key.CursorLeft, SwitchList), (Key.CursorRight, SwitchList)),
             KeyboardShortcut.ForRowSelection(_ => _isSeedListFocused ? _list : _members.List)
         },
     };
@@ -83,6 +83,8 @@ internal sealed class SeedsView : IView
             }
         }
     }
+
+    private void SwitchList(AppState state) => _isSeedListFocused = !_isSeedListFocused;
 
     private static Style GetStyle(TableCell cell, bool isHealthy) => isHealthy ? cell.DefaultStyle : cell.GetStyle(cell.Theme.Error);
 

@@ -17,16 +17,19 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
         {
             RequiresAdmin = true,
         };
-        var reset = CreateKey('R', "reset 2FA", 6, (state, row) => state.Form = row.Account.TwoFactor is true
+        var reset = CreateKey(KeyboardShortcut.PaletteOnly, "reset 2FA", 6, (state, row) => state.Form = row.Account.TwoFactor is true
             ? new ResetTwoFactorForm(row.Name)
             : new MessageForm("Reset two-factor authentication", $"{row.Name} has no second factor."));
-        var require = new KeyboardShortcut('F', "require 2FA", 5, state =>
+        var require = new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "require 2FA", 5, state =>
             state.Form = _twoFactorRole is { } role ? new TwoFactorPolicyForm(role) : null);
         Keys = new KeyMap
         {
             { "invite a user", new KeyboardShortcut('N', "invite", 1, s => s.Form = new UserForm(null, Exists)) { RequiresAdmin = true } },
             { "change the role, scope or expiration date", edit, edit.CreateAlias(Key.Enter) },
-            { "create a link that sets a new password", CreateKey('i', "new link", 3, CreateLink) with { RequiresAdmin = true } },
+            {
+                "create a link that sets a new password",
+                CreateKey(KeyboardShortcut.PaletteOnly, "new link", 3, CreateLink) with { RequiresAdmin = true }
+            },
             { "remove the user", ConfigKeys.CreateDeleteKey(SettingsKinds.Users, () => Selected?.Name, 4) with { RequiresAdmin = true } },
             { "require two-factor authentication (2FA) for a role", require with { RequiresAdmin = true } },
             { "reset the user's two-factor authentication", reset with { RequiresAdmin = true } },

@@ -23,15 +23,12 @@ internal sealed class TopView : IView
     {
         {
             "next or previous metric",
-            new('s', "metric", 2, static state => state.Top.CycleMetric(1)),
-            new('S', "", 0, static state => state.Top.CycleMetric(-1))
+            new('y', "metric", 2, static state => state.Top.CycleMetric(1)),
+            new('Y', "previous metric", 0, static state => state.Top.CycleMetric(-1))
         },
-        { "change the time range (1m to 30d)", KeyboardShortcut.ForZoom(static (state, offset) => state.Top.Zoom(offset), 3, "range") },
-        {
-            "rank by mean, max, min or last; reverse the order",
-            new('b', "rank", 3, static state => state.Top.CycleAggregation()),
-            new('r', "reverse", 8, static state => state.Top.Reverse())
-        },
+        { "change the range, 1m to 30d", KeyboardShortcut.ForZoom(static (state, offset) => state.Top.Zoom(offset), 3, "range") },
+        { "rank by mean, max, min, last", new KeyboardShortcut('s', "rank", 3, static state => state.Top.CycleAggregation()) },
+        { "reverse the sort order", new KeyboardShortcut('r', "reverse", 8, static state => state.Top.Reverse()) },
         {
             "",
             new(Key.Enter, "open", 1, OpenSelected),

@@ -1,5 +1,4 @@
 using ClusterMonitor.Tui.Views.Boards;
-using ClusterMonitor.Tui.Views.Settings;
 
 namespace ClusterMonitor.Tui.Views.Workloads;
 
@@ -24,9 +23,11 @@ internal sealed class ApplicationsView : WorkloadsView
     public ApplicationsView()
         : base("applications", WorkloadKind.WorkloadApplications, CreateTable(), SortOrders)
     {
-        Keys.Add("open the node", new KeyboardShortcut('o', "node", 2, OpenNode) { IsVisible = _ => Rows.Selected is not null });
-        Keys.Add("manage scrape targets", new KeyboardShortcut('N', "targets", 5, static state => state.ShowView<ScrapeTargetsView>()));
-        Keys.Add("copy the setup snippet of an application", new KeyboardShortcut('c', "copy setup", 1, CopySetup)
+        Keys.Add("open the application's node", new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "open node", 5, OpenNode)
+        {
+            IsVisible = _ => Rows.Selected is not null,
+        });
+        Keys.Add("copy the setup snippet", new KeyboardShortcut('c', "copy setup", 1, CopySetup)
         {
             IsVisible = _ => Rows.Selected?.Application is { Setup.Length: > 0 },
         });

@@ -14,7 +14,7 @@ internal sealed class KubernetesView : WorkloadsView
     public KubernetesView()
         : base(ViewName, WorkloadKind.WorkloadKubernetes, CreateTable(), SortOrders)
     {
-        Keys.Add("show only the selected namespace", new KeyboardShortcut('n', "namespace", 2, FilterByNamespace)
+        Keys.Add("show only the selected namespace", new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "namespace", 2, FilterByNamespace)
         {
             IsVisible = _ => Rows.Namespace.Length == 0 && Rows.Selected is { Kubernetes.Namespace.Length: > 0 },
         });

@@ -37,11 +37,11 @@ internal abstract class WorkloadsView : IView
         {
             { "", KeyboardShortcut.ForRowSelection(_ => Rows), open },
             {
-                "",
+                "sort by another column",
                 new('s', "sort", 4, _ => Rows.CycleSortOrder(1, sortOrders)),
-                new('S', "", 0, _ => Rows.CycleSortOrder(-1, sortOrders)),
-                new('r', "", 0, _ => Rows.Reverse())
+                new('S', "previous sort", 0, _ => Rows.CycleSortOrder(-1, sortOrders))
             },
+            { "reverse the sort order", new KeyboardShortcut('r', "reverse", 0, _ => Rows.Reverse()) },
             { "", new KeyboardShortcut('/', "filter", 2, BeginFilter) },
         };
         if (kind != WorkloadKind.WorkloadKubernetes)

@@ -38,7 +38,7 @@ public sealed class ConfigFormTests : EntryFormTestBase
     [Fact]
     public void A_new_log_rule_stores_its_pattern_as_text()
     {
-        Type("T");
+        Type(":new-log-rule\r");
         Set("Name", "errors");
         Set("Text", "[error] ${HOME}");
         Set("Log", "file:/var/log/app.log");

@@ -88,7 +88,7 @@ public sealed class FormTests : WindowTestBase
     [Fact]
     public void A_query_rule_starts_from_a_template()
     {
-        Type("9Q ");
+        Type("9:new-query-rule\r ");
         Assert.Contains("rate(errors_total[5m])", ScreenText);
         Assert.Matches("Threshold +5%", ScreenText);
         Assert.Contains("rate(errors_total[5m])", GetActiveRequest<ReplayQuery>().Rule);

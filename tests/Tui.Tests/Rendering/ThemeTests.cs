@@ -50,7 +50,7 @@ public sealed class ThemeTests
             ];
 
             Assert.Distinct(symbols);
-            var legend = SymbolLegend.Create(theme).SelectMany(line => line.Key?.Split(' ') ?? []).ToList();
+            var legend = SymbolLegend.Create(theme).SelectMany(section => section.Lines).SelectMany(line => line.Key.Split(' ')).ToList();
             Assert.All(symbols, symbol => Assert.Contains($"{symbol}", legend));
         }
     }

@@ -29,13 +29,13 @@ public sealed class DashboardWindowTests : WindowTestBase
     }
 
     [Fact]
-    public void Help_scrolls_with_the_same_keys_as_lists()
+    public void Help_search_results_scroll()
     {
-        Type("?");
+        Type("?keys\r");
         var top = ScreenText;
-        Type("j");
+        Type("\e[B");
         Assert.NotEqual(top, ScreenText);
-        Type("k");
+        Type("\e[A");
         Assert.Equal(top, ScreenText);
     }
 

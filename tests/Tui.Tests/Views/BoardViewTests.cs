@@ -38,7 +38,7 @@ public sealed class BoardViewTests : ViewTestBase
     [Fact]
     public void Variables_are_chosen_by_typing_and_the_range_follows_time_travel()
     {
-        Type("vweb ");
+        Type("/web ");
         Press(Key.CursorDown);
         Type(" \n{");
 

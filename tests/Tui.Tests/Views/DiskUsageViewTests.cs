@@ -17,7 +17,7 @@ public sealed class DiskUsageViewTests() : WindowTestBase(80, 24)
             Attributes = { ["mountpoint"] = "/srv" },
         };
         _state.Alerts.Apply(new AlertsFrame { Full = true, Alerts = { alert } });
-        Type("3gF");
+        Type("3\e[HF");
 
         var request = GetActiveRequest<DiskUsageQuery>();
         Assert.Equal(new DiskUsageQuery { Node = alert.NodeId, Path = "/srv", Start = true }, request);

@@ -12,16 +12,16 @@ public sealed class ExplorerViewTests : ViewTestBase
         Type("          v:compare system.linux.psi.time{resource=memory}\n");
         Assert.Equal((10, "system.linux.psi.time{resource=memory}"), (Choices.Nodes.Split(' ').Length, Choices.Metric));
 
-        Type("u5");
+        Type(":unmark-all\n5");
         Assert.Empty(Choices.Nodes);
     }
 
     [Fact]
     public void Enter_takes_the_best_match_unless_it_is_for_older_text()
     {
-        Type("5mreq");
+        Type("5yreq");
         Complete(0, "nginx.requests");
-        Type("\nas");
+        Type("\ngs");
         Complete(0, "sum");
         Type("um by dc\n/role=web\noo");
 
@@ -33,13 +33,13 @@ public sealed class ExplorerViewTests : ViewTestBase
     {
         Type("5");
         SampleBoard.LoadExplorer(_state);
-        Type("e / u");
+        Type("E / u");
         Complete(_state.Prompt!.Text.Length - 1, "up");
         Press(Key.Tab);
         Type("\n");
         Assert.Equal("sum by (dc) (rate(nginx_requests_total[$__rate_interval])) / up", Choices.Expression);
 
-        Type("s");
+        Type(".");
         Assert.Equal(("cpu", ""), (Choices.Metric, Choices.Expression));
     }
 

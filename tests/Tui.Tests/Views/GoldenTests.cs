@@ -81,11 +81,12 @@ public sealed class GoldenTests
         ("seeds", [Type(":seeds\n"), SampleSettings.Load]),
         ("boards", [Type("6"), SampleBoard.Load]),
         ("board", [Type(":board web\n"), SampleBoard.Load]),
-        ("walls", [Type("6K"), SampleSettings.Load]),
+        ("walls", [Type("6:wall-links\n"), SampleSettings.Load]),
         ("mesh", [Show<MeshView>, SampleViews.LoadMesh]),
         ("help", [Show<HelpView>]),
+        ("help-search", [Type("?mute")]),
         ("command", [Type(":sile")]),
-        ("nodes-columns", [Type("C")]),
+        ("nodes-columns", [Type(":columns\n")]),
         ("explorer", [Type("   v:compare nginx.requests\noo"), SampleBoard.LoadExplorer]),
         ("applications", [Type("P"), SampleViews.LoadApplications]),
         ("containers", [Type("d"), SampleViews.LoadContainers]),
@@ -97,7 +98,7 @@ public sealed class GoldenTests
         ("disk", [Type("F"), SampleChanges.LoadDiskUsage]),
         ("actions", [Show<ActionsView>, SampleActions.LoadActionList]),
         ("output", [SampleActions.OpenLog]),
-        ("processes", [Type("p"), SampleViews.LoadProcesses, Type("v")]),
+        ("processes", [Type("p"), SampleViews.LoadProcesses, Type(":tree\n")]),
     ];
 
     public static TheoryData<string> SceneNames() => [.. Scenes.Select(s => s.Name)];

@@ -19,13 +19,14 @@ public sealed class InputDispatcherTests : ViewTestBase
     public void The_manual_documents_every_key_of_every_view()
     {
         var sections = Read("dashboard").Split("\n## ");
+        var globalKeys = Read("dashboard-keys").Split("\n## ").Single(s => s.StartsWith("Global keys", StringComparison.Ordinal));
         string Read(string page) => File.ReadAllText(Path.Combine(RepositoryPaths.Root, $"docs/reference/{page}.md"));
         string GetSections(params string[] names) =>
             string.Concat(sections.Where(s => names.Any(n => s.Split('\n')[0].Split(", ").Contains(n))));
 
         Assert.Empty(
             from view in ViewCatalog.Create()
-            let text = GetSections("Global keys", "Time travel", "Forms", view is MeshView ? "checks" : view.Name)
+            let text = globalKeys + GetSections("Time travel", "Forms", view is MeshView ? "checks" : view.Name)
                 + (ViewCatalog.FindTab(view.Name)?.Name == "settings" || view.Name == "muted" ? Read("dashboard-settings") : "")
                 + (view.Name is "boards" or "board" or "walls" ? Read("boards") + Read("wall-screens") : "")
             from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' '))
@@ -126,14 +127,18 @@ public sealed class InputDispatcherTests : ViewTestBase
         var theme = new Theme(ColorDepth.None, GlyphTier.Ascii);
         var state = new AppState(new Clock(_time), "seed", theme, ViewCatalog.Default) { IsOperator = false };
         state.ShowView<AlertsView>();
-        Assert.DoesNotContain(OperatorKeyFilter.GetAvailableKeys(state), k => k.Label is "acknowledge" or "silence");
-        InputDispatcher.OnKey(state, 'n');
+        var screen = new Screen(160, 40);
+        DashboardRenderer.Draw(screen, state);
+        Assert.DoesNotContain("N new receiver", screen.Dump(), StringComparison.Ordinal);
+        InputDispatcher.OnKey(state, 'N');
         Assert.Null(state.Form);
         Assert.Equal((OperatorKeyFilter.AccessDeniedMessage, false), state.Notice);
-        Assert.Contains(OperatorKeyFilter.GetAvailableKeys(_state), k => k.Label == "new alert");
         state.ShowView<MapView>();
-        InputDispatcher.OnKey(state, 'a'); // not listed in the map footer
+        InputDispatcher.OnKey(state, 'w'); // not listed in the map footer
         Assert.Null(state.Form);
+
+        Type("3");
+        Assert.Contains("N new receiver", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
         _state.View.GetRequests(_state).Single()
             .OnResponse(new ConfigList { Items = { apache, new ConfigItem(apache) { Name = "redis-full" }, SampleConfig.FileRule } });
 
-        Type("GE");
+        Type("\e[FE");
         Assert.Matches(@"cpu-busy .*\n.*2 unused rules .*apache, redis", ScreenText);
         Assert.DoesNotContain("apache-busy", ScreenText);
         Assert.Empty(_state.PendingCommands);
@@ -35,7 +35,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
         var cpu = new ConfigItem(SampleConfig.FileRule) { Topic = "CPU", Sentence = "CPU usage is more than 90% for 15 min" };
         var node = new ConfigItem(SampleConfig.FileRule) { Name = "down", Topic = "Availability", Sentence = "A node is down" };
         _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { cpu, node } });
-        Type("g");
+        Type("\e[H");
         Assert.Matches(@"Availability +A node is down .*\n│ CPU +CPU usage is more than 90% for 15 min", ScreenText);
         Type("=");
         Assert.Matches("cpu-busy .* cpu +> 90%", ScreenText);
@@ -50,7 +50,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
         var status = new RuleStatus { State = "no-data", Error = "overflow", Warning = "cannot be evaluated", EvaluatedMs = timeMs };
         _state.View.GetRequests(_state).Single()
             .OnResponse(new ConfigList { Items = { new ConfigItem(SampleConfig.FileRule) { RuleStatus = status } } });
-        Type("g");
+        Type("\e[H");
 
         Assert.Matches("(?s)cpu-busy +failing.*cannot be evaluated.*last evaluated .*18:00:02", ScreenText);
     }
@@ -63,7 +63,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
         var quiet = new ConfigItem(SampleConfig.FileRule) { Name = "a-quiet-rule" };
         _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { quiet, SampleConfig.FileRule } });
         _state.Alerts.Apply(SampleAlerts.CreateFrame());
-        Type("g");
+        Type("\e[H");
 
         Assert.Matches(@"(?s)cpu-busy +2 firing.*a-quiet-rule", ScreenText);
     }
@@ -76,7 +76,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
         _state.View.ShowItem(_state, "cpu-busy");
         var other = new ConfigItem(SampleConfig.FileRule) { Name = "a-cpu-busy-rule" };
         _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { other, SampleConfig.FileRule } });
-        Type("g");
+        Type("\e[H");
 
         Assert.Matches(@"│ cpu-busy .*\n│ a-cpu-busy-rule", ScreenText);
     }
@@ -93,7 +93,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
 
         Type("\u0015rules disk\r");
         _state.View.GetRequests(_state).Single().OnResponse(rules);
-        Type("g");
+        Type("\e[H");
         Assert.Matches(@"(?s)rules: disk.*│ filesystem-full", ScreenText);
     }
 

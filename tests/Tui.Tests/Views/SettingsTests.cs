@@ -71,7 +71,7 @@ public sealed class SettingsTests : ViewTestBase
     public void A_paused_check_is_listed_and_can_be_resumed()
     {
         Open("checks");
-        Type("G");
+        Press(Key.End);
         Assert.Matches("legacy +paused", ScreenText);
 
         Type("z");
@@ -161,7 +161,8 @@ public sealed class SettingsTests : ViewTestBase
     public void Moving_a_route_renumbers_the_routes_if_there_is_no_room()
     {
         Open("routes");
-        Type("G<");
+        Press(Key.End);
+        Type("<");
 
         var orders = _state.PendingCommands.Select(command => (PutConfig)command.Request)
             .Select(put => $"{put.Name} {((HoconScalar)HoconReader.Read(put.Body, "").Find(["order"])!).Text}");
@@ -191,7 +192,8 @@ public sealed class SettingsTests : ViewTestBase
     public void Editing_a_paused_schedule_keeps_its_nodes_and_times_and_leaves_it_paused()
     {
         Open("maintenance");
-        Type("GE");
+        Press(Key.End);
+        Type("E");
         Respond<GetConfig>(SampleSettings.Find("maintenance", "updates"));
         var saved = HoconReader.Read(Save<PutConfig>().Body, "");
 
@@ -217,11 +219,11 @@ public sealed class SettingsTests : ViewTestBase
     public void Two_factor_authentication_can_be_required_and_reset()
     {
         Open("users");
-        Type("F");
+        Type(":require-2fa\n");
         Set(("Required for", "operator"));
         AssertBody("required-role = operator", Save<PutConfig>());
 
-        Type("R");
+        Type(":reset-2fa\n");
         _state.Form!.Actions.Single(action => action.Name == "Reset").Run(_state);
         var reset = Respond<DeleteConfig>(new ConfigResult());
         Assert.Equal(("second-factors", "ann"), (reset.Kind, reset.Name));
@@ -288,7 +290,8 @@ public sealed class SettingsTests : ViewTestBase
     public void A_new_maintenance_window_is_selected_when_the_seed_reports_it()
     {
         Open("maintenance");
-        Type("GN");
+        Press(Key.End);
+        Type("N");
         Assert.Distinct(_state.GetRequests().Select(request => request.Key));
         SampleSettings.Load(_state);
         Set(("Nodes or checks", "api"));
@@ -355,7 +358,7 @@ public sealed class SettingsTests : ViewTestBase
     {
         var node = _state.LiveFleet.Rows.First();
         _state.OpenNode(node.Id);
-        Press(Key.F2);
+        Type(":rename\n");
         var form = _state.Form!;
         form.Fields[0].Text = "shop";
         form.Actions[0].Run(_state);
@@ -372,7 +375,7 @@ public sealed class SettingsTests : ViewTestBase
     public void Retiring_a_node_requires_confirmation()
     {
         _state.Nodes.Select(_state.LiveFleet.Rows.First(row => row.IsUnavailable).Id);
-        Type("R");
+        Type(":retire\n");
         Assert.Empty(_state.PendingCommands);
 
         _state.Form!.Actions[1].Run(_state);

@@ -20,6 +20,13 @@ public abstract class ViewTestBase
         }
     }
 
+    private protected string[] Draw(int width, int height)
+    {
+        var screen = new Screen(width, height);
+        DashboardRenderer.Draw(screen, _state);
+        return screen.Dump(trimRight: true).Split('\n');
+    }
+
     private protected void Press(Key key) => InputDispatcher.OnKey(_state, key);
 
     private protected void Type(string text) => SampleViews.Type(_state, text);

@@ -43,7 +43,7 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
             Warnings = { offline },
         });
         Assert.Contains("line 49.", ScreenText);
-        Type("g");
+        Type("\e[H");
         Assert.Contains("line 0.", ScreenText);
 
         Respond(GetActiveRequest<LogPoll>(), new LogResults
@@ -55,7 +55,7 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
 
         Assert.Contains("line 0.", ScreenText);
         Assert.DoesNotContain("far-59", ScreenText);
-        Type("w");
+        Type("e");
         Assert.Contains("far-59", ScreenText);
         _window.NewKeyDownEvent(Key.Esc);
         Assert.Contains("new line", ScreenText);

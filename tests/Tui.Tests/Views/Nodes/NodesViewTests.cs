@@ -7,7 +7,7 @@ public sealed class NodesViewTests : ViewTestBase
     [Fact]
     public void A_custom_metric_column_is_queried_only_while_visible()
     {
-        Type("c+system.disk.io{direction=read}\n");
+        Type(":columns\n+system.disk.io{direction=read}\n");
         Press(Key.Esc);
         var column = _state.Nodes.Columns.Single(c => c.Summary is null && c.IsNumeric);
         var request = _state.GetRequests().Single(q => q.Request is TopQuery);
@@ -31,7 +31,7 @@ public sealed class NodesViewTests : ViewTestBase
     [Fact]
     public void Column_visibility_and_order_are_saved_in_the_preferences()
     {
-        Type("c ");
+        Type(":columns\n ");
         Press(Key.CursorDown);
         Press(Key.CursorRight);
         Press(Key.Esc);

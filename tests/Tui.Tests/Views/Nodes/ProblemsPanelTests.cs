@@ -60,7 +60,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
 
     [Theory]
     [InlineData("a", "a900 a901", "300 more alerts skipped")]
-    [InlineData("I", "i90 a901", "300 more alerts may be in other groups")]
+    [InlineData(":ack-group\n", "i90 a901", "300 more alerts may be in other groups")]
     public void Acknowledging_a_large_problem_includes_unlisted_alerts_and_reports_the_remainder(string key, string ids, string warning)
     {
         ShowProblems();

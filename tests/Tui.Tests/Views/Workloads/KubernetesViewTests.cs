@@ -35,7 +35,7 @@ public sealed class KubernetesViewTests() : WindowTestBase(80, 24)
         Respond(GetActiveRequest<WorkloadsQuery>(), _list);
         Assert.Contains("workshop/web", ScreenText);
 
-        Type("n");
+        Type(":namespace\n");
 
         Assert.Equal("shop", GetActiveRequest<WorkloadsQuery>().Namespace);
         Assert.Contains("shop/cart", ScreenText);
