@@ -55,6 +55,6 @@ public readonly record struct ProcessSample(int Pid, string Name, int CpuPermyri
 /// <summary>Represents the metric values of a node for one second.</summary>
 /// <param name="TimeMs">The timestamp in Unix milliseconds, according to the agent's clock.</param>
 /// <param name="Values">One value per schema column, or <see cref="MetricValue.Missing"/> if the value was not measured.</param>
-/// <param name="Processes">The top five programs by CPU usage and the top three by memory, without duplicates.</param>
+/// <param name="Processes">The top three programs by memory and the top five of the others by CPU usage.</param>
 /// <param name="Flags">Flags that describe how the sample was collected.</param>
 public sealed record Sample(long TimeMs, long[] Values, ImmutableArray<ProcessSample> Processes, SampleFlags Flags = SampleFlags.None);

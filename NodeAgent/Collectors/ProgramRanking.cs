@@ -5,7 +5,7 @@ internal static class ProgramRanking
 {
     public const int MaxCount = IProcessSource.TopByCpu + IProcessSource.TopByMemory;
 
-    /// <summary>Selects the top programs by CPU and by memory, ordered by CPU usage and then by memory.</summary>
+    /// <summary>Selects the largest programs and the busiest of the others, ordered by CPU usage and then by memory.</summary>
     /// <param name="indexes">Receives up to <see cref="MaxCount"/> indexes.</param>
     /// <returns>The number of indexes written.</returns>
     public static int SelectTop(ReadOnlySpan<ProcessSample> programs, Span<int> indexes)
@@ -15,16 +15,20 @@ internal static class ProgramRanking
         var largestCount = 0;
         for (var i = 0; i < programs.Length; i++)
         {
-            Insert(programs, i, indexes[..IProcessSource.TopByCpu], ref count, byCpu: true);
             Insert(programs, i, largest, ref largestCount, byCpu: false);
+        }
+
+        for (var i = 0; i < programs.Length; i++)
+        {
+            if (!largest[..largestCount].Contains(i))
+            {
+                Insert(programs, i, indexes[..IProcessSource.TopByCpu], ref count, byCpu: true);
+            }
         }
 
         foreach (var i in largest[..largestCount])
         {
-            if (!indexes[..count].Contains(i))
-            {
-                Insert(programs, i, indexes, ref count, byCpu: true);
-            }
+            Insert(programs, i, indexes, ref count, byCpu: true);
         }
 
         return count;

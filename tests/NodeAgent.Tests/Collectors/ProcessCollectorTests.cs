@@ -33,16 +33,16 @@ public sealed class ProcessCollectorTests
         Assert.False(ProcessStat.TryParse(Encoding.UTF8.GetBytes(text), out _));
 
     [Fact]
-    public void Selects_the_top_five_by_CPU_and_the_top_three_by_memory()
+    public void Selects_the_top_three_by_memory_and_the_top_five_of_the_others_by_CPU()
     {
         ProcessSample[] processes =
         [
-            CreateSample(1, 0, 10), CreateSample(2, 50, 1), CreateSample(3, 0, 99), CreateSample(4, 70, 1), CreateSample(5, 50, 2),
-            CreateSample(6, 0, 20), CreateSample(7, 1, 1), CreateSample(8, 0, 9),
+            CreateSample(1, 0, 10), CreateSample(2, 50, 1), CreateSample(3, 60, 99), CreateSample(4, 70, 1), CreateSample(5, 50, 2),
+            CreateSample(6, 0, 20), CreateSample(7, 1, 1), CreateSample(8, 0, 9), CreateSample(9, 0, 8),
         ];
         var selected = new int[8];
-        Assert.Equal(7, ProgramRanking.SelectTop(processes, selected));
-        Assert.Equal([4, 5, 2, 7, 3, 6, 1], selected[..7].Select(i => processes[i].Pid));
+        Assert.Equal(8, ProgramRanking.SelectTop(processes, selected));
+        Assert.Equal([4, 3, 5, 2, 7, 6, 1, 8], selected.Select(i => processes[i].Pid));
         Assert.Equal(2, ProgramRanking.SelectTop(processes.AsSpan(..2), selected));
         Assert.Equal([2, 1], selected[..2].Select(i => processes[i].Pid));
     }

@@ -29,12 +29,12 @@ public sealed class ProgramTableTests : IDisposable
     public void A_pool_that_only_maps_shared_memory_does_not_displace_larger_programs()
     {
         AddPool("postgres", 40, resident: 1_010, shared: 1_000);
-        foreach (var pid in Enumerable.Range(1, 5))
+        foreach (var pid in Enumerable.Range(1, 8))
         {
             AddProcess(pid, $"app{pid}", 2_000);
         }
 
-        Assert.Equal(["app1", "app2", "app3", "app4", "app5"], Collect(0).Select(p => p.Name).Order());
+        Assert.Equal(["app1", "app2", "app3", "app4", "app5", "app6", "app7", "app8"], Collect(0).Select(p => p.Name).Order());
     }
 
     [Fact]
