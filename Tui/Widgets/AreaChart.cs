@@ -45,25 +45,21 @@ internal static class AreaChart
         Screen screen, Rect area, Theme theme, ChartStyle style, ReadOnlySpan<double> values, double currentValue, TimeSpan range,
         ReadOnlySpan<char> endLabel, bool isStale = false)
     {
-        Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var note = style.Unit switch
-        {
-            ChartUnit.Percent => Quantity.Percent(currentValue, buffer),
-            ChartUnit.Rate => Quantity.Rate(currentValue, buffer),
-            ChartUnit.Flag => Quantity.Measure(currentValue, Quantity.FlagUnit, buffer),
-            _ => Quantity.Number(currentValue, buffer),
-        };
-        Span<char> noteBuffer = stackalloc char[Quantity.BufferSize];
-        note.CopyTo(noteBuffer);
-        var length = note.Length;
-        if (style.Unit == ChartUnit.Rate && !double.IsNaN(currentValue))
-        {
-            "/s".CopyTo(noteBuffer[length..]);
-            length += 2;
-        }
-
-        var inner = Panel.Draw(screen, area, theme, style.Title, noteBuffer[..length]);
+        var inner = Panel.Draw(screen, area, theme, style.Title, FormatValue(style.Unit, currentValue));
         DrawPlot(screen, inner, theme, style, values, range, endLabel, isStale);
+    }
+
+    public static string FormatValue(ChartUnit unit, double value)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var text = unit switch
+        {
+            ChartUnit.Percent => Quantity.Percent(value, buffer),
+            ChartUnit.Rate => Quantity.Rate(value, buffer),
+            ChartUnit.Flag => Quantity.Measure(value, Quantity.FlagUnit, buffer),
+            _ => Quantity.Number(value, buffer),
+        };
+        return unit == ChartUnit.Rate && !double.IsNaN(value) ? $"{text}/s" : text.ToString();
     }
 
     /// <summary>Draws the axes and values without a frame.</summary>

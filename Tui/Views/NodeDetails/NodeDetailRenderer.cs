@@ -21,7 +21,7 @@ internal sealed class NodeDetailRenderer
         var body = NodeHeaderRenderer.Draw(screen, area, row, state, theme);
         if (body.Width >= MinWidthForTwoColumns)
         {
-            var (left, right) = body.SplitLeft(body.Width >= 150 ? body.Width * 58 / 100 : body.Width * 54 / 100);
+            var (left, right) = body.SplitLeft(body.Width * GetChartWidthPercent(body.Width) / 100);
             if (board is { HasPanels: true })
             {
                 board.DrawPreview(screen, left, state, theme);
@@ -40,4 +40,11 @@ internal sealed class NodeDetailRenderer
             _panes.Draw(screen, rest, row, state, theme);
         }
     }
+
+    private static int GetChartWidthPercent(int width) => width switch
+    {
+        >= 150 => 58,
+        >= 100 => 54,
+        _ => 49,
+    };
 }

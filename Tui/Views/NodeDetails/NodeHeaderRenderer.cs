@@ -2,6 +2,9 @@ namespace ClusterMonitor.Tui.Views.NodeDetails;
 
 internal static class NodeHeaderRenderer
 {
+    /// <summary>Fits the pane of eight processes and the fullest file system.</summary>
+    private const int MinBodyHeight = 14;
+
     /// <summary>Draws as many header lines as fit and returns the remaining area.</summary>
     public static Rect Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
@@ -16,17 +19,21 @@ internal static class NodeHeaderRenderer
 
         y += NodeAlertLines.Draw(screen, area.SplitTop(y - area.Y).Below, row, state, theme);
         y += CollectorErrorLines.Draw(screen, area.SplitTop(y - area.Y).Below, state, theme);
+        var facts = NodeFacts.GetIdentity(row, state);
         if (area.Height >= 14)
         {
-            screen.DrawField(area.X + 1, y++, FormatIdentity(row, state, theme), area.Width - 2, new Style(theme.Muted));
+            DrawFacts(screen, area, y++, facts, theme);
         }
 
-        if (area.Height >= 20 && FormatNotes(row, state, theme) is { Length: > 0 } notes)
+        // Alerts and errors take the place of the remaining lines, not of the charts and tables.
+        var lastOptionalY = area.Bottom - Math.Min(MinBodyHeight, area.Height * 2 / 3) - 1;
+        facts.InsertRange(0, NodeFacts.GetNotes(row, state));
+        if (area.Height >= 20 && facts.Count > 0 && y <= lastOptionalY)
         {
-            screen.DrawField(area.X + 1, y++, notes, area.Width - 2, new Style(theme.Muted));
+            DrawFacts(screen, area, y++, facts, theme);
         }
 
-        if (area.Height >= 11)
+        if (area.Height >= 11 && y <= lastOptionalY)
         {
             DrawAvailability(screen, area, y++, row, state, theme);
         }
@@ -68,47 +75,24 @@ internal static class NodeHeaderRenderer
         }
     }
 
-    private static string FormatIdentity(FleetRow row, AppState state, Theme theme)
+    /// <summary>Draws the first facts that fit in one line, and removes them from the list. The system pane has all facts.</summary>
+    private static void DrawFacts(Screen screen, Rect area, int y, List<string> facts, Theme theme)
     {
-        Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var identity = row.Identity;
-        var uptimeMs = identity.BootedMs > 0 && row.IsReporting ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
-        string[] parts =
-        [
-            row.Status.Ephemeral ? $"ephemeral (pool {row.Status.Pool})" : "",
-            identity.Os,
-            identity.Kernel,
-            identity.Cores switch { <= 0 => "", 1 => "1 core", var cores => $"{cores} cores" },
-            identity.MemoryBytes > 0 ? Quantity.Size(identity.MemoryBytes, buffer).ToString() : "",
-            uptimeMs > 0 ? $"uptime {Durations.Write(TimeSpan.FromMilliseconds(uptimeMs), buffer)}" : "",
-            identity.AgentVersion.Length > 0 ? $"agent {identity.AgentVersion}" : "",
-            identity.Address[(identity.Address.LastIndexOf('@') + 1)..],
-        ];
-        return Join(parts, theme);
-    }
+        var width = area.Width - 2;
+        var line = "";
+        while (facts is [var fact, ..])
+        {
+            var longer = line.Length == 0 ? fact : $"{line} {theme.DotGlyph} {fact}";
+            if (line.Length > 0 && DisplayWidth.GetTextWidth(longer) > width)
+            {
+                break;
+            }
 
-    private static string Join(string[] parts, Theme theme) => string.Join($" {theme.DotGlyph} ", parts.Where(p => p.Length > 0));
+            line = longer;
+            facts.RemoveAt(0);
+        }
 
-    /// <summary>Formats the node's labels and any warnings, such as clock skew or a version mismatch.</summary>
-    private static string FormatNotes(FleetRow row, AppState state, Theme theme)
-    {
-        var identity = row.Identity;
-        var skewMs = row.Status.ClockSkewMs;
-        var skew = string.Create(
-            CultureInfo.InvariantCulture, $"clock is {Math.Abs(skewMs) / 1000.0:0.0} s {(skewMs > 0 ? "ahead" : "behind")}");
-        string[] parts =
-        [
-            string.Join(' ', identity.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}={l.Value}")),
-            Math.Abs(skewMs) > 500 ? skew : "",
-            Release.Differs(identity.AgentVersion, state.Fleet.Seed.Version)
-                ? $"version mismatch: install {state.Fleet.Seed.Version} to match the seed"
-                : "",
-            state.Node.Metrics?.UpdateStatus ?? "",
-            state.Node.Detail is { SeedShedSamples: > 0 } detail
-                ? $"{Quantity.Say(detail.SeedShedSamples, "{sample}")} dropped by the seed"
-                : "",
-        ];
-        return Join(parts, theme);
+        screen.DrawField(area.X + 1, y, line, width, new Style(theme.Muted));
     }
 
     private static void DrawAvailability(Screen screen, Rect area, int y, FleetRow row, AppState state, Theme theme)

@@ -67,6 +67,21 @@ internal sealed class NodePanes
         AreaChart.DrawPlot(screen, inner, theme, new ChartStyle(chart.Title, ChartUnit.Percent), columns, range, endLabel);
     }
 
+    private static Pane CreateSystemPane(FleetRow row, AppState state, int width)
+    {
+        var text = string.Join(", ", [.. NodeFacts.GetIdentity(row, state), .. NodeFacts.GetNotes(row, state)]);
+        var lines = TextWrapper.Wrap(text, Math.Max(1, width));
+        return new Pane("system", "", Math.Max(1, lines.Count), DrawLines, IsSampled: false);
+
+        void DrawLines(Screen screen, Rect inner, AppState _, Theme theme)
+        {
+            foreach (var (i, line) in lines.Take(inner.Height).Index())
+            {
+                screen.DrawText(inner.X, inner.Y + i, line, new Style(theme.Muted), inner.Width);
+            }
+        }
+    }
+
     private List<Pane> CreatePanes(FleetRow row, AppState state, int width, int height, Theme theme)
     {
         var panes = new List<Pane>();
@@ -95,6 +110,7 @@ internal sealed class NodePanes
                 (screen, inner, s, t) => _tables.DrawProcesses(screen, inner, processes, s, t)));
         }
 
+        AddPages("filesystems", metrics.Filesystems, headerRows: 0, _tables.DrawFilesystems);
         AddPane("applications", metrics.Applications.Count, _tables.DrawApplications);
         if (metrics.CoreUtilization.Count > 0)
         {
@@ -104,7 +120,6 @@ internal sealed class NodePanes
 
         AddPane("containers", metrics.Containers.Count, _tables.DrawContainers);
         AddPane("units", metrics.Units.Count, _tables.DrawUnits);
-        AddPages("filesystems", metrics.Filesystems, headerRows: 0, _tables.DrawFilesystems);
         AddPane("interfaces", metrics.Ports.Count > 0 ? 0 : metrics.Interfaces.Count, _tables.DrawInterfaces);
         AddPane("disks", metrics.Disks.Count, _tables.DrawDisks);
         AddPages(
@@ -125,6 +140,7 @@ internal sealed class NodePanes
         AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages, isSampled: false);
         var historyRows = detail.Transitions.Sum(transition => 1 + transition.Corrections.Count);
         panes.Add(new Pane("state history", "", Math.Clamp(historyRows, 1, 8), NodeTables.DrawTransitions, IsSampled: false));
+        panes.Add(CreateSystemPane(row, state, width));
         return panes;
 
         // Scrolling moves by whole panes, so a long table is split to keep every row reachable.

@@ -7,16 +7,22 @@ internal sealed class NodeTables
     private readonly ViewTable<ProcessEntry> _processes = new()
     {
         {
-            new("NAME", 15, 16, 40, 0),
+            new("NAME", 15, 24, 40, 0),
             (cell, process, _) => cell.DrawText(ProcessSample.FormatName(process.Name, process.Script, process.Count), cell.DefaultStyle)
         },
-        { new("PID", 7, 7, 8, 2, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Pid, cell.MutedStyle) },
+        {
+            new("PID", 7, 7, 8, 2, RightAligned: true, MinTableWidth: 48),
+            (cell, process, _) => cell.DrawNumber(process.Pid, cell.MutedStyle)
+        },
         { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, process, _) => DrawCpu(cell, process.CpuPermyriad / 10_000.0) },
         {
             new("MEM", 8, 8, 9, 1, RightAligned: true),
             (cell, process, _) => cell.DrawNumber(Quantity.Size(process.ResidentBytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve))
         },
-        { new("THR", 4, 4, 5, 3, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Threads, cell.MutedStyle) },
+        {
+            new("THR", 4, 4, 5, 3, RightAligned: true, MinTableWidth: 56),
+            (cell, process, _) => cell.DrawNumber(process.Threads, cell.MutedStyle)
+        },
     };
 
     private readonly ViewTable<FilesystemUsage> _filesystems = new()

@@ -306,7 +306,7 @@ internal static class SampleFleet
             new OutageSpan { FromMs = NowMs - 1_500_000, ToMs = NowMs - 600_000, Reason = GetReason(AvailabilityUnreachable) });
         detail.Outages.Add(new OutageSpan { FromMs = NowMs - 12_000_000, ToMs = NowMs - 9_000_000, Reason = GetReason(AvailabilityDown) });
         AddMetrics(detail);
-        string[] names = ["postgres", "nginx: worker process", "dotnet", "kworker/u16:3-events_unbound", "sshd"];
+        string[] names = ["postgres", "nginx", "dotnet", "kworker/u16:3-events_unbound", "sshd", "systemd-journal", "redis-server", "cron"];
         for (var p = 0; p < names.Length; p++)
         {
             detail.Processes.Add(new ProcessEntry
@@ -350,6 +350,9 @@ internal static class SampleFleet
             Add("system.network.errors", device == "wg0" ? 2 : 0, ("device", device), ("direction", "receive"));
         }
 
+        Add("system.cpu.load_average.1m", 6.42);
+        Add("system.cpu.load_average.5m", 4.8);
+        Add("system.cpu.load_average.15m", 2.07);
         Add("system.disk.io", 4.1e6, ("device", "nvme0n1"), ("direction", "read"));
         Add("system.disk.io", 18.7e6, ("device", "nvme0n1"), ("direction", "write"));
         Add("system.disk.io_time", 0.37, ("device", "nvme0n1"));

@@ -134,6 +134,8 @@ public sealed class NavigationTests : ViewTestBase
         detail.Metrics.Add(new MetricDescriptorProto(detail.Metrics[^1]) { Name = "application.error_code" });
         detail.Current.Add([0, 6]);
         _state.Node.ApplyDetail(detail);
+        Draw(80, 24);
+        Press(Key.CursorDown);
 
         Assert.Matches(@"applications.*\n.*redis +timed out", string.Join('\n', Draw(80, 24)));
     }
