@@ -20,6 +20,20 @@ internal readonly record struct ChartRange(string Name, TimeSpan Span, TimeSpan 
     /// <summary>Gets the distance in milliseconds that an arrow key pans the chart, which is one tenth of the range.</summary>
     public long PanStepMs => Math.Max(1000, (long)Span.TotalMilliseconds / 10);
 
+    /// <summary>Returns a range that just covers the given age in whole minutes, hours or days, or this range if it is shorter.</summary>
+    public ChartRange ShortenTo(TimeSpan age)
+    {
+        var (unit, suffix) = age.TotalHours switch
+        {
+            <= 1 => (TimeSpan.FromMinutes(1), "m"),
+            <= 48 => (TimeSpan.FromHours(1), "h"),
+            _ => (TimeSpan.FromDays(1), "d"),
+        };
+        var count = Math.Max(1, (int)Math.Ceiling(age / unit));
+        var span = unit * count;
+        return span >= Span ? this : new ChartRange($"{count}{suffix}", span, All.First(range => range.Span >= span).Step);
+    }
+
     /// <summary>
     /// Creates the query for a chart that ends at the specified time. One extra step is included at the start because the first step may be
     /// partial.

@@ -315,7 +315,12 @@ internal sealed class AppState
         Node.ZoomTo(ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == preferences.Zoom, (ChartRange.DefaultIndex, default)).Index);
     }
 
-    public void SeekBy(long offsetMs) => SeekTo((TimeTravel.SelectedTimeMs ?? Clock.SeedNowMs) + offsetMs);
+    /// <summary>Moves from the displayed time. In the view of a stopped node, this is the time of its last sample.</summary>
+    public void SeekBy(long offsetMs)
+    {
+        var displayedMs = View.Name == "node" ? Node.ChartEndMs : TimeTravel.SelectedTimeMs;
+        SeekTo((displayedMs ?? Clock.SeedNowMs) + offsetMs);
+    }
 
     /// <summary>Moves to the given point in time. A time in the future returns to live data.</summary>
     public void SeekTo(long timeMs)

@@ -10,6 +10,7 @@ internal sealed class NodeViewState
 
     private readonly Clock _clock;
     private int _rangeIndex = ChartRange.DefaultIndex;
+    private bool _fitsAge;
     private int _maxLiveProcessCount;
     private NodeDetailMetrics? _metrics;
     private IReadOnlyList<MetricDescriptorProto> _tableMetrics = [];
@@ -21,6 +22,7 @@ internal sealed class NodeViewState
         _clock = clock;
         Charts = charts;
         Series = [.. charts.Select(_ => new ChartSeries())];
+        DisplayedRange = Range;
     }
 
     public string? Id { get; private set; }
@@ -31,7 +33,18 @@ internal sealed class NodeViewState
     public IReadOnlyList<ChartSeries> Series { get; }
     public int RangeIndex => _rangeIndex;
 
+    /// <summary>The range that the user has selected, which the checks and the explorer share.</summary>
     public ChartRange Range => ChartRange.All[_rangeIndex];
+
+    /// <summary>The range of the node's charts. It is limited to the age of a new node until the user zooms.</summary>
+    public ChartRange DisplayedRange { get; private set; }
+
+    /// <summary>The time of the last sample if the node has stopped reporting, or null otherwise.</summary>
+    public long? StoppedAtMs { get; private set; }
+
+    /// <summary>The time at the right edge of the node's charts, or null if they show live data.</summary>
+    public long? ChartEndMs => _clock.SelectedTimeMs ?? StoppedAtMs;
+
     public NodeDetail? Detail { get; private set; }
     public NodeDetailMetrics? Metrics => HistoricalMetrics ?? _metrics;
 
@@ -65,6 +78,13 @@ internal sealed class NodeViewState
 
         yield return CreateDetailRequest(id);
         var atMs = _clock.SelectedTimeMs;
+
+        // The details determine where the live charts start and end.
+        if (Detail is null && atMs is null)
+        {
+            yield break;
+        }
+
         foreach (var (i, chart) in Charts.Index())
         {
             if (chart.GetSelector(DiskMount) is { } selector)
@@ -119,6 +139,9 @@ internal sealed class NodeViewState
 
         Id = id;
         Detail = null;
+        StoppedAtMs = null;
+        DisplayedRange = Range;
+        _fitsAge = true;
         _maxLiveProcessCount = 0;
         _metrics = null;
         _tableMetrics = [];
@@ -133,12 +156,21 @@ internal sealed class NodeViewState
     /// <summary>Zooms in (-1) or out (+1).</summary>
     public void Zoom(int steps) => ZoomTo(_rangeIndex + steps);
 
+    /// <summary>Zooms in (-1) or out (+1) from <see cref="DisplayedRange"/>, which can lie between two of the ranges.</summary>
+    public void ZoomCharts(int steps)
+    {
+        var shorterCount = ChartRange.All.Count(range => range.Span < DisplayedRange.Span);
+        var isBetweenRanges = ChartRange.All[shorterCount] != DisplayedRange;
+        ZoomTo(isBetweenRanges && steps > 0 ? shorterCount : shorterCount + steps);
+    }
+
     public void ZoomTo(int index)
     {
-        var range = Math.Clamp(index, 0, ChartRange.All.Count - 1);
-        if (range != _rangeIndex)
+        _rangeIndex = Math.Clamp(index, 0, ChartRange.All.Count - 1);
+        _fitsAge = false;
+        if (DisplayedRange != Range)
         {
-            _rangeIndex = range;
+            DisplayedRange = Range;
             ResetCharts();
         }
     }
@@ -158,7 +190,8 @@ internal sealed class NodeViewState
         Detail = detail;
         _maxLiveProcessCount = Math.Max(_maxLiveProcessCount, detail.Processes.Count);
         _metrics = new NodeDetailMetrics(detail);
-        Pools.Update(detail, Range, isLive: _clock.SelectedTimeMs is null);
+        UpdateChartPeriod(detail);
+        Pools.Update(detail, DisplayedRange, isLive: _clock.SelectedTimeMs is null);
         Error = "";
         if (DiskMount is null && _metrics.Filesystems.Count > 0 && detail.Node?.Vitals is { } vitals)
         {
@@ -177,17 +210,34 @@ internal sealed class NodeViewState
     {
         for (var i = 0; i < Charts.Count; i++)
         {
-            Series[i].Append(vitals.TimeMs, Charts[i].Column.Get(vitals), Range.Span);
+            Series[i].Append(vitals.TimeMs, Charts[i].Column.Get(vitals), DisplayedRange.Span);
+        }
+    }
+
+    private void UpdateChartPeriod(NodeDetail detail)
+    {
+        var row = FleetRow.From(detail.Node);
+        StoppedAtMs = row is { HasCurrentMetrics: false, Metrics.TimeMs: > 0 } ? row.Metrics.TimeMs : null;
+        if (!_fitsAge || detail.FirstSeenMs == 0)
+        {
+            return;
+        }
+
+        var previousStep = DisplayedRange.Step;
+        DisplayedRange = Range.ShortenTo(TimeSpan.FromMilliseconds((StoppedAtMs ?? detail.TimeMs) - detail.FirstSeenMs));
+        if (DisplayedRange.Step != previousStep)
+        {
+            ResetCharts();
         }
     }
 
     private SeedRequest CreateChartRequest(string id, string name, MetricSelector selector, ChartSeries series)
     {
-        var range = Range;
-        var atMs = _clock.SelectedTimeMs;
+        var range = DisplayedRange;
+        var atMs = ChartEndMs;
         return new SeedRequest(
             $"chart {id} {name} {range.Name} {atMs} {DiskMount}",
-            range.CreateQuery(id, selector, _clock.ViewTimeMs),
+            range.CreateQuery(id, selector, atMs ?? _clock.ViewTimeMs),
             response => HandleChartResponse(id, series, range, atMs, response))
         {
             Interval = ChartPollInterval,
@@ -211,7 +261,7 @@ internal sealed class NodeViewState
     /// <summary>A missing series, such as swap on a node without swap, results in an empty chart.</summary>
     private void HandleChartResponse(string id, ChartSeries chart, ChartRange range, long? atMs, object response)
     {
-        if (id == Id && range == Range && atMs.HasValue == _clock.SelectedTimeMs.HasValue && response is not RequestFailed)
+        if (id == Id && range == DisplayedRange && atMs.HasValue == ChartEndMs.HasValue && response is not RequestFailed)
         {
             var series = response is HistoryAnswer { Series: [var first, ..] } ? first : new HistorySeries();
             chart.Load(series, keepLivePoints: atMs is null);
@@ -261,7 +311,7 @@ internal sealed class NodeViewState
     {
         foreach (var series in Series.Concat(Pools.Charts.Select(chart => chart.Series)))
         {
-            series.Reset(Range.Step);
+            series.Reset(DisplayedRange.Step);
         }
     }
 }

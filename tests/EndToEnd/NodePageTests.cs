@@ -35,7 +35,24 @@ public sealed class NodePageTests : ChromiumTestBase
 
         await agent.KillAsync();
         await WaitForExpressionAsync("/stale, .* ago/.test(document.querySelector('#processes.stale header')?.textContent)");
+        await VerifyLastMinutesAsync();
         AssertNoBrowserErrors();
+    }
+
+    /// <summary>The default range of an hour is shortened to the age of the node, and ends at its last sample.</summary>
+    private async Task VerifyLastMinutesAsync()
+    {
+        await NavigateAsync("node?name=b");
+        await WaitForExpressionAsync("""
+            Promise.all([
+              import(new URL('../charts/range.js', document.querySelector('script[type=module]').src)).then(range => range.getRange()),
+              fetch('api/v1/nodes/b').then(response => response.json()),
+            ]).then(([{ from, to, step, isLive }, { node }]) =>
+              !isLive && to - from <= 600_000 && Math.abs(to - Date.parse(node.last_sample)) <= step)
+            """);
+        await WaitForExpressionAsync("document.querySelector('.plot .line')?.getAttribute('d').includes('L')");
+        await Page.ClickAsync("label:has([name=range][value='1h'])");
+        await WaitForExpressionAsync("location.search.includes('range=1h')");
     }
 
     private async Task VerifyTopConsumersAsync()

@@ -32,7 +32,8 @@ internal static class AlertMarkerRenderer
             if (alert.NodeId == state.Node.Id && alert.FiredMs > 0
                 && (alert.Metric == chart.Column.Metric || (isFirstChart && !IsCharted(alert.Metric, state))))
             {
-                DrawMarkers(screen, area, alert, state.Clock.ViewTimeMs, (long)state.Node.Range.Span.TotalMilliseconds, theme);
+                var endMs = state.Node.ChartEndMs ?? state.Clock.ViewTimeMs;
+                DrawMarkers(screen, area, alert, endMs, (long)state.Node.DisplayedRange.Span.TotalMilliseconds, theme);
             }
         }
     }

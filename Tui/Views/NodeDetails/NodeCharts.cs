@@ -70,10 +70,17 @@ internal sealed class NodeCharts
     }
 
     /// <summary>The memory chart includes the swap usage, because the swap chart needs a tall terminal.</summary>
-    private static string FormatNote(int index, FleetRow row, AppState state) =>
-        index == Memory && row.GetMetricValue(state.Node.Charts[Swap].Column) > 0
-            ? $"{FormatValue(Memory, row, state)}  swap {FormatValue(Swap, row, state)}"
-            : FormatValue(index, row, state);
+    private static string FormatNote(int index, FleetRow row, AppState state)
+    {
+        if (SampleAge.FormatChartEnd(state) is { } end)
+        {
+            return end;
+        }
+
+        var value = FormatValue(index, row, state);
+        var usesSwap = row.GetMetricValue(state.Node.Charts[Swap].Column) > 0;
+        return index == Memory && usesSwap ? $"{value}  swap {FormatValue(Swap, row, state)}" : value;
+    }
 
     private void DrawRow(Screen screen, Rect area, int[] indexes, FleetRow row, AppState state, Theme theme)
     {
@@ -97,6 +104,12 @@ internal sealed class NodeCharts
     {
         var (title, firstLabel, secondLabel) = first == Received ? ("net", "rx", "tx") : ("disk", "r", "w");
         var note = $"{firstLabel} {FormatValue(first, row, state)}  {secondLabel} {FormatValue(second, row, state)}";
+        if (SampleAge.FormatChartEnd(state) is { } end)
+        {
+            title = $"{title} {firstLabel}, {secondLabel}";
+            note = end;
+        }
+
         var inner = Panel.Draw(screen, area, theme, title, note);
         var (left, right) = inner.SplitLeft(inner.Width / 2);
         DrawPlot(screen, left, first, row, state, theme);
@@ -114,12 +127,12 @@ internal sealed class NodeCharts
 
         var columns = _columnValues.AsSpan(0, count);
         var nodeState = state.Node;
-        nodeState.Series[index].Resample(columns, nodeState.Range.Span, state.Clock.ViewTimeMs);
+        nodeState.Series[index].Resample(columns, nodeState.DisplayedRange.Span, nodeState.ChartEndMs ?? state.Clock.ViewTimeMs);
         var chart = nodeState.Charts[index];
         Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
-        var endLabel = state.TimeTravel.SelectedTimeMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
+        var endLabel = nodeState.ChartEndMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
         var isStale = state.IsStale || (!state.TimeTravel.IsActive && !row.HasCurrentMetrics);
-        AreaChart.DrawPlot(screen, inner, theme, chart.Style, columns, nodeState.Range.Span, endLabel, isStale);
+        AreaChart.DrawPlot(screen, inner, theme, chart.Style, columns, nodeState.DisplayedRange.Span, endLabel, isStale);
         AlertMarkerRenderer.Draw(screen, frame, chart, index == (row.Identity.IsDevice ? Received : Cpu), state, theme);
     }
 }

@@ -9,7 +9,8 @@ internal static class NodeHeaderRenderer
     public static Rect Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
         var y = area.Y;
-        DrawState(screen, area, y++, row, state, theme);
+        var afterState = DrawState(screen, area, y++, row, state, theme);
+        y += DrawReason(screen, area, afterState, row, theme);
         if (row.IsInMaintenance && area.Height >= 4)
         {
             var style = new Style(state.IsStale ? theme.Muted : theme.GetStateColor(AvailabilityExpectedOff));
@@ -41,14 +42,39 @@ internal static class NodeHeaderRenderer
         return area.SplitTop(y - area.Y).Below;
     }
 
-    private static void DrawState(Screen screen, Rect area, int y, FleetRow row, AppState state, Theme theme)
+    /// <summary>Draws the reason for the state beside it, or below it if it does not fit. Returns the number of additional lines.</summary>
+    private static int DrawReason(Screen screen, Rect area, Rect afterState, FleetRow row, Theme theme)
+    {
+        var reason = ReasonFormatter.FormatCurrent(row.Status.Reason);
+        if (row.Status.SinceMs == 0 || reason is "" or "reporting" or "reporting resumed")
+        {
+            return 0;
+        }
+
+        var fits = DisplayWidth.GetTextWidth(reason) <= afterState.Width;
+        var line = fits ? afterState : new Rect(area.X + 3, area.Y + 1, area.Width - 4, 1);
+        screen.DrawField(line.X, line.Y, reason, line.Width, new Style(theme.Text));
+        return fits ? 0 : 1;
+    }
+
+    private static string FormatPeriod(AppState state)
+    {
+        var range = state.Node.DisplayedRange.Name;
+        if (state.TimeTravel.IsActive)
+        {
+            return $"preceding {range}";
+        }
+
+        return SampleAge.FormatChartEnd(state) is { } end ? $"{range} {end}" : $"last {range}";
+    }
+
+    /// <summary>Returns the unused part of the line.</summary>
+    private static Rect DrawState(Screen screen, Rect area, int y, FleetRow row, AppState state, Theme theme)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var stateStyle = new Style(state.IsStale ? theme.Muted : theme.GetStateColor(row.State));
         var right = area.Right - 1;
-        var note = state.Node.Error.Length > 0
-            ? state.Node.Error
-            : $"{(state.TimeTravel.IsActive ? "preceding" : "last")} {state.Node.Range.Name}";
+        var note = state.Node.Error.Length > 0 ? state.Node.Error : FormatPeriod(state);
         if (area.Width >= 60)
         {
             right -= DisplayWidth.GetTextWidth(note);
@@ -67,12 +93,9 @@ internal static class NodeHeaderRenderer
             var label = row.State == AvailabilityUp ? ", reporting since " : " since ";
             x = screen.DrawText(x, y, label, new Style(theme.Muted), right - x);
             x = screen.DrawText(x, y, state.Clock.FormatShortTime(row.Status.SinceMs, buffer), new Style(theme.Muted), right - x);
-            var reason = ReasonFormatter.FormatCurrent(row.Status.Reason);
-            if (reason is not ("" or "reporting" or "reporting resumed") && right - x > 8)
-            {
-                screen.DrawField(x + 2, y, reason, Math.Min(right - x - 2, DisplayWidth.GetTextWidth(reason)), new Style(theme.Text));
-            }
         }
+
+        return new Rect(x + 2, y, Math.Max(0, right - x - 2), 1);
     }
 
     /// <summary>Draws the first facts that fit in one line, and removes them from the list. The system pane has all facts.</summary>

@@ -59,11 +59,11 @@ internal sealed class NodePanes
 
     private static void DrawPoolChart(Screen screen, Rect inner, PoolChart chart, AppState state, Theme theme)
     {
-        var range = state.Node.Range.Span;
+        var range = state.Node.DisplayedRange.Span;
         var columns = new double[AreaChart.GetColumnCount(inner.Width + 2)];
-        chart.Series.Resample(columns, range, state.Clock.ViewTimeMs);
+        chart.Series.Resample(columns, range, state.Node.ChartEndMs ?? state.Clock.ViewTimeMs);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var endLabel = state.TimeTravel.SelectedTimeMs is { } atMs ? state.Clock.FormatTimestamp(atMs, buffer) : "now";
+        var endLabel = state.Node.ChartEndMs is { } atMs ? state.Clock.FormatTimestamp(atMs, buffer) : "now";
         AreaChart.DrawPlot(screen, inner, theme, new ChartStyle(chart.Title, ChartUnit.Percent), columns, range, endLabel);
     }
 

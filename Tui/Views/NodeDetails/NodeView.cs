@@ -18,7 +18,7 @@ internal sealed class NodeView : IView
 
     public NodeView() => Keys = new KeyMap
     {
-        { "zoom the charts, 1m to 30d", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
+        { "zoom the charts, 1m to 30d", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.ZoomCharts(offset), 1) },
         {
             "show the full text of alerts",
             AlertTextView.CreateKey(1, static state => AlertTextView.Open(state, NodeAlertLines.GetAlerts(state.Node.Id, state))) with
@@ -59,7 +59,7 @@ internal sealed class NodeView : IView
             .Concat(state.Node.Consumers.GetRequests(NodeAlertLines.GetAlerts(state.Node.Id, state)))
             .Concat(GetBoard(state)?.GetRequests(state) ?? []);
 
-    public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
+    public long? GetArrowStepMs(AppState state) => state.Node.DisplayedRange.PanStepMs;
 
     public KeyMap Keys { get; }
 

@@ -23,4 +23,9 @@ internal static class SampleAge
     public static string? Format(FleetRow? row, AppState state) => row is not null && GetStaleTimeMs(row, state) is { } timeMs
         ? $"{Durations.Say(Math.Max(0, state.Clock.SeedNowMs + row.Status.ClockSkewMs - timeMs))} ago"
         : null;
+
+    /// <summary>Returns text such as "until 18:01" if the charts end at the last sample of a stopped node, or null otherwise.</summary>
+    public static string? FormatChartEnd(AppState state) => !state.TimeTravel.IsActive && state.Node.StoppedAtMs is { } timeMs
+        ? $"until {state.Clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize])}"
+        : null;
 }

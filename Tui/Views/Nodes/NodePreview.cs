@@ -18,7 +18,7 @@ internal sealed class NodePreview
     {
         if (IsVisible)
         {
-            state.Node.Zoom(steps);
+            state.Node.ZoomCharts(steps);
         }
     }
 

@@ -145,7 +145,7 @@ internal static class SampleFleet
         foreach (var (chart, request) in state.Node.GetRequests().Where(q => q.QueueName == "charts").Index().ToList())
         {
             var response = new HistoryAnswer();
-            response.Series.Add(CreateSeries(chart, state.Node.Range, state.TimeTravel.SelectedTimeMs ?? NowMs));
+            response.Series.Add(CreateSeries(chart, state.Node.DisplayedRange, state.Node.ChartEndMs ?? NowMs));
             request.OnResponse(response);
         }
     }

@@ -48,7 +48,7 @@ public sealed class GoldenTests
         ("node", [s => SampleFleet.OpenNode(s, 2)]),
         ("node-past", [s => SampleFleet.TravelToPast(s, 26, open: 2)]),
         ("node-hardware", [SampleHardware.Open]),
-        ("node-30d", [s => s.Node.Zoom(100), s => SampleFleet.OpenNode(s, 2)]),
+        ("node-30d", [s => s.OpenNode("id-2"), s => s.Node.Zoom(100), s => SampleFleet.LoadNodeData(s, 2)]),
         ("node-down", [s => SampleFleet.OpenNode(s, 5)]),
         ("node-evidence", [s => SampleFleet.OpenNode(s, 7), Type("e")]),
         ("top", [s => SampleFleet.OpenTopView(s, 26)]),

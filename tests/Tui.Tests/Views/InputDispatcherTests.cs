@@ -72,6 +72,7 @@ public sealed class InputDispatcherTests : ViewTestBase
         Assert.Equal(["fleet", "alerts"], GetRequestKeys());
         Press(Key.Enter);
         Assert.Contains($"node {_state.Nodes.Rows[0].Id}", GetRequestKeys());
+        _state.Node.ApplyDetail(SampleFleet.CreateDetail(11));
         Press('-');
         Assert.Contains(GetRequestKeys(), k => k.StartsWith($"chart {_state.Nodes.Rows[0].Id} 0 15m", StringComparison.Ordinal));
         Press('7');

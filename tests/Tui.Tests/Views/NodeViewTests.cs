@@ -4,6 +4,8 @@ public sealed class NodeViewTests : ViewTestBase
 {
     private string SmallScreenText => string.Join('\n', Draw(80, 24));
 
+    private HistoryQuery CpuQuery => _state.View.GetRequests(_state).Select(request => request.Request).OfType<HistoryQuery>().First();
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -34,5 +36,55 @@ public sealed class NodeViewTests : ViewTestBase
         Assert.DoesNotContain("10.0.1.3:41000", SmallScreenText, StringComparison.Ordinal);
         Press(Key.End);
         Assert.Contains("10.0.1.3:41000", SmallScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_charts_of_a_dead_node_end_at_its_last_sample_and_are_marked_as_old()
+    {
+        _time.Advance(TimeSpan.FromHours(3));
+        SampleFleet.OpenNode(_state, 5);
+        var row = _state.Fleet.Find("id-5")!;
+        row.Status.Reason = "connection lost: the connection was reset by the remote host";
+
+        Assert.Equal(row.Metrics.TimeMs + 1000, CpuQuery.ToMs);
+        Assert.Matches(@"cpu -+ until 18:01 .*processes 3h 02m ago.*\n.*\*.*\n.*postgres", SmallScreenText);
+        Assert.Contains(row.Status.Reason, SmallScreenText, StringComparison.Ordinal);
+        Assert.Contains("last load 6.42", SmallScreenText, StringComparison.Ordinal);
+
+        Press('[');
+        Assert.Equal((row.Metrics.TimeMs / 1000) - 10, _state.TimeTravel.SelectedTimeMs / 1000);
+    }
+
+    [Fact]
+    public void The_charts_return_to_the_present_when_the_node_reports_again()
+    {
+        SampleFleet.OpenNode(_state, 5);
+        var detail = SampleFleet.CreateDetail(2);
+        detail.Node.NodeId = "id-5";
+        _state.Node.ApplyDetail(detail);
+
+        Assert.Equal(_state.Clock.ViewTimeMs + 1000, CpuQuery.ToMs);
+    }
+
+    [Theory]
+    [InlineData("5m", 20, "", "1m")]
+    [InlineData("5m", 130, "", "3m")]
+    [InlineData("5m", 130, "+", "1m")]
+    [InlineData("5m", 130, "-", "5m")]
+    [InlineData("5m", 20, "-", "5m")]
+    [InlineData("5m", 400, "", "5m")]
+    [InlineData("30d", 9000, "", "3h")]
+    public void The_charts_of_a_new_node_fit_its_age_until_the_user_zooms(string selected, int ageSeconds, string keys, string expected)
+    {
+        _state.RestorePreferences(new Preferences { Zoom = selected });
+        _state.OpenNode("id-2");
+        var detail = SampleFleet.CreateDetail(2);
+        detail.FirstSeenMs = detail.TimeMs - (ageSeconds * 1000);
+        _state.Node.ApplyDetail(detail);
+        Type(keys);
+        _state.Node.ApplyDetail(detail);
+
+        Assert.Contains($"last {expected}\n", SmallScreenText, StringComparison.Ordinal);
+        Assert.Equal(keys.Length == 0 ? selected : expected, _state.GetPreferences().Zoom);
     }
 }

@@ -33,6 +33,12 @@ let defaultPreset = '1h';
 /** @type {Range | undefined} */
 let lastRange;
 
+/** @type {{ start: number, end: number | null } | null} The period for which the page's node has data. The end is null while it reports. */
+let dataPeriod = null;
+
+/** Updates the range picker, if the page has one. */
+let updatePicker = () => {};
+
 /**
  * @param {string} text
  * @returns {number} Milliseconds, or 0 if the text is not a supported duration.
@@ -55,6 +61,22 @@ function getFixedRange() {
   return from < to && from < now() && to - from <= MAX_DURATION ? { from, to, step: getStep(to - from), isLive: false } : null;
 }
 
+/** Returns the default duration, or the age of a new node in whole minutes if that is shorter. */
+function getDefaultDuration() {
+  const age = dataPeriod ? (dataPeriod.end ?? now()) - dataPeriod.start : Infinity;
+  return Math.min(parseDuration(defaultPreset), Math.max(1, Math.ceil(age / MINUTE)) * MINUTE);
+}
+
+/**
+ * Fits the default range to the age of a node, and ends relative ranges at the last sample of a node that has stopped reporting.
+ * @param {number} start
+ * @param {number | null} end Null while the node reports.
+ */
+export function setDataPeriod(start, end) {
+  dataPeriod = { start, end };
+  updatePicker();
+}
+
 /**
  * Returns the time range from the URL. A relative range is frozen if it contains the pinned time, and is otherwise centered on that time.
  * @returns {Range}
@@ -64,15 +86,16 @@ export function getRange() {
   if (fixed) {
     return fixed;
   }
-  const duration = parseDuration(getParam('range')) || parseDuration(defaultPreset);
+  const duration = parseDuration(getParam('range')) || getDefaultDuration();
   const pinned = getPinnedTime();
   if (pinned !== null && lastRange && lastRange.to - lastRange.from === duration && pinned >= lastRange.from && pinned <= lastRange.to) {
     return { ...lastRange, isLive: false };
   }
   const step = getStep(duration);
-  const end = pinned === null || pinned > now() - duration ? now() : pinned + duration / 2;
+  const stoppedAt = pinned === null ? dataPeriod?.end ?? null : null;
+  const end = pinned === null || pinned > now() - duration ? stoppedAt ?? now() : pinned + duration / 2;
   const to = Math.ceil(end / step) * step;
-  return lastRange = { from: to - duration, to, step, isLive: pinned === null };
+  return lastRange = { from: to - duration, to, step, isLive: pinned === null && stoppedAt === null };
 }
 
 /**
@@ -162,23 +185,26 @@ export function createRangePicker({ presets = PRESETS, defaultRange = '1h' } = {
     type: 'radio',
     name: 'range',
     value,
-    onchange: () => setParams({ range: value === defaultRange ? null : value, from: null, to: null }, { push: true }),
+    onchange() {
+      const isDefault = parseDuration(value) === getDefaultDuration() && value === defaultRange;
+      setParams({ range: isDefault ? null : value, from: null, to: null }, { push: true });
+    },
   }));
   const label = h('time');
   const zoomOutButton = h('button', { class: 'btn', type: 'button', onclick: zoomOut }, 'Zoom out');
-  const update = () => {
+  updatePicker = () => {
     const range = getRange();
     const isFixed = getFixedRange() !== null;
     for (const input of inputs) {
       input.checked = !isFixed && parseDuration(input.value) === range.to - range.from;
     }
     setText(label, formatRange(range));
-    label.classList.toggle('p2', !isFixed);
+    label.classList.toggle('p2', !isFixed && !dataPeriod?.end);
     zoomOutButton.hidden = !isFixed;
   };
-  onUrlChange(update);
-  addEventListener('clockjump', update);
-  update();
+  onUrlChange(updatePicker);
+  addEventListener('clockjump', updatePicker);
+  updatePicker();
   return h('div', { class: 'row' },
     h('div', { class: 'seg', role: 'radiogroup', 'aria-label': 'Time range' }, inputs.map(input => h('label', {}, input, input.value))),
     h('button', { class: 'btn', type: 'button', popovertarget: 'range-menu' },

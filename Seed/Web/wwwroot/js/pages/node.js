@@ -1,10 +1,11 @@
-import { createRangePicker, getRange } from '../charts/range.js';
+import { createRangePicker, getRange, setDataPeriod } from '../charts/range.js';
 import { ApiError, get, getErrorMessage, post } from '../lib/api.js';
 import { find, findAll, isReservedKey, setText } from '../lib/dom.js';
 import { createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
 import { showErrorToast, showPageNotice, showToast } from '../lib/notices.js';
 import { initShell, setTitle } from '../lib/shell.js';
+import { isReporting } from '../lib/states.js';
 import { formatDateTime, now } from '../lib/time.js';
 import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange, setParams } from '../lib/url.js';
 import { initAlerts } from '../node/alerts.js';
@@ -211,6 +212,8 @@ function setUnknown(reason) {
 function showLatest(node) {
   setUnknown(null);
   showPageNotice('node', null);
+  const lastSample = node.node.last_sample;
+  setDataPeriod(Date.parse(node.first_seen ?? '') || 0, lastSample && !isReporting(node.state) ? Date.parse(lastSample) : null);
   view ??= createView(node);
   view.renderLatest(node);
   return view;
