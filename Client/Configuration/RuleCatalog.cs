@@ -145,7 +145,7 @@ internal static class RuleCatalog
         Advanced("remediate", "Remediation", "an action to try before notifying, such as restart nginx.service"),
         Duration("remediate-wait", "Remediation wait", "1m", "how long to wait for the alert to resolve after the action"),
         Number("remediate-limit", "Remediation limit", "3", "the maximum number of attempts per node") with { Unit = "per hour" },
-        Advanced("inhibits", "Inhibited rules") with { Type = FieldType.Block },
+        Advanced("inhibits", "Mutes other rules") with { Type = FieldType.Block },
     ];
 
     private static FieldDefinition Comparison(params ImmutableArray<FieldChoice> choices) => Choice(ComparisonKey, "Fire when", choices);

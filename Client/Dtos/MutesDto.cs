@@ -12,6 +12,14 @@ internal static class MuteKinds
     public const string QuietHours = "quiet hours";
     public const string NotRouted = "not routed";
     public const string MayBeOff = "may be off";
+
+    /// <summary>Returns the word that the interfaces show for a kind.</summary>
+    public static string Format(string kind) => kind switch
+    {
+        Silenced => "muted",
+        Inhibited => "muted by alert",
+        _ => kind,
+    };
 }
 
 internal sealed record MutesDto(int Total, IEnumerable<MuteDto> Mutes)

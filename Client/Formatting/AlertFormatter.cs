@@ -104,9 +104,9 @@ internal static class AlertFormatter
     /// </summary>
     public static string FormatMuteReason(AlertInfo alert) => alert switch
     {
-        { SilencedUntilMs: > 0 } => $"silenced (ID {alert.SilenceId})",
+        { SilencedUntilMs: > 0 } => $"muted (ID {alert.SilenceId})",
         { Held: true } => "maintenance",
-        { Cause.Length: > 0 } => $"inhibited by {alert.Cause}",
+        { Cause.Length: > 0 } => $"muted by {alert.Cause}",
         _ => "",
     };
 

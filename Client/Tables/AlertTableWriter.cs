@@ -71,7 +71,7 @@ internal static class AlertTableWriter
         {
             var reason = silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "";
             var until = FormatTime(silence.UntilMs, clock);
-            yield return $"silenced {AlertFormatter.Format(silence)} (ID {silence.Id}) until {until} by {silence.Set?.Who}{reason}";
+            yield return $"muted {AlertFormatter.Format(silence)} (ID {silence.Id}) until {until} by {silence.Set?.Who}{reason}";
         }
 
         foreach (var receiverError in currentFrame.Troubles)

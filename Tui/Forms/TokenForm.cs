@@ -12,6 +12,8 @@ internal sealed class TokenForm : Form
     private const string Kubernetes = "Kubernetes";
     private const string EphemeralKubernetes = "ephemeral Kubernetes";
 
+    private readonly FormField _showOptions =
+        FormField.CreateCheckBox("More options", false, "Space shows the role, lifetime and other options; c copies the command");
     private readonly FormField _role;
     private readonly FormField _lifetime;
     private readonly FormField _namePattern;
@@ -28,45 +30,54 @@ internal sealed class TokenForm : Form
 
     public TokenForm(AppState state)
     {
+        Func<bool> isCollapsed = () => !_showOptions.IsChecked;
         _role = state.IsAdmin == false
             ? new FormField("Role", "agent", "Space selects agent (monitored node) or dashboard (viewer)")
             {
                 Options = ["agent", "dashboard"],
+                IsCollapsed = isCollapsed,
             }
             : new FormField("Role", "agent", "Space selects agent, dashboard, a reusable fleet token or Kubernetes")
             {
                 Options = ["agent", "dashboard", Fleet, EphemeralFleet, Kubernetes, EphemeralKubernetes],
+                IsCollapsed = isCollapsed,
             };
         _lifetime = new FormField("Expires in", "1h", "Lifetime of the single-use token, such as 10m, 1h or 7d")
         {
             IsApplicable = () => !IsFleet,
+            IsCollapsed = isCollapsed,
         };
         _namePattern = new FormField("Name", "*", "Pattern that the name must match, such as * or web-*")
         {
             IsApplicable = () => !IsKubernetes,
+            IsCollapsed = isCollapsed,
         };
         _cluster = new FormField("Cluster", "", "A name such as prod, which becomes the prefix of its node names")
         {
             IsApplicable = () => IsKubernetes,
+            IsCollapsed = isCollapsed,
         };
         _pool = new FormField("Pool", "", "An alert fires when no node in the pool is reporting")
         {
             Default = "the name pattern",
             IsApplicable = () => IsEphemeral,
+            IsCollapsed = isCollapsed,
         };
         _allowLogs = new FormField("Allow logs", FormField.Off, "Lets operators read logs. Requires Linux")
         {
             IsCheckBox = true,
             IsApplicable = () => _role.Text != "dashboard" && !IsKubernetes,
+            IsCollapsed = isCollapsed,
         };
         _isLocalOnly = HostAddress.IsLoopback(state.LiveFleet.Seed.Address);
         _address = new FormField("Seed address", "", "The DNS name, IP address or https:// URL at which others reach the seed")
         {
             Default = "local connections only",
             IsApplicable = () => (_isLocalOnly || _listener is not null) && GetRemoteAccessBlocker(state) is null,
+            IsCollapsed = () => !_isLocalOnly && isCollapsed(),
         };
-        Fields = [_role, _lifetime, _namePattern, _cluster, _pool, _allowLogs, _address];
-        foreach (var input in Fields)
+        Fields = [_showOptions, _role, _lifetime, _namePattern, _cluster, _pool, _allowLogs, _address];
+        foreach (var input in Fields.Where(input => input != _showOptions))
         {
             input.OnEdited = () => ClearJoinCommand(state);
         }
@@ -75,7 +86,7 @@ internal sealed class TokenForm : Form
         Actions =
         [
             new FormAction("Create command", CreateToken),
-            new FormAction("Copy", CopyJoinCommand),
+            new FormAction("Copy", CopyJoinCommand) { ShortcutKeys = "c" },
             new FormAction("List tokens", TokenListForm.Open),
         ];
         Message = CreateInitialMessage(state);
@@ -92,6 +103,17 @@ internal sealed class TokenForm : Form
     private bool IsEphemeral => _role.Text is EphemeralFleet or EphemeralKubernetes;
 
     private bool IsKubernetes => _role.Text is Kubernetes or EphemeralKubernetes;
+
+    /// <summary>Opens the form with a command for one agent, unless the seed must first be made reachable from other hosts.</summary>
+    public static void Open(AppState state)
+    {
+        var form = new TokenForm(state);
+        state.Form = form;
+        if (!form._isLocalOnly)
+        {
+            form.CreateToken(state);
+        }
+    }
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -115,12 +137,17 @@ internal sealed class TokenForm : Form
 
                     if (hadAddressField && !(_isLocalOnly && _address.IsApplicable()))
                     {
-                        FieldToFocus = _role;
+                        FieldToFocus = _showOptions;
                     }
 
                     if (Message.IsSuccess is null)
                     {
                         Message = CreateInitialMessage(state);
+                    }
+
+                    if (!_isLocalOnly && Message.IsSuccess is null && !_showOptions.IsChecked && _address.Text.Length == 0)
+                    {
+                        CreateToken(state);
                     }
                 }
             })
@@ -244,6 +271,7 @@ internal sealed class TokenForm : Form
         };
         var allowLogs = _allowLogs.IsApplicable() && _allowLogs.IsChecked;
         _joinCommand = allowLogs ? $"sudo {join.FormatForShell()} --allow-logs" : join.FormatForShell();
+        string[] instructions = [];
         if (cluster is not null)
         {
             _joinCommand = string.Join('\n', KubernetesSetup.FormatCommands(cluster, join));
@@ -253,11 +281,12 @@ internal sealed class TokenForm : Form
         {
             var lifetime = ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(request.ForMs));
             var validity = request.Fleet ? "" : $" It works once and expires in {lifetime}.";
-            notes = [InstallCommand.Instruction + validity, .. notes, InstallCommand.JoinIntroduction, _joinCommand];
+            instructions = [InstallCommand.Instruction + validity];
+            notes = [.. notes, InstallCommand.JoinIntroduction, _joinCommand];
             _joinCommand = allowLogs ? $"{installCommand} -s -- --allow-logs" : installCommand;
         }
 
-        Message = new FormMessage(string.Join('\n', notes.Prepend(_joinCommand)), !(isLoopback && hasAddress));
+        Message = new FormMessage(string.Join('\n', [.. instructions, _joinCommand, .. notes]), !(isLoopback && hasAddress));
     });
 
     private void ShowError(object response) =>

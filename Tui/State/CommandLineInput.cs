@@ -21,6 +21,8 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
         ["by"] = "rank",
         ["filter-a-log"] = "filter-log",
         ["node-then"] = "node-history",
+        ["silence"] = "mute",
+        ["unsilence"] = "unmute",
         ["warn-me"] = "new-alert",
         ["why-this-state"] = "state-details",
     };

@@ -29,8 +29,7 @@ internal static class CommonKeys
         'w', "new alert", 0, static state => state.Form = CreateRuleForm(state))
     { RequiresOperator = true };
 
-    public static readonly KeyboardShortcut AddNode =
-        new('N', "add node", 0, static state => state.Form = new TokenForm(state)) { RequiresOperator = true };
+    public static readonly KeyboardShortcut AddNode = new('N', "add node", 0, TokenForm.Open) { RequiresOperator = true };
 
     public static readonly KeyboardShortcut Processes = new('p', "processes", 0, static state =>
     {

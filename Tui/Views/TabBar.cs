@@ -6,9 +6,6 @@ namespace ClusterMonitor.Tui.Views;
 /// <summary>Draws the numbered tabs, with the number of failing checks and unacknowledged alerts as badges.</summary>
 internal static class TabBar
 {
-    /// <summary>The order in which tabs change to their short names if space is limited.</summary>
-    private const string ShortenOrder = "49";
-
     /// <summary>The order in which inactive tabs drop their names, and then disappear, if space is limited.</summary>
     private const string ShrinkOrder = "765849123";
 
@@ -17,7 +14,9 @@ internal static class TabBar
         /// <summary>The full name with padding on both sides. Only this size shows badge counts.</summary>
         Padded,
         Compact,
-        Short,
+
+        /// <summary>No space between the number and the name, so that all names fit in 80 columns.</summary>
+        Tight,
         Number,
         Hidden,
     }
@@ -54,35 +53,32 @@ internal static class TabBar
             excess += Measure(tabs[i], sizes[i], state);
         }
 
-        if (excess <= 0)
+        // These sizes apply to all tabs at once. One space follows the last tab.
+        for (var size = TabSize.Compact; size <= TabSize.Tight && excess > 0; size++)
         {
-            return;
-        }
-
-        // One space follows the last tab.
-        excess = 1 - width;
-        for (var i = 0; i < tabs.Length; i++)
-        {
-            if (sizes[i] == TabSize.Padded)
+            excess = 1 - width;
+            for (var i = 0; i < tabs.Length; i++)
             {
-                sizes[i] = TabSize.Compact;
-            }
+                if (sizes[i] != TabSize.Hidden)
+                {
+                    sizes[i] = size;
+                }
 
-            excess += Measure(tabs[i], sizes[i], state);
+                excess += Measure(tabs[i], sizes[i], state);
+            }
         }
 
-        Shrink(sizes, TabSize.Short, ShortenOrder, isActive: null);
-        Shrink(sizes, TabSize.Number, ShrinkOrder, isActive: false);
-        Shrink(sizes, TabSize.Hidden, ShrinkOrder, isActive: false);
-        Shrink(sizes, TabSize.Number, ShrinkOrder, isActive: true);
+        Shrink(sizes, TabSize.Number, isActive: false);
+        Shrink(sizes, TabSize.Hidden, isActive: false);
+        Shrink(sizes, TabSize.Number, isActive: true);
 
-        void Shrink(Span<TabSize> current, TabSize size, string order, bool? isActive)
+        void Shrink(Span<TabSize> current, TabSize size, bool isActive)
         {
-            foreach (var key in order)
+            foreach (var key in ShrinkOrder)
             {
                 for (var i = 0; i < tabs.Length && excess > 0; i++)
                 {
-                    if (tabs[i].Key == key && (isActive is null || tabs[i] == active == isActive) && current[i] < size
+                    if (tabs[i].Key == key && (tabs[i] == active) == isActive && current[i] < size
                         && (size != TabSize.Hidden || GetBadges(tabs[i], state) == default))
                     {
                         excess -= Measure(tabs[i], current[i], state) - Measure(tabs[i], size, state);
@@ -100,13 +96,6 @@ internal static class TabBar
         _ => default,
     };
 
-    private static string GetName(ViewTab tab, TabSize size) => size switch
-    {
-        TabSize.Padded or TabSize.Compact => tab.Name,
-        TabSize.Short => tab.ShortName,
-        _ => "",
-    };
-
     /// <summary>Reserves room for the badges, so that the tabs do not move when an alert fires.</summary>
     private static int Measure(ViewTab tab, TabSize size, AppState state)
     {
@@ -118,7 +107,8 @@ internal static class TabBar
             TabSize.Hidden => 0,
             TabSize.Number => 2 + Math.Min(badgeCount, 1),
             TabSize.Padded => 4 + tab.Name.Length + Math.Max(2 * badgeCount, countsWidth),
-            _ => 3 + GetName(tab, size).Length + Math.Min(badgeCount, 1),
+            TabSize.Compact => 3 + tab.Name.Length + Math.Min(badgeCount, 1),
+            _ => 2 + tab.Name.Length + Math.Min(badgeCount, 1),
         };
 
         static int MeasureBadge(int count) => count > 0 ? 1 + Header.CountDigits(count) : 0;
@@ -130,7 +120,11 @@ internal static class TabBar
         var end = x + Measure(tab, size, state);
         x = screen.DrawText(x, 0, " ", size == TabSize.Padded ? style : default);
         screen.Put(x++, 0, tab.Key, isActive ? style : new Style(theme.Accent).Bold);
-        x = screen.DrawText(screen.DrawText(x, 0, size == TabSize.Number ? "" : " ", style), 0, GetName(tab, size), style);
+        if (size != TabSize.Number)
+        {
+            x = screen.DrawText(x, 0, size == TabSize.Tight ? "" : " ", style);
+            x = screen.DrawText(x, 0, tab.Name, style);
+        }
 
         var (down, critical, warning) = GetBadges(tab, state);
         DrawBadge(theme.GetStateGlyph(AvailabilityDown), down, theme.Error);

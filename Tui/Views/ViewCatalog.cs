@@ -36,9 +36,6 @@ internal sealed record ViewEntry(string Name, string Description, Func<IView> Cr
 /// <summary>A numbered tab. If it has several views, they appear as sub-tabs.</summary>
 internal sealed record ViewTab(char Key, string Name, params ViewEntry[] Views)
 {
-    /// <summary>Gets the name that is shown if the full names of all tabs do not fit.</summary>
-    public string ShortName { get; init; } = Name;
-
     public ViewEntry GetDefaultView(AppState state)
     {
         foreach (var entry in Views)
@@ -84,8 +81,7 @@ internal static class ViewCatalog
             {
                 IsAvailable = static state => !state.LiveFleet.Seed.KubernetesUnused,
             },
-        ])
-        { ShortName = "apps" },
+        ]),
         new('5', "metrics",
         [
             new("explorer", "chart any metric across nodes", static () => new ExplorerView(), 'v', IsKeyGlobal: false)
@@ -109,8 +105,7 @@ internal static class ViewCatalog
             new("targets", "Prometheus endpoints that agents scrape", static () => new ScrapeTargetsView()),
             new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },
             new("seeds", "seeds, backups and Akka members", static () => new SeedsView()) { Alias = "cluster" },
-        ])
-        { ShortName = "config" },
+        ]),
     ];
 
     /// <summary>The views that have no tab and open on top of the current view.</summary>

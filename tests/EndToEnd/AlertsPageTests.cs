@@ -51,19 +51,19 @@ public sealed class AlertsPageTests : WebUiTestBase
         // A link from a notification shows and selects its alert.
         var id = await Page.EvaluateExpressionAsync<string>($"{ShopRow}.dataset.id");
         await NavigateAsync($"alerts?id={id}");
-        await ClickButtonAsync("Silence");
+        await ClickButtonAsync("Mute");
         await FillAsync(("for", "soon"), ("why", "moving <b>the</b> rack"));
         await ClickAsync("dialog .primary");
         await WaitForTextAsync("dialog .error", "Enter a duration such as 30m or 2h.");
         await FillAsync(("for", "3d"));
         await SaveAsync();
         await WaitForTextAsync("#silences", "moving <b>the</b> rack (ann)");
-        await WaitForTextAsync("#alerts", "Silenced until");
+        await WaitForTextAsync("#alerts", "Muted until");
         await AssertNoOverflowAsync(360, 640, 800, 1100);
-        await ClickAsync("#silences [aria-label^='Edit silence'] + button");
+        await ClickAsync("#silences [aria-label^='Edit mute'] + button");
         await WaitForExpressionAsync("!document.querySelector('#silences').innerText.includes('rack')");
 
-        await ClickButtonAsync("New silence");
+        await ClickButtonAsync("Mute matching alerts");
         await FillAsync(("node", "typo"));
         await ClickAsync("dialog .primary");
         await WaitForTextAsync("dialog .form-notice", "matches no active alerts");

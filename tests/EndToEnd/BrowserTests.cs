@@ -122,7 +122,7 @@ public sealed class BrowserTests : WebUiTestBase
                 Assert.Equal("", await Page.EvaluateExpressionAsync<string>("""
                     [...document.querySelectorAll('main :is(button, .btn)')].filter(control => control.checkVisibility())
                       .map(control => control.textContent.trim())
-                      .filter(text => /^(Add(?! chart)|Edit|Delete|Pause|Ack|Silence$|New|Post)/.test(text)).join()
+                      .filter(text => /^(Add(?! chart)|Edit|Delete|Pause|Ack|Mute( matching|$)|New|Post)/.test(text)).join()
                     """));
             }
 

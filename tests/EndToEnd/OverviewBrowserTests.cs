@@ -10,6 +10,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
         await SignInAsync("admin");
+        await ClickAsync(".join-options summary");
         await ClickButtonAsync("Kubernetes");
         await ClickButtonAsync("Create install commands");
         await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('Cluster is required')");
@@ -18,6 +19,23 @@ public sealed class OverviewBrowserTests : WebUiTestBase
 
         await WaitForExpressionAsync("/=cluster=prod .*=token=cm1/.test(document.querySelector('dialog .command pre')?.textContent)");
         await AssertAccessibleAsync();
+    }
+
+    [FactRequires("chromium")]
+    public async Task The_nodes_are_on_the_first_screen_of_a_phone_despite_many_problems()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        const string Rule = "{ metric = system.memory.utilization, attributes { state = used }, above = 0, for = 1s }";
+        await File.WriteAllLinesAsync(Path.Combine(Fleet.Data, "rules.conf"), Enumerable.Range(1, 5).Select(i => $"rules.m{i} {Rule}"));
+        await SignInAsync("viewer");
+        await Page.SetViewportAsync(new() { Width = 360, Height = 640 });
+        await NavigateAsync("./");
+        await WaitForExpressionAsync("/[3-9] more problems/.test(document.querySelector('#problems').innerText)");
+
+        Assert.True(await Page.EvaluateExpressionAsync<bool>("""
+            document.querySelector('#table a.name').getBoundingClientRect().bottom <
+              document.querySelector('.dock').getBoundingClientRect().top
+            """));
     }
 
     [FactRequires("chromium")]
@@ -31,6 +49,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
 
         await WaitForExpressionAsync("/^sh.*curl .*seed.example.*cm1.* sh$/.test(document.querySelector('.command pre')?.textContent)");
         await AssertAccessibleAsync();
+        await ClickAsync(".join-options summary");
         await ClickButtonAsync("Fleet tokens");
         await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('no active fleet tokens')");
         await ClickButtonAsync("Create fleet token");
@@ -42,6 +61,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
         await SignInAsync("admin");
+        await ClickAsync(".join-options summary");
         await ClickButtonAsync("Fleet tokens");
         await WaitForExpressionAsync("document.querySelector('dialog')?.textContent.includes('no active fleet tokens')");
         await Page.ClickAsync("dialog input[type=checkbox]");

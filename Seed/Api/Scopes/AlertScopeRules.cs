@@ -49,13 +49,13 @@ internal static class AlertScopeRules
     public static Task<IMessage> ApplyAsync(SetSilence silence, ScopeContext context) =>
         silence is { AlertId.Length: > 0, Rule: "", Node: "", Labels.Count: 0 }
             ? WithAlertAsync(silence.AlertId, context, () => context.SendAsync(silence))
-            : ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, "a user or token with a scope can silence alerts only by alert ID");
+            : ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, "a user or token with a scope can mute alerts only by alert ID");
 
     public static async Task<IMessage> ApplyAsync(EndSilence end, ScopeContext context) =>
         await context.SendAsync(new AlertsPull { Scope = context.Resolved }).ConfigureAwait(false) switch
         {
             AlertsFrame frame when frame.Silences.Any(s => s.Id == end.Id) => await context.SendAsync(end).ConfigureAwait(false),
-            AlertsFrame => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"silence \"{end.Id}\" not found" },
+            AlertsFrame => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"mute \"{end.Id}\" not found" },
             var error => error,
         };
 

@@ -13,7 +13,7 @@ internal sealed class RenameNodeForm : Form
     {
         _nodeId = node.Id;
         _oldName = node.Name;
-        _name = new FormField("New name", "", "The node keeps its history, labels, alerts and silences")
+        _name = new FormField("New name", "", "The node keeps its history, labels and alerts")
         {
             IsRequired = true,
             Validate = OptionValidators.ValidateNodeName,

@@ -72,7 +72,7 @@ internal static class AlertDetailPanel
         if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { } silence)
         {
             parts.Add(
-                $"silenced (ID {silence.Id}) until {state.Clock.FormatShortTime(silence.UntilMs, buffer)} by "
+                $"muted (ID {silence.Id}) until {state.Clock.FormatShortTime(silence.UntilMs, buffer)} by "
                     + $"{silence.Set?.Who}{(silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "")}");
         }
         else if (AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } suppression)

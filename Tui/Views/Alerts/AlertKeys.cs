@@ -71,10 +71,10 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     /// <summary>Captures the targets before prompting, because the selection can change while the user types.</summary>
     public void BeginSilence(AppState state)
     {
-        if (GetActiveTargets(state, "silence") is [_, ..] alerts)
+        if (GetActiveTargets(state, "mute") is [_, ..] alerts)
         {
             var warning = FormatOmittedWarning("skipped");
-            state.ShowPrompt(new Prompt($"silence {Describe(alerts)} for", "duration and reason, such as \"2h rack maintenance\"")
+            state.ShowPrompt(new Prompt($"mute {Describe(alerts)} for", "duration and reason, such as \"2h rack maintenance\"")
             {
                 OnSubmit = text => Silence(state, alerts, text, warning),
             });
@@ -171,11 +171,11 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
         if (ids.Count == 0)
         {
             var isTruncated = state.Alerts.Omitted.Any(group => group.Muted);
-            state.Notice = (isTruncated ? "no silence found in the truncated list; use :muted" : "the alert is not silenced", false);
+            state.Notice = (isTruncated ? "the list is truncated; use :muted" : "the alert was not muted manually; see :muted", false);
             return;
         }
 
-        Send(state, [.. ids.Select(id => new EndSilence { Id = id })], FormatOmittedWarning("may have other silences"));
+        Send(state, [.. ids.Select(id => new EndSilence { Id = id })], FormatOmittedWarning("may still be muted"));
     }
 
     private List<AlertInfo> GetActiveTargets(AppState state, string operation)

@@ -87,7 +87,7 @@ internal sealed class AlertsTable
         {
             AlertCategory.Acknowledged => alert.Acknowledged?.Who ?? "",
             AlertCategory.Silenced when alert.SilencedUntilMs > 0 =>
-                $"silenced until {state.Clock.FormatShortTime(alert.SilencedUntilMs, buffer)}",
+                $"muted until {state.Clock.FormatShortTime(alert.SilencedUntilMs, buffer)}",
             AlertCategory.Silenced => AlertFormatter.FormatMuteReason(alert),
             AlertCategory.History when alert.ResolvedMs > 0 =>
                 $"after {Durations.Say(AlertFormatter.GetListedDurationMs(alert))}, {alert.Ended}",

@@ -298,7 +298,7 @@ internal sealed class AlertsView : IView
 
             // List the silences here, because a silence that matches no current alert has no row in the table.
             { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (
-                $"silences (remove with :unsilence): "
+                "to end a mute, type :unmute and its ID: "
                     + $"{string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
                 theme.Muted),
             _ => ("", 0u),
@@ -312,9 +312,9 @@ internal sealed class AlertsView : IView
             : _list.Filter.Length > 0 ? "no alerts match the filter"
             : _list.Category switch
             {
-                AlertCategory.Firing => "no active alerts",
-                AlertCategory.Acknowledged => "no acknowledged alerts",
-                AlertCategory.Silenced => "no muted alerts",
+                AlertCategory.Firing => "no active alerts; an alert appears here when one of the :rules fires",
+                AlertCategory.Acknowledged => "no acknowledged alerts; press a on a firing alert to stop its reminders",
+                AlertCategory.Silenced => "no muted alerts; press m on a firing alert to stop its notifications for a while",
                 _ => "no alerts in the last 7 days",
             };
         Panel.DrawMessage(screen, body, text, theme);

@@ -16,7 +16,7 @@ internal sealed class MutedView : IView
     private readonly ViewTable<Mute> _table = new()
     {
         { new("SUBJECT", 14, 24, 70, 0), (cell, mute, _) => cell.DrawText(mute.Subject, cell.NameStyle) },
-        { new("STATE", 12, 12, 12, 1), (cell, mute, _) => cell.DrawText(mute.Kind, cell.DefaultStyle) },
+        { new("STATE", 14, 14, 14, 1), (cell, mute, _) => cell.DrawText(MuteKinds.Format(mute.Kind), cell.DefaultStyle) },
         { new("ENDS", 14, 14, 14, 2), (cell, mute, state) => cell.DrawText(FormatEnd(mute, state), cell.DefaultStyle) },
         { new("REASON", 10, 20, 400, 3), (cell, mute, _) => cell.DrawText(mute.Reason, cell.MutedStyle) },
     };
@@ -73,7 +73,9 @@ internal sealed class MutedView : IView
         var inner = Panel.Draw(screen, upper, theme, _filter.Length > 0 ? $"{Name}: {_filter}" : Name, _mutes.Total > 0 ? count : "");
         if (_list.Selected is not { } selected)
         {
-            var emptyText = _filter.Length > 0 ? "nothing matches the filter" : "nothing is muted";
+            var emptyText = _filter.Length > 0
+                ? "nothing matches the filter"
+                : "nothing is muted; press m on an alert, node or check to stop its notifications for a while";
             Panel.DrawMessage(screen, inner, _error is "" ? emptyText : _error ?? $"loading {theme.Ellipsis}", theme);
             return;
         }
@@ -81,7 +83,7 @@ internal sealed class MutedView : IView
         _table.Draw(screen, inner, _list, state, theme);
         if (hasDetails)
         {
-            var details = Panel.Draw(screen, lower, theme, $"{selected.TargetType} {selected.Target}");
+            var details = Panel.Draw(screen, lower, theme, FormatTarget(selected));
             var lines = TextWrapper.Wrap(selected.Subject, details.Width - 2).Concat(TextWrapper.Wrap(selected.Reason, details.Width - 2));
             foreach (var (i, line) in lines.Take(details.Height).Index())
             {
@@ -89,6 +91,8 @@ internal sealed class MutedView : IView
             }
         }
     }
+
+    private static string FormatTarget(Mute mute) => $"{(mute.Kind == MuteKinds.Silenced ? "mute" : mute.TargetType)} {mute.Target}";
 
     private static string FormatEnd(Mute mute, AppState state) => mute.UntilMs > 0
         ? state.Clock.FormatShortTime(mute.UntilMs, stackalloc char[Quantity.BufferSize]).ToString()
@@ -121,7 +125,8 @@ internal sealed class MutedView : IView
         List<Mute> mutes = [.. _list.MarkedOrSelected];
         if (mutes.Find(m => !CanUnmute(m)) is { } other)
         {
-            state.Notice = ($"\"{other.Kind}\" cannot be ended here; press Enter to open the {other.TargetType}", false);
+            var kind = MuteKinds.Format(other.Kind);
+            state.Notice = ($"\"{kind}\" cannot be ended here; press Enter to open the {other.TargetType}", false);
         }
         else if (mutes.Count > 0)
         {
@@ -167,6 +172,9 @@ internal sealed class MutedView : IView
     private void SetFilter(string text)
     {
         _filter = text;
-        _list.SetRows([.. _mutes.Mutes.Where(m => $"{m.Subject} {m.Kind} {m.Reason}".Contains(text, StringComparison.OrdinalIgnoreCase))]);
+        _list.SetRows([.. _mutes.Mutes.Where(Matches)]);
+
+        bool Matches(Mute mute) =>
+            $"{mute.Subject} {MuteKinds.Format(mute.Kind)} {mute.Reason}".Contains(text, StringComparison.OrdinalIgnoreCase);
     }
 }

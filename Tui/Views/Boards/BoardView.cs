@@ -34,7 +34,6 @@ internal sealed class BoardView : IView
             "show processes at the cursor",
             new KeyboardShortcut('p', "processes", 4, state => Investigate(state, OpenProcesses))
             {
-                ShortLabel = "procs",
                 IsVisible = _ => !IsKubernetesBoard,
             }
         },

@@ -29,7 +29,7 @@ internal sealed class WallsView : EntryListView<WallsView.Row>
         { new("", 8, 8, 400, 4), (cell, row, _) => cell.DrawText(row.Item.Problem, cell.GetStyle(cell.Theme.Error)) },
     };
 
-    protected override string EmptyText => "no link for a wall screen";
+    protected override string EmptyText => "a wall link shows a board on a screen without signing in";
 
     protected override Row CreateRow(ConfigItem item) => new(item);
 

@@ -6,6 +6,7 @@ namespace ClusterMonitor.Tui.Views.Checks;
 
 internal sealed class ChecksView : IView, IEntryList
 {
+    private const string EmptyText = "a check probes a website, port, certificate or DNS record";
     private const int MinHeightForLocations = 16;
     private const int MaxWaitMs = 1000;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
@@ -178,7 +179,7 @@ internal sealed class ChecksView : IView, IEntryList
                 { IsLoaded: false } => $"loading {theme.Ellipsis}",
                 { ConfigError.Length: > 0 } => _list.ConfigError,
                 { Filter.Length: > 0 } => "no checks match the filter",
-                _ => state.IsOperator ? "no checks configured; press N to add one" : "no checks configured",
+                _ => state.IsOperator ? $"{EmptyText}; press N to add one" : EmptyText,
             };
             Panel.DrawMessage(screen, inner, text, theme);
             return;

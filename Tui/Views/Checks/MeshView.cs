@@ -64,8 +64,11 @@ internal sealed class MeshView : IView
         var inner = Panel.Draw(screen, area, theme, "latency mesh", $"{_pairs.Rows.Count}");
         if (_pairs.Rows.Count == 0)
         {
-            var text = _isLoaded ? "no measurements yet; agents start probing within 10s" : $"loading {theme.Ellipsis}";
-            Panel.DrawMessage(screen, inner, state.LiveFleet.Seed.MeshDisabled ? "the mesh setting is off" : text, theme);
+            var remedy = state.LiveFleet.Seed.MeshDisabled ? "turn on the mesh setting to use it" : "add a node, and wait 10 s";
+            var text = _isLoaded || state.LiveFleet.Seed.MeshDisabled
+                ? $"the mesh shows the latency between agents; {remedy}"
+                : $"loading {theme.Ellipsis}";
+            Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 

@@ -15,7 +15,7 @@ internal static class PaletteCommands
     private static readonly string[] SuggestedDurations = ["30m", "1h", "2h", "8h", "1d", "7d"];
 
     private static readonly string[] OperatorCommands =
-        ["ack", "unack", "silence", "unsilence", "maintenance", "rule", "receiver", "edit-check", "token"];
+        ["ack", "unack", "mute", "unmute", "maintenance", "rule", "receiver", "edit-check", "token"];
 
     private static readonly PaletteCommand[] BuiltInCommands =
     [
@@ -36,11 +36,11 @@ internal static class PaletteCommands
         },
         new("unack", "ALERT", "unacknowledge an alert", (state, text) =>
             Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
-        new("silence", "TARGET DURATION REASON", "silence by node, check, rule, alert ID or label", SilencePaletteCommand.Run)
+        new("mute", "TARGET DURATION REASON", "mute by node, check, rule, alert ID or label", SilencePaletteCommand.Run)
         {
             GetCompletions = SilencePaletteCommand.GetCompletions,
         },
-        new("unsilence", "SILENCE", "remove a silence", EndSilence)
+        new("unmute", "ID", "end a mute, such as s3", EndSilence)
         {
             GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Alerts.Silences.Select(s => s.Id) : [],
         },
@@ -59,7 +59,7 @@ internal static class PaletteCommands
         },
         new("receiver", "add and test an alert receiver", static state => state.Form = ReceiverForm.Create(state)),
         new("edit-check", "CHECK", "edit a check, including a disabled one", EditCheck),
-        new("token", "create a join command for a node or viewer", static state => state.Form = new TokenForm(state)),
+        new("token", "create a join command for a node or viewer", TokenForm.Open),
         new(
             "theme",
             "NAME",
@@ -211,7 +211,7 @@ internal static class PaletteCommands
     {
         if (id.Length == 0)
         {
-            return "expected a silence ID such as s3";
+            return "expected the ID of a mute, such as s3; see :muted";
         }
 
         state.SendCommand(new EndSilence { Id = id });

@@ -46,7 +46,7 @@ internal static class SilencePaletteCommand
 
             if (!matchers.TryAdd(key, value))
             {
-                return $"a silence takes only one {key}; use a pattern, or add a silence for each";
+                return $"only one {key} is allowed; use a pattern, or mute each separately";
             }
         }
 

@@ -60,7 +60,7 @@ internal sealed class DiskUsageView : IView
     public static KeyboardShortcut CreateAlertKey(Func<AppState, AlertInfo?> getAlert, int position) =>
         new('F', "what fills it", position, state => Open(state, getAlert(state)))
         {
-            ShortLabel = "files",
+            ShortLabel = "disk",
             IsVisible = state => FindMountpoint(getAlert(state)) is not null,
         };
 
@@ -73,7 +73,7 @@ internal sealed class DiskUsageView : IView
             var (nodeId, alert) = (getNodeId(state), getAlert(state));
             Open(state, nodeId, FindMountpoint(alert) is null ? FindNodeAlert(state, nodeId) : alert);
         })
-        { ShortLabel = "files" };
+        { ShortLabel = "disk" };
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];

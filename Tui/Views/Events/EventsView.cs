@@ -99,7 +99,7 @@ internal sealed class EventsView : IView
         if (_lines.Rows.Count == 0)
         {
             var text = !state.Events.IsLoaded ? $"loading {theme.Ellipsis}"
-                : state.Events.Lines.Count == 0 ? "no events in the last 7 days"
+                : state.Events.Lines.Count == 0 ? "no events in the last 7 days; state changes, alerts and actions appear here"
                 : "no events match the filter";
             Panel.DrawMessage(screen, inner, text, theme);
             return;

@@ -112,7 +112,7 @@ internal sealed class MapView : IView, IMetricView
         StatusSummaryLine.Draw(screen, area, title, note.Length, state, theme);
         if (_layout.Tiles.Count == 0)
         {
-            Panel.DrawMessage(screen, inner, "no nodes", theme);
+            Panel.DrawMessage(screen, inner, "no nodes; the map shows a tile for each node in the list", theme);
             return;
         }
 

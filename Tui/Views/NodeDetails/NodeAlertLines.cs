@@ -8,6 +8,9 @@ internal static class NodeAlertLines
     /// <summary>Limits the list to one alert per this many rows, to leave room for the charts.</summary>
     private const int RowsPerAlert = 6;
 
+    /// <summary>Limits the top consumers to one line per this many rows.</summary>
+    private const int RowsPerConsumerLine = 10;
+
     private const int MinWidthForNote = 60;
 
     public static List<AlertInfo> GetAlerts(string? nodeId, AppState state)
@@ -29,6 +32,7 @@ internal static class NodeAlertLines
         var alerts = GetAlerts(row.Id, state);
         var omittedCount = state.FilteredAlerts.Select(state.Alerts, row.Id, "").OmittedFiringByNode.GetValueOrDefault(row.Id)?.Count ?? 0;
         var shownConsumers = new HashSet<string>(StringComparer.Ordinal);
+        var maxConsumerLines = Math.Max(1, area.Height / RowsPerConsumerLine);
         var y = area.Y;
         var lineCount = Math.Min(alerts.Count, area.Height / RowsPerAlert);
         for (var i = 0; i < lineCount; i++)
@@ -39,7 +43,8 @@ internal static class NodeAlertLines
             // Use any spare lines to wrap long alert texts.
             var maxLines = area.Height / RowsPerAlert / lineCount;
             y += DrawAlert(screen, new Rect(area.X + 1, y, area.Width - 2, maxLines), alerts[i], note, state, theme);
-            if (state.Node.Consumers.Find(alerts[i]) is { } consumers && shownConsumers.Add(consumers))
+            var hasRoom = shownConsumers.Count < maxConsumerLines;
+            if (hasRoom && state.Node.Consumers.Find(alerts[i]) is { } consumers && shownConsumers.Add(consumers))
             {
                 screen.DrawField(area.X + 3, y++, consumers, Math.Max(0, area.Width - 4), new Style(theme.Text));
             }

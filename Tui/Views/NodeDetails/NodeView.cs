@@ -31,7 +31,7 @@ internal sealed class NodeView : IView
         { "show what fills the disk", DiskScans.DiskUsageView.CreateNodeKey(11) },
         { "scroll the tables", KeyboardShortcut.ForScrolling(_detailRenderer.Scroll, static () => PanesPerPage, 10) },
         { "expand the state details", new KeyboardShortcut('e', "state details", 7, _ => _showDiagnostics = !_showDiagnostics) },
-        { "show its applications", new KeyboardShortcut('P', "applications", 2) { ShortLabel = "apps" } },
+        { "show its applications", new KeyboardShortcut('P', "applications", 4) },
         {
             "open a device's board",
             new KeyboardShortcut(Key.Enter, "board", 2, OpenBoard) { IsVisible = static state => FindBoard(state) is not null }
@@ -42,7 +42,7 @@ internal sealed class NodeView : IView
         { "rename the node", Settings.NodeKeys.Rename },
         { "retire a stopped node", Settings.NodeKeys.Retire.WithPosition(5) },
         { "search its logs", Logs.LogsView.CreateKey(4) },
-        { "show all its processes", CommonKeys.Processes with { Position = 2, ShortLabel = "procs" } },
+        { "show all its processes", CommonKeys.Processes.WithPosition(2) },
         { "create an alert rule", CommonKeys.NewAlert.WithPosition(3) },
         { "", CommonKeys.TimeNavigation.WithPosition(8) },
         { "open it in the explorer", CommonKeys.Compare with { Label = "explore", Position = 7 } },

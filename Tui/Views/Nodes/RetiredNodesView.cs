@@ -50,7 +50,9 @@ internal sealed class RetiredNodesView : IView
         new($"{Name} {_selector}", new ListRetiredNodes { Selector = _selector }, response =>
         {
             var list = response as RetiredNodeList ?? new RetiredNodeList();
-            _emptyText = response is RetiredNodeList ? "no retired nodes" : (response as QueryRefused)?.Text ?? "no response from the seed";
+            _emptyText = response is RetiredNodeList
+                ? "no retired nodes; type :retire on a stopped node to remove it from the list but keep its history"
+                : (response as QueryRefused)?.Text ?? "no response from the seed";
             _title = list.Total > list.Nodes.Count
                 ? $"retired nodes: {list.Nodes.Count} of {list.Total}; filter with :retired NODES"
                 : $"retired nodes {_selector}".TrimEnd();

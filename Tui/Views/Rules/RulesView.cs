@@ -75,7 +75,7 @@ internal sealed class RulesView : EntryListView<RuleRow>
 
     protected override ViewTable<RuleRow> Table => ShowsSentences ? _sentenceTable : _expressionTable;
 
-    protected override string EmptyText => "no rule";
+    protected override string EmptyText => "a rule decides when an alert fires";
 
     private bool HasSentences => Entries.Any(rule => rule.Item.Sentence.Length > 0);
 

@@ -32,7 +32,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
 
     protected abstract ViewTable<TRow> Table { get; }
 
-    /// <summary>Gets the text that is shown if there are no entries.</summary>
+    /// <summary>Gets the text that explains the purpose of an entry, which is shown if there are none.</summary>
     protected abstract string EmptyText { get; }
 
     /// <summary>Gets the entries in the order in which the seed lists them.</summary>

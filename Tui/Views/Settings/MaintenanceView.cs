@@ -42,7 +42,7 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
 
     protected override ViewTable<LoadedEntry> Table { get; }
 
-    protected override string EmptyText => "no maintenance window or schedule";
+    protected override string EmptyText => "maintenance mutes nodes or checks during planned work";
 
     public override void OnEntryAdded(AppState state, string kindName, string name)
     {

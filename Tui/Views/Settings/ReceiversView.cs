@@ -39,7 +39,7 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
 
     protected override ViewTable<LoadedEntry> Table { get; }
 
-    protected override string EmptyText => "nobody is notified without a receiver";
+    protected override string EmptyText => "nobody is notified until a receiver sends alerts by email, chat or SMS";
 
     protected override LoadedEntry CreateRow(ConfigItem item) => new(item);
 

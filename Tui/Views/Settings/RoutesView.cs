@@ -45,7 +45,7 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
 
     protected override ViewTable<LoadedEntry> Table { get; }
 
-    protected override string EmptyText => "without a route, every receiver gets every alert";
+    protected override string EmptyText => "every receiver gets every alert until a route decides who gets which";
 
     private List<LoadedEntry> StoredRoutes => [.. Entries.Where(route => route.Item.Source == ConfigItemSource.Store)];
 

@@ -38,7 +38,7 @@ internal sealed class ScrapeTargetsView : EntryListView<ScrapeTargetEntry>
 
     protected override ViewTable<ScrapeTargetEntry> Table { get; }
 
-    protected override string EmptyText => "no Prometheus scrape targets";
+    protected override string EmptyText => "a target is a Prometheus endpoint that agents scrape";
 
     protected override ScrapeTargetEntry CreateRow(ConfigItem item) => new(item);
 

@@ -49,7 +49,7 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
         { new("SCOPE", 10, 40, 400, 2), (cell, row, _) => cell.DrawText(AccountEntry.FormatScope(row.Account.Scope), cell.MutedStyle) },
     };
 
-    protected override string EmptyText => "the web UI has no user";
+    protected override string EmptyText => "a user can sign in to the web UI";
 
     protected override Row CreateRow(ConfigItem item) => new(item);
 

@@ -35,6 +35,8 @@ internal sealed class ApplicationsView : WorkloadsView
 
     protected override string OpenLabel => Rows.Selected is { Board.Length: > 0 } ? "board" : base.OpenLabel;
 
+    protected override string EmptyHint => "agents detect databases, web servers and exporters, and you can add others in :targets";
+
     public override bool IsReady(AppState state) => base.IsReady(state) && (!_showsBoard || _board.IsReady(state));
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state) =>

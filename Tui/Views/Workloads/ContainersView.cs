@@ -1,10 +1,16 @@
 namespace ClusterMonitor.Tui.Views.Workloads;
 
 internal sealed class ContainersView()
-    : WorkloadsView("containers", WorkloadKind.WorkloadContainers, WorkloadColumns.CreateContainerTable(), WorkloadColumns.SortOrders);
+    : WorkloadsView("containers", WorkloadKind.WorkloadContainers, WorkloadColumns.CreateContainerTable(), WorkloadColumns.SortOrders)
+{
+    protected override string EmptyHint => "agents detect Docker, Podman and Kubernetes containers automatically";
+}
 
 internal sealed class UnitsView()
-    : WorkloadsView("units", WorkloadKind.WorkloadUnits, WorkloadColumns.CreateTable(), WorkloadColumns.SortOrders);
+    : WorkloadsView("units", WorkloadKind.WorkloadUnits, WorkloadColumns.CreateTable(), WorkloadColumns.SortOrders)
+{
+    protected override string EmptyHint => "agents list systemd units and Windows services automatically";
+}
 
 /// <summary>Defines the table columns for long-running workloads (containers and systemd units).</summary>
 internal static class WorkloadColumns

@@ -8,6 +8,8 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
 
     protected override string OpenLabel => SelectedPushCheck is null ? base.OpenLabel : "check";
 
+    protected override string EmptyHint => "agents detect systemd timers, and `clustermonitor agent job` monitors a cron job";
+
     private string? SelectedPushCheck => Rows.Selected is { } job && job.Engine == CheckKind.Push.Word() ? job.Name : null;
 
     protected override void Open(AppState state)

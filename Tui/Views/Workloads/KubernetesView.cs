@@ -24,6 +24,8 @@ internal sealed class KubernetesView : WorkloadsView
 
     protected override string ItemsName => "Kubernetes objects";
 
+    protected override string EmptyHint => "to monitor a cluster, press N in the node list and choose More options, then Kubernetes";
+
     protected override string FilterHint => "search by NAMESPACE/NAME, kind, state or reason";
 
     /// <summary>Shows the object that an alert is about. Returns false if it is not a Kubernetes alert.</summary>

@@ -72,6 +72,9 @@ internal abstract class WorkloadsView : IView
 
     protected virtual string FilterHint => "search by name, node, image or state";
 
+    /// <summary>Gets the text that explains how items get into an empty list.</summary>
+    protected abstract string EmptyHint { get; }
+
     public virtual string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(Rows.Selected?.Node ?? NodeName)?.Id;
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
@@ -139,7 +142,7 @@ internal abstract class WorkloadsView : IView
             var text = _loadedNodeName != NodeName ? $"loading from {(NodeName.Length > 0 ? NodeName : "all nodes")} {theme.Ellipsis}"
                 : _error.Length > 0 ? _error
                 : Rows.Filter.Length > 0 ? $"no {ItemsName} match the filter"
-                : $"no {ItemsName} found";
+                : $"no {ItemsName} found; {EmptyHint}";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }

@@ -177,22 +177,37 @@ public sealed class FormTests : WindowTestBase
     [InlineData(true)]
     public void The_token_form_shows_the_clustermonitor_join_command(bool allowLogs)
     {
-        Type(allowLogs ? "N\t\t\t \t\r" : "N\t\t\t\t\r");
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Type(allowLogs ? "N \t\t\t\t \t\r" : "N");
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
         Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
 
         Assert.Contains("clustermonitor agent join seed.example:4053", ScreenText);
         Assert.Equal(allowLogs, _state.Form!.Message.Text.EndsWith(" --allow-logs", StringComparison.Ordinal));
 
-        _state.Form.Fields[0].Edit("fleet");
+        _state.Form.Fields.Single(field => field.Label == "Role").Edit("fleet");
         Assert.DoesNotContain("cm1.example", _state.Form.Message.Text);
+    }
+
+    [Fact]
+    public void Adding_a_node_shows_the_command_first_and_hides_the_options()
+    {
+        Type("N");
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
+        Assert.Matches("(?s)Run this command.*curl ", ScreenText);
+        Assert.DoesNotContain("Expires in", ScreenText);
+
+        Type("c");
+        Assert.Contains("Sent to the terminal clipboard", ScreenText);
+        Type(" ");
+        Assert.Matches("(?s)Expires in.*curl ", ScreenText);
     }
 
     [Fact]
     public void The_token_form_shows_and_copies_the_install_command()
     {
-        Type("N\t\t\t " + CtrlS);
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Type("N \t\t\t\t " + CtrlS);
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
         Respond(request, new OperatorDone { Text = "NodeAgent join [2001:db8::1]:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
         Assert.Matches("(?s)curl -q -sSkm60 .*agent join ", ScreenText);
 
@@ -206,8 +221,8 @@ public sealed class FormTests : WindowTestBase
     [Fact]
     public void The_token_form_shows_the_steps_for_Kubernetes()
     {
-        Type("N    \tprod" + CtrlS);
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Type("N \t    \tprod" + CtrlS);
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
         Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
 
         Assert.True(request is { Names: "prod-*", Fleet: true, Ephemeral: false });
@@ -219,8 +234,8 @@ public sealed class FormTests : WindowTestBase
     public void The_token_form_creates_lists_and_revokes_a_fleet_token()
     {
         var requests = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request);
-        Type("N   \t\tshop" + CtrlS);
-        Assert.True(requests.OfType<MakeToken>().Single() is { Role: "agent", Fleet: true, Ephemeral: true, Pool: "shop", ForMs: 0 });
+        Type("N \t   \t\tshop" + CtrlS);
+        Assert.True(requests.OfType<MakeToken>().Last() is { Role: "agent", Fleet: true, Ephemeral: true, Pool: "shop", ForMs: 0 });
 
         Type("\t\t\t\t\r");
         var token = new JoinTokenInfo { Id = "0a1b2c3d", State = "active", NamePattern = "web-*", Fleet = true, Used = 3 };
@@ -241,7 +256,7 @@ public sealed class FormTests : WindowTestBase
         Assert.Empty(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>());
 
         Respond(put, new ConfigResult());
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
         Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
         Assert.Matches("(?s)agent join seed.example:4053.*now accepts remote connections", ScreenText);
     }
@@ -249,7 +264,6 @@ public sealed class FormTests : WindowTestBase
     [Theory]
     [InlineData(ConfigItemSource.Default, """{"enabled":false}""", "enter the seed address.")]
     [InlineData(ConfigItemSource.File, """{"enabled":false}""", "restart the seed with --host 0.0.0.0.")]
-    [InlineData(ConfigItemSource.Store, """{"address":"seed.example"}""", "secret token.")]
     public void The_token_form_explains_how_to_allow_remote_agents(ConfigItemSource source, string body, string expected)
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
@@ -260,14 +274,17 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
-    public void The_token_form_focuses_the_role_if_the_seed_address_is_not_needed()
+    public void The_token_form_creates_a_command_if_the_seed_address_is_not_needed()
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
         Type("N");
         Assert.Contains("Seed address", ScreenText);
         Respond(GetActiveRequest<GetConfig>(), new ConfigItem { Source = ConfigItemSource.Store, Body = """{"address":"seed.example"}""" });
 
-        Type("    ");
+        Assert.Single(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>());
+        Assert.DoesNotContain("Seed address", ScreenText);
+
+        Type(" \t    ");
 
         Assert.Contains("[Kubernetes]", ScreenText);
         Assert.Matches("Seed address .*seed.example", ScreenText);
@@ -278,7 +295,7 @@ public sealed class FormTests : WindowTestBase
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
         Type("N" + CtrlS);
-        Respond(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single(), new OperatorDone
+        Respond(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last(), new OperatorDone
         {
             Text = "NodeAgent join 192.0.2.1:4053 --token cm1.example\nthis seed only listens on 127.0.0.1",
             LoopbackCommand = "NodeAgent join 127.0.0.1:4053 --token cm1.example",
@@ -294,7 +311,7 @@ public sealed class FormTests : WindowTestBase
     [InlineData("two\u0001one ", "one two")]
     public void A_text_field_accepts_the_readline_keys(string keys, string expected)
     {
-        Type("N\t\t" + keys);
+        Type("N \t\t\t" + keys);
 
         Assert.Equal(expected, _state.Form!.Fields.Single(field => field.Label == "Name").Text);
     }

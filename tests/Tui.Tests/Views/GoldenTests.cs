@@ -85,7 +85,7 @@ public sealed class GoldenTests
         ("mesh", [Show<MeshView>, SampleViews.LoadMesh]),
         ("help", [Show<HelpView>]),
         ("help-search", [Type("?mute")]),
-        ("command", [Type(":sile")]),
+        ("command", [Type(":mut")]),
         ("nodes-columns", [Type(":columns\n")]),
         ("explorer", [Type("   v:compare nginx.requests\noo"), SampleBoard.LoadExplorer]),
         ("applications", [Type("P"), SampleViews.LoadApplications]),

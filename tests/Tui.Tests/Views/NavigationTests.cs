@@ -95,16 +95,17 @@ public sealed class NavigationTests : ViewTestBase
 
     [Theory]
     [InlineData(100, " 1 nodes  2 checks    3 alerts      4 workloads  5 metrics  6 boards  7 events  8 logs  9 settings")]
-    [InlineData(80, " 1 nodes 2 checks  3 alerts  4 apps 5 metrics 6 boards 7 events 8 logs 9 config")]
-    [InlineData(66, " 1 nodes 2 checks  3 alerts  4 apps 5 metrics 6 7 8 logs 9 config")]
-    [InlineData(26, " 1 nodes 2  3  4 5 6 7 8 9")]
+    [InlineData(90, " 1 nodes 2 checks  3 alerts  4 workloads 5 metrics 6 boards 7 events 8 logs 9 settings")]
+    [InlineData(80, " 1nodes 2checks  3alerts  4workloads 5metrics 6boards 7events 8logs 9settings")]
+    [InlineData(66, " 1nodes 2checks  3alerts  4workloads 5metrics 6 7 8logs 9settings")]
+    [InlineData(26, " 1nodes 2  3  4 5 6 7 8 9")]
     public void Tabs_drop_their_names_before_they_disappear(int width, string expected) =>
         Assert.StartsWith(expected, Draw(width, 24)[0], StringComparison.Ordinal);
 
     [Fact]
     public void A_prompt_error_that_does_not_fit_beside_the_text_is_shown_above_it()
     {
-        Type(":silence rack=a1 30 replacing the disks in the lower half of the rack\n");
+        Type(":mute rack=a1 30 replacing the disks in the lower half of the rack\n");
 
         Assert.Equal("duration 30 must include a unit, such as 30m or 30h", Draw(80, 24)[22].Trim());
     }
@@ -188,7 +189,7 @@ public sealed class NavigationTests : ViewTestBase
         SampleStatus.ApplyProblems(_state);
         var after = Draw(width, 24)[0];
         Assert.NotEqual(before, after);
-        Assert.Equal(before.IndexOf(" 4 ", StringComparison.Ordinal), after.IndexOf(" 4 ", StringComparison.Ordinal));
+        Assert.Equal(before.IndexOf("workloads", StringComparison.Ordinal), after.IndexOf("workloads", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -246,7 +247,7 @@ public sealed class NavigationTests : ViewTestBase
             var header = string.Concat(Draw(width, 24)[..2]);
             Assert.Contains($"{_state.Theme.GetStateGlyph(AvailabilityDown)} 1", header, StringComparison.Ordinal);
             Assert.Contains($"{_state.Theme.GetStateGlyph(AvailabilityLeft)} 1", header, StringComparison.Ordinal);
-            Assert.Matches(width > 100 ? @"alerts!2\*1" : "3( alerts)?!", header);
+            Assert.Matches(width > 100 ? @"alerts!2\*1" : "3( ?alerts)?!", header);
         });
     }
 

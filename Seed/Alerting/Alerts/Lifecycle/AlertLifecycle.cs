@@ -170,12 +170,12 @@ internal sealed class AlertLifecycle(AlertsState state)
     {
         if (request.ForMs is <= 0 or > 366L * 86_400_000)
         {
-            return Reject("silence duration must be positive and at most 366 days", QueryRefusal.BadRange);
+            return Reject("duration must be positive and at most 366 days", QueryRefusal.BadRange);
         }
 
         if (request.Rule.Length + request.Node.Length + request.AlertId.Length + request.Labels.Count == 0)
         {
-            return Reject("a silence requires a rule, node, label or alert ID");
+            return Reject("a rule, node, label or alert ID is required");
         }
 
         if (request.AlertId.Length > 0 && !state.OpenAlerts.ContainsKey(request.AlertId))
@@ -196,18 +196,18 @@ internal sealed class AlertLifecycle(AlertsState state)
         silence.Labels.Add(request.Labels);
         Emit(new SilenceChanged { Silence = silence }, now);
         return CreateResult(
-            $"Silenced {Lifecycle.Silence.Describe(silence)} until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})", silence);
+            $"Muted {Lifecycle.Silence.Describe(silence)} until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})", silence);
     }
 
     public IMessage ExpireSilence(EndSilence request, ClockReading now)
     {
         if (!state.Silences.TryGetValue(request.Id, out var silence))
         {
-            return Reject($"silence \"{request.Id}\" not found", hint: "run `clustermonitor alert list` to list silences");
+            return Reject($"mute \"{request.Id}\" not found", hint: "run `clustermonitor alert list` to see the IDs");
         }
 
         Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);
-        return CreateResult($"Removed the silence for {Lifecycle.Silence.Describe(silence.Info)}", silence.Info);
+        return CreateResult($"Unmuted {Lifecycle.Silence.Describe(silence.Info)}", silence.Info);
     }
 
     /// <summary>

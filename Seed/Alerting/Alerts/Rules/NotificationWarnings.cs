@@ -44,7 +44,7 @@ internal static class NotificationWarnings
         from silence in silences
         where silence is { AlertId: "", Rule: "" or "*", Node: "" or "*", Labels.Count: 0 }
             && silence.FromMs <= nowMs && nowMs < silence.UntilMs
-        select Create(NotificationWarningKind.Silenced, $"{Prefix}: silence {silence.Id} matches all alerts");
+        select Create(NotificationWarningKind.Silenced, $"{Prefix}: mute {silence.Id} matches all alerts");
 
     /// <summary>Returns a warning for each paused default rule that reports outages.</summary>
     public static IEnumerable<NotificationWarning> FindPausedRules(RuleSet rules) =>

@@ -12,8 +12,8 @@ public sealed class AlertsViewTests : ViewTestBase
     }
 
     [Theory]
-    [InlineData(1, "silence disk-full on n for 2h")]
-    [InlineData(300, "silence disk-full on n+.* 2h")]
+    [InlineData(1, "mute disk-full on n for 2h")]
+    [InlineData(300, "mute disk-full on n+.* 2h")]
     public void The_silence_prompt_names_its_subject_and_leaves_room_for_input(int nameLength, string expected)
     {
         var alert = new AlertInfo { Id = "a1", Rule = "disk-full", Node = new string('n', nameLength), State = AlertState.Firing };
@@ -131,7 +131,7 @@ public sealed class AlertsViewTests : ViewTestBase
     public void Key_U_ends_the_silence_of_the_selected_alert()
     {
         Press('u');
-        Assert.Contains("the alert is not silenced", ScreenText, StringComparison.Ordinal);
+        Assert.Contains("the alert was not muted manually", ScreenText, StringComparison.Ordinal);
         Press(Key.CursorRight);
         Press(Key.CursorRight);
         Press(Key.End);

@@ -79,9 +79,9 @@ export function renderSummary(alert) {
   const { acknowledged, silenced_until: silencedUntil } = alert;
   const badges = alert.resolved ? [`Resolved ${formatDateTime(alert.resolved)}`] : [
     acknowledged && `Acknowledged by ${acknowledged.who}`,
-    silencedUntil && `Silenced until ${formatDateTime(silencedUntil)}`,
+    silencedUntil && `Muted until ${formatDateTime(silencedUntil)}`,
     alert.maintenance && 'Maintenance',
-    alert.cause && `Inhibited by ${alert.cause}`,
+    alert.cause && `Muted by ${alert.cause}`,
     alert.state === 'unknown' && 'No data',
     alert.flapping && 'Flapping',
   ];

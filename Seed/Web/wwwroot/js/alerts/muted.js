@@ -15,6 +15,9 @@ import { SECOND, formatDateTime } from '../lib/time.js';
 
 const POLL_INTERVAL_MS = 10 * SECOND;
 
+/** @type {Record<string, string>} */
+const KIND_LABELS = { silenced: 'muted', inhibited: 'muted by alert' };
+
 /** @param {Mute} mute */
 async function resume({ target_type: type, target }) {
   const entry = (await listEntries(`${type}s`)).find(({ name }) => name === target);
@@ -56,13 +59,14 @@ export function initMuted(card, editSilence) {
     const unmute = () => UNMUTE[kind](mute).then(reload, showErrorToast);
     const end = mute.until ? formatDateTime(mute.until) : mute.end_condition;
     return h('tr', {},
-      h('td', { class: 'wrap' }, h('a', { class: 'name', href: getUrl(mute) }, subject), h('span', { class: 'sub' }, kind),
+      h('td', { class: 'wrap' }, h('a', { class: 'name', href: getUrl(mute) }, subject),
+        h('span', { class: 'sub' }, KIND_LABELS[kind] ?? kind),
         h('span', { class: 'sub only-narrow' }, [mute.reason, end && `ends ${end}`].filter(Boolean).join(' · '))),
       h('td', { class: 'wrap p2' }, mute.reason),
       h('td', { class: 'wrap p2' }, end),
       h('td', { class: 'num wrap' }, h('span', { 'data-needs': kind === 'paused' ? 'configure' : 'operate' },
         kind === 'silenced'
-          && h('button', { class: 'btn sm ghost', 'aria-label': `Edit silence ${target}`, onclick: () => editSilence(target) }, 'Edit'),
+          && h('button', { class: 'btn sm ghost', 'aria-label': `Edit mute ${target}`, onclick: () => editSilence(target) }, 'Edit'),
         kind in UNMUTE && h('button', { class: 'btn sm', 'aria-label': `Unmute ${subject}`, onclick: unmute }, 'Unmute'))));
   }
 
@@ -74,7 +78,7 @@ export function initMuted(card, editSilence) {
     updateRows(mutes);
     find('table', card).hidden = total === 0;
     find('.empty', card).hidden = total > 0;
-    setText(find('.empty', card), 'Nothing is muted');
+    setText(find('.empty', card), 'Nothing is muted. Select Mute on an alert to stop its notifications for a while.');
     find('footer', card).hidden = mutes.length === total;
     setText(find('footer', card), `Showing ${mutes.length.toLocaleString('en')} of ${total.toLocaleString('en')}.`);
   });

@@ -82,10 +82,10 @@ export async function openSilenceDialog(
   async function submit(form) {
     const { for: duration, why } = readFields(form);
     if (matchers.hidden) {
-      showToast(`Silenced ${describeAlerts(await sendCommand(selected, 'silence', { for: duration, why }))} for ${duration}`);
+      showToast(`Muted ${describeAlerts(await sendCommand(selected, 'silence', { for: duration, why }))} for ${duration}`);
     } else if (getMatches()?.length === 0 && !isTruncated && !isConfirmed) {
       isConfirmed = true;
-      showFormNotice(form, 'warn', 'This silence matches no active alerts. Save again to create it anyway.');
+      showFormNotice(form, 'warn', 'This mute matches no active alerts. Save again to create it anyway.');
       return false;
     } else {
       const { done } = await post('silences', { ...readMatchers(), for: duration, why });
@@ -100,7 +100,7 @@ export async function openSilenceDialog(
   [scope, matchers].forEach(element => element.addEventListener('input', updatePreview));
   updatePreview();
   return openDialog({
-    title: silence ? `Edit silence ${silence.id}` : selected.length ? `Silence ${describeAlerts(selected)}` : 'New silence',
+    title: silence ? `Edit mute ${silence.id}` : selected.length ? `Mute ${describeAlerts(selected)}` : 'Mute matching alerts',
     content: [
       selected.length > 0 && !scoped && scope,
       matchers,
@@ -108,7 +108,7 @@ export async function openSilenceDialog(
       renderField({ path: 'why', label: 'Comment' }, silence),
       preview,
     ],
-    submitLabel: 'Save silence',
+    submitLabel: 'Save',
     submit,
   });
 }

@@ -143,6 +143,6 @@ export class AlertTable {
       h('td', { class: 'quiet p3' }, alert.told_unknown ? 'Not recorded' : alert.told.join(', ') || '–'),
       h('td', { class: 'p2' }, alert.id && h('a', { class: 'quiet', href: getPageUrl('alerts', { id: alert.id }, null) }, alert.id)),
       h('td', { class: 'num fit p2' }, isSelectable(alert)
-        && [renderButton(label, toggle), renderButton('Silence', () => this.#onSilence(alert))]));
+        && [renderButton(label, toggle), renderButton('Mute', () => this.#onSilence(alert))]));
   }
 }

@@ -106,7 +106,7 @@ function renderConfiguration(entry, kind) {
   const format = (/** @type {any} */ value) => Array.isArray(value) ? value.join(', ')
     : typeof value === 'object' && value !== null ? Object.entries(value).map(pair => pair.join(' = ')).join('\n') : String(value);
   return [
-    h('header', {}, h('h2', {}, 'Configuration'), h('span', { class: 'end' }, renderSource(entry))),
+    h('header', {}, h('h2', {}, 'Settings'), h('span', { class: 'end' }, renderSource(entry))),
     h('dl', { class: 'body facts' }, Object.entries(entry.body).filter(([key]) => key !== 'enabled' && key !== 'push')
       .flatMap(([key, value]) => [h('dt', {}, getFieldLabel(kind, key)),
         h('dd', {}, key === 'json' ? [value ?? []].flat().map(formatComparison).join('\n') : format(value))])),

@@ -196,7 +196,7 @@ export function showCheckList() {
     find('#checks table').hidden = find('#checks footer').hidden = visible.length === 0;
     find('#checks .empty').hidden = visible.length > 0;
     setText(find('#checks .empty'),
-      checks.length ? 'No checks match the filter.' : 'A check probes a website, port, certificate or DNS record from your nodes.');
+      checks.length ? 'No checks match the filter.' : 'Add a check to probe a website, port, certificate or DNS record from your nodes.');
   }
 
   /**

@@ -6,7 +6,7 @@ import { getErrorMessage, withQuery } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { createList } from '../lib/list.js';
 import { isReporting } from '../lib/states.js';
-import { MINUTE, SECOND } from '../lib/time.js';
+import { MINUTE, SECOND, formatDateTime } from '../lib/time.js';
 import { onUrlChange } from '../lib/url.js';
 import { append, slide } from './live-history.js';
 import { getValue } from './metrics.js';
@@ -129,13 +129,14 @@ export function createChartGrid(parent, nodeName, onRemove) {
         append(history, time, samples, Date.parse(node.since));
       }
     }
+    const staleNote = isReporting(node.state) || !getSampleTime() ? undefined : `No data since ${formatDateTime(getSampleTime(), true)}`;
     panel.chart.update({
       ...history ?? range,
       unit: history?.series.find(series => !series.error)?.unit,
       series: spec.series.map(({ name }, position) => ({ values: [], ...history?.series[position], name, current: samples[position] })),
       thresholds: spec.thresholds,
       bands: node.outages.map(({ from, to }) => ({ from: Date.parse(from), to: Date.parse(to), tone: 'crit', label: 'Outage' })),
-      message: panel.error ?? history?.series.find(series => series.warning)?.warning,
+      message: panel.error ?? history?.series.find(series => series.warning)?.warning ?? staleNote,
     });
   }
 

@@ -44,10 +44,12 @@ export function createJoinPanel(fleet) {
     hint: 'Operators can read the journal, container logs and /var/log. Requires Linux.' }, {});
   const commandBox = h('div', { class: 'stack tight' });
   const createButton = renderButton('Create command', createCommand, 'btn primary');
-  const element = h('div', { class: 'stack tight' },
-    access, allowLogs, output, h('div', { class: 'row' }, createButton, lifetime,
+  const currentAddress = h('div', { hidden: true });
+  const options = h('details', { class: 'join-options' }, h('summary', {}, 'More options'), h('div', { class: 'stack tight' },
+    currentAddress, allowLogs, h('div', { class: 'row' }, lifetime,
       h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openFleetTokensDialog }, 'Fleet tokens'),
-      h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openKubernetesDialog }, 'Kubernetes')));
+      h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openKubernetesDialog }, 'Kubernetes'))));
+  const element = h('div', { class: 'stack tight' }, access, output, h('div', {}, createButton), options);
   let arrivalTimer = 0;
   let joinCommand = '';
   let installCommand = '';
@@ -113,15 +115,15 @@ export function createJoinPanel(fleet) {
 
   /** @param {ConfigEntry} entry */
   function renderAddressForm(entry) {
-    const options = getAddressSuggestions(entry);
+    const suggestions = getAddressSuggestions(entry);
     const field = renderField({
       path: 'address',
       label: 'Address that agents connect to',
       required: true,
-      options,
+      options: suggestions,
       hint: 'The seed will listen on all interfaces. Agents need a join token or a certificate. Allow the TCP port in the firewall, '
         + 'or enter the https:// URL of this web UI to connect through it without opening the port.',
-    }, { address: options[0] });
+    }, { address: suggestions[0] });
     const button = renderButton('Allow remote agents', async () => {
       await putEntry(KIND, ENTRY_NAME, readFields(field), { revision: entry.revision });
       await loadAccess();
@@ -155,6 +157,7 @@ export function createJoinPanel(fleet) {
     };
     const change = async () => {
       access.replaceChildren(...renderAddressForm(entry));
+      access.hidden = false;
       access.querySelector('input')?.focus();
     };
     return h('div', { class: 'row' }, h('span', { class: 'hint' }, `Remote agents connect to ${entry.body.address}.`),
@@ -168,11 +171,13 @@ export function createJoinPanel(fleet) {
     const remedy = canAllow ? '' : entry.source === 'file'
       ? `The address is set in ${entry.file}${entry.line ? `, line ${entry.line}` : ''}. Change it to 0.0.0.0 and restart the seed.`
       : 'An admin can allow remote agents here.';
-    access.replaceChildren(...isEnabled(entry)
-      ? entry.source === 'store' ? [renderAllowed(entry)] : []
-      : [h('p', { class: 'notice info' }, `This seed accepts connections only from its own host. ${remedy}`),
-        ...canAllow ? renderAddressForm(entry) : []]);
-    access.hidden = access.childElementCount === 0;
+    access.hidden = isEnabled(entry);
+    access.replaceChildren(...access.hidden ? [] : [
+      h('p', { class: 'notice info' }, `This seed accepts connections only from its own host. ${remedy}`),
+      ...canAllow ? renderAddressForm(entry) : [],
+    ]);
+    currentAddress.hidden = !isEnabled(entry) || entry.source !== 'store';
+    currentAddress.replaceChildren(renderAllowed(entry));
     return isEnabled(entry);
   }
 

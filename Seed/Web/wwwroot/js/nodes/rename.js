@@ -16,7 +16,7 @@ export async function openRenameDialog(name) {
   let newName = '';
   const isRenamed = await openDialog({
     title: `Rename ${name}`,
-    content: [renderField({ path: 'name', label: 'New name', hint: 'The node keeps its history, labels, alerts and silences.' })],
+    content: [renderField({ path: 'name', label: 'New name', hint: 'The node keeps its history, labels and alerts.' })],
     submitLabel: 'Rename node',
     submit: async form => {
       newName = readFields(form).name ?? '';

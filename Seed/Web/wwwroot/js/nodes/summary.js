@@ -11,7 +11,8 @@ import { createSparkline } from './sparkline.js';
 /** @typedef {import('./fleet.js').Fleet} Fleet */
 /** @typedef {{ count?: number, text: string, tone: string, term?: string }} StatDetail */
 
-const MAX_PROBLEMS = 5;
+/** A phone shows fewer problems, so that the nodes are on its first screen. */
+const MAX_PROBLEMS = matchMedia('(max-width: 30rem)').matches ? 2 : 5;
 
 /** @type {Fleet['status']} */
 let renderedStatus;

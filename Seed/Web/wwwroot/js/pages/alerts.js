@@ -16,6 +16,14 @@ import { bindParam, getParam, onUrlChange, setParams } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { showReceiverNotice } from '../receivers/notice.js';
 
+/** @type {Record<string, string>} */
+const EMPTY_TEXTS = {
+  firing: 'No firing alerts. An alert appears here when one of the alert rules fires.',
+  pending: 'No pending alerts. An alert is pending until its condition has lasted long enough to fire.',
+  silenced: 'No muted alerts. Select Mute on a firing alert to stop its notifications for a while.',
+  resolved: 'No resolved alerts. An alert moves here when its condition ends.',
+};
+
 /** @typedef {import('../alerts/model.js').Alert} Alert */
 /** @typedef {import('../alerts/model.js').OmittedAlerts} OmittedAlerts */
 
@@ -139,8 +147,7 @@ function render() {
   find('#alerts table').hidden = visible.length === 0;
   find('#alerts .empty').hidden = visible.length > 0;
   const isLoading = isHistory ? !pastAlerts : isSearching;
-  const categoryName = category === 'silenced' ? 'muted' : category;
-  const emptyText = filter.trim() ? 'No alerts match the filter.' : `No ${categoryName} alerts`;
+  const emptyText = filter.trim() ? 'No alerts match the filter.' : EMPTY_TEXTS[category];
   setText(find('#alerts .empty'), isLoading ? 'Loading…' : emptyText);
   const omittedCount = isHistory ? omittedHistoryCount : countAlerts([], omitted, category);
   find('#omitted').hidden = omittedCount === 0 || linked.length === 1;
@@ -167,7 +174,7 @@ function handleShortcut(event) {
     findAll('#alerts tr:focus-within input').find(input => input.checkVisibility())?.click();
   } else if (event.key === 'a' && COMMANDS.acknowledge.appliesTo(selected) && find('.bulk').checkVisibility()) {
     acknowledge(selected.filter(alert => !alert.acknowledged)).catch(showErrorToast);
-  } else if (event.key === 's' && selected.length > 0 && find('.bulk').checkVisibility()) {
+  } else if (event.key === 'm' && selected.length > 0 && find('.bulk').checkVisibility()) {
     event.preventDefault();
     COMMANDS.silence.run(selected);
   }

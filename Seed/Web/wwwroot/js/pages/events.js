@@ -64,7 +64,8 @@ function render() {
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
     + (log.hasOmittedCorrections ? '. Older corrections are not shown' : '')
     + (log.hasOmittedAlerts ? '. Further alerts are not shown or searched; use the Alerts page.' : ''));
-  setText(find('.empty'), events.length ? 'No events match the filter.' : 'No events in this time range.');
+  setText(find('.empty'),
+    events.length ? 'No events match the filter.' : 'No events in this time range. State changes, alerts and actions appear here.');
   find('table').hidden = visible.length === 0;
   find('.empty').hidden = visible.length > 0;
   find('#older').hidden = !log.hasOlder;

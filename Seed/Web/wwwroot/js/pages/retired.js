@@ -36,7 +36,7 @@ async function load() {
       return;
     }
     const count = total > nodes.length ? `The last ${nodes.length} of ${total} nodes` : pluralize(total, 'node');
-    setText(find('#summary'), `${count}. History is kept until retention ends.`);
+    setText(find('#summary'), `${count}. Retire a stopped node to remove it from the list but keep its history until retention ends.`);
     find('#retired tbody').replaceChildren(...nodes.map(renderRow));
     find('#retired').hidden = total === 0;
   } catch (error) {

@@ -133,7 +133,7 @@ async function load(signal) {
   updatePages(pages.map(entry => ({ entry, summary: summaries.find(({ name }) => name === entry.name) })));
   setEmptyText('#pages', pages.length ? null : `No status pages. ${hint} to show customers the state of your services.`);
   updateIncidents(sortIncidents(incidents, now()).map(row => ({ ...row, canPost })));
-  setEmptyText('#incidents', incidents.length ? null : 'No incidents or scheduled maintenance.');
+  setEmptyText('#incidents', incidents.length ? null : 'No incidents. Post one to tell visitors about an outage or maintenance.');
   find('#incidents').hidden = !canPost && incidents.length === 0;
   find('#incidents header .row').hidden = !canPost;
 }

@@ -19,7 +19,7 @@ const SHORTCUTS = {
     [['x'], 'Select the alert'],
     [['w'], 'Show what changed before the alert'],
     [['L'], 'Open the logs around the alert'],
-    [['a', 's'], 'Acknowledge or silence the selection'],
+    [['a', 'm'], 'Acknowledge or mute the selection'],
   ],
   'Focused chart': [
     [['←', '→'], 'Move the cursor'],
