@@ -5,10 +5,10 @@ setlocal
 set "cm_output=%~dp0Seed\bin\Release\net10.0"
 
 dotnet --list-sdks >nul 2>nul
-if errorlevel 1 goto no_sdk
+if %errorlevel% neq 0 goto no_sdk
 if not exist "%cm_output%\.built" goto build
 dotnet "%cm_output%\Seed.dll" --check-build <nul
-if not errorlevel 1 goto run
+if %errorlevel% equ 0 goto run
 
 :build
 echo clustermonitor: building, which can take a few minutes the first time 1>&2
@@ -16,7 +16,7 @@ if not exist "%cm_output%" mkdir "%cm_output%"
 rem Taken before the build, so that a file saved during the build triggers another one.
 echo.>"%cm_output%\.building"
 dotnet build "%~dp0Seed" -c Release --nologo -v quiet --disable-build-servers <nul 1>&2
-if errorlevel 1 goto failed
+if %errorlevel% neq 0 goto failed
 move /y "%cm_output%\.building" "%cm_output%\.built" >nul
 
 :run

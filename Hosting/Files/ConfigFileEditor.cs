@@ -47,10 +47,13 @@ public static class ConfigFileEditor
 
         // Use the same directory so that relative includes resolve.
         var tempPath = $"{file}.proposed";
-        FileModes.WriteAtomically(
-            tempPath,
-            transform(exists ? File.ReadAllBytes(file) : null),
-            exists && !OperatingSystem.IsWindows() ? File.GetUnixFileMode(file) : FileModes.OwnerFile);
+        var mode = FileModes.OwnerFile;
+        if (exists)
+        {
+            mode = OperatingSystem.IsWindows() ? FileModes.GroupFile : File.GetUnixFileMode(file);
+        }
+
+        FileModes.WriteAtomically(tempPath, transform(exists ? File.ReadAllBytes(file) : null), mode);
         try
         {
             var result = parse(tempPath);

@@ -13,7 +13,7 @@ public sealed class DataFolder
     public DataFolder(string path)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
-        Path = System.IO.Path.GetFullPath(path);
+        Path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
     }
 
     public string Path { get; }
@@ -108,6 +108,11 @@ public sealed class DataFolder
         {
             // The group needs access to the root directory in order to reach dashboard/.
             FileModes.CreateFolder(Path, FileModes.GroupFolder);
+            if (System.IO.Path.GetDirectoryName(folder) == AgentsDirectory)
+            {
+                FileModes.CreateFolder(AgentsDirectory, FileModes.OwnerFolder);
+            }
+
             FileModes.CreateFolder(folder, folder == DashboardDirectory ? FileModes.SharedFolder : FileModes.OwnerFolder);
             EnsureWritable(folder);
         }

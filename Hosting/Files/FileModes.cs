@@ -93,7 +93,9 @@ public static class FileModes
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
         if (OperatingSystem.IsWindows())
         {
-            return mode.HasFlag(UnixFileMode.OtherRead) ? new FileStream(path, options) : WindowsPermissions.CreatePrivateFile(path);
+            return mode.HasFlag(UnixFileMode.OtherRead)
+                ? new FileStream(path, options)
+                : WindowsPermissions.CreatePrivateFile(path, allowGroups: mode.HasFlag(UnixFileMode.GroupRead));
         }
 
         options.UnixCreateMode = mode;

@@ -54,11 +54,26 @@ public static class WindowsPermissions
         return IsPrivate(path) ? true : throw new UserError($"{path} is accessible to other users; {Hint}");
     }
 
-    /// <summary>Creates a file that other users cannot access. In a private directory, it inherits the permissions.</summary>
-    internal static FileStream CreatePrivateFile(string path)
+    /// <summary>Rejects a data directory in which any user could add a rule that runs a command.</summary>
+    /// <exception cref="UserError">All users can modify the directory.</exception>
+    public static void EnsureNotWritableByAll(string path)
+    {
+        if (TryGetAllowEntries(path)?.Any(entry => entry.AllowsTampering(ProgramPathPart.ProgramOrDirectory)) == true)
+        {
+            var grants = string.Join(' ', GetTrustedSids().Where(sid => sid.Value != Service.Sid || Service.IsInstalled)
+                .Select(sid => $"\"*{sid.Value}:(OI)(CI)F\""));
+            throw new UserError(
+                $"{path} is writable by all users; use a data directory that does not exist yet, or check its contents and run "
+                    + $"`icacls {ShellQuoting.QuoteLocalPath(path)} /inheritance:r /grant:r {grants}`");
+        }
+    }
+
+    /// <summary>Creates a file that other users cannot access. It inherits the permissions of its directory if they ensure that.</summary>
+    /// <param name="allowGroups">Whether the users and groups that were given access to the directory may also access the file.</param>
+    internal static FileStream CreatePrivateFile(string path, bool allowGroups)
     {
         var file = new FileInfo(path);
-        if (IsPrivate(file.DirectoryName!))
+        if (allowGroups ? IsPrivate(file.DirectoryName!) : HasOnlyTrustedEntries(file.DirectoryName!))
         {
             return new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
         }
@@ -122,17 +137,25 @@ public static class WindowsPermissions
         .Select(entry => $"{path} is writable by {entry.UnprivilegedGroupName}; remove that group's write access")
         .FirstOrDefault();
 
-    private static bool IsPrivate(string directory)
+    private static bool IsPrivate(string directory) =>
+        TryGetAllowEntries(directory)?.All(entry => entry.UnprivilegedGroupName is null) == true;
+
+    private static bool HasOnlyTrustedEntries(string directory)
+    {
+        var trusted = Array.ConvertAll(GetTrustedSids(), sid => sid.Value);
+        return TryGetAllowEntries(directory)?.All(entry => trusted.Contains(entry.Sid)) == true;
+    }
+
+    /// <summary>Returns null if the permissions cannot be read, or the file system has none.</summary>
+    private static IEnumerable<WindowsAccessEntry>? TryGetAllowEntries(string directory)
     {
         try
         {
-            var security = new DirectoryInfo(directory).GetAccessControl(AccessControlSections.Access);
-            return GetAllowEntries(security).All(entry => entry.UnprivilegedGroupName is null);
+            return GetAllowEntries(new DirectoryInfo(directory).GetAccessControl(AccessControlSections.Access));
         }
         catch (Exception e) when (e is UnauthorizedAccessException or NotSupportedException or InvalidOperationException)
         {
-            // The permissions cannot be read, or the file system has none.
-            return false;
+            return null;
         }
     }
 

@@ -29,6 +29,8 @@ internal static class PortBinder
                 {
                     SocketError.AddressAlreadyInUse =>
                         $"port {endpoint.Port} on {endpoint.Host} is already in use; specify a different --port or stop the other process",
+                    SocketError.AccessDenied when OperatingSystem.IsWindows() =>
+                        $"port {endpoint.Port} is reserved by Windows or used by another program; specify a different --port",
                     SocketError.AccessDenied => $"cannot listen on port {endpoint.Port}: permission denied; specify a --port above 1023",
                     SocketError.AddressNotAvailable =>
                         $"{endpoint.Host} is not a local address; set --host to a local address, or to 0.0.0.0 for all interfaces",

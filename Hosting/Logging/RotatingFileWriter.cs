@@ -103,21 +103,32 @@ public sealed class RotatingFileWriter : TextWriter
     {
         _stream?.Dispose();
         _stream = null;
-        File.Delete($"{_path}.{_maxBackups}");
-        for (var i = _maxBackups - 1; i >= 0; i--)
+        if (TryMoveAside($"{_path}.0"))
         {
-            var source = i == 0 ? _path : $"{_path}.{i}";
-            if (File.Exists(source))
+            File.Delete($"{_path}.{_maxBackups}");
+            for (var i = _maxBackups - 1; i >= 0; i--)
             {
-                File.Move(source, $"{_path}.{i + 1}", overwrite: true);
+                if (File.Exists($"{_path}.{i}"))
+                {
+                    File.Move($"{_path}.{i}", $"{_path}.{i + 1}", overwrite: true);
+                }
             }
         }
 
-        if (_maxBackups == 0)
-        {
-            File.Delete(_path);
-        }
-
         _stream = Open();
+    }
+
+    /// <summary>On Windows, a file cannot be renamed while a program such as <c>Get-Content -Wait</c> reads it. It then grows.</summary>
+    private bool TryMoveAside(string destination)
+    {
+        try
+        {
+            File.Move(_path, destination, overwrite: true);
+            return true;
+        }
+        catch (IOException e) when (OperatingSystem.IsWindows() || e is FileNotFoundException)
+        {
+            return false;
+        }
     }
 }

@@ -37,6 +37,9 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
     /// <summary>Discards the cached terminal contents so that the next frame is redrawn in full.</summary>
     public void Invalidate() => _previousWidth = -1;
 
+    /// <summary>Starts the next frame with an absolute move, in case something else has moved the cursor.</summary>
+    public void ForgetCursor() => _cursorX = UnknownColumn;
+
     public void Reset() => _length = 0;
 
     public void WriteRaw(ReadOnlySpan<byte> bytes)

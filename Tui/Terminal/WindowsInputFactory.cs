@@ -4,10 +4,7 @@ using ITimeProvider = Terminal.Gui.Time.ITimeProvider;
 
 namespace ClusterMonitor.Tui.Terminal;
 
-/// <summary>
-/// The Terminal.Gui Windows component factory, with a correction for the Esc key. Wine reports that key without its character, and
-/// Terminal.Gui then ignores it.
-/// </summary>
+/// <summary>The Terminal.Gui Windows component factory, with corrections for keys that it would lose or misreport.</summary>
 internal sealed class WindowsInputFactory : WindowsComponentFactory
 {
     private readonly ConcurrentQueue<WindowsConsole.InputRecord> _corrected = new();
@@ -25,12 +22,35 @@ internal sealed class WindowsInputFactory : WindowsComponentFactory
     {
         while (_received.TryDequeue(out var input))
         {
-            if (input is { EventType: WindowsConsole.EventType.Key, KeyEvent.wVirtualKeyCode: VK.ESCAPE })
+            if (input.EventType == WindowsConsole.EventType.Key)
             {
-                input.KeyEvent.UnicodeChar = '\e';
+                // A modifier on its own would dismiss a notice like any other key.
+                if (input.KeyEvent.wVirtualKeyCode is VK.SHIFT or VK.CONTROL or VK.MENU or VK.CAPITAL or VK.LWIN or VK.RWIN)
+                {
+                    continue;
+                }
+
+                Correct(ref input.KeyEvent);
             }
 
             _corrected.Enqueue(input);
+        }
+    }
+
+    private static void Correct(ref WindowsConsole.KeyEventRecord key)
+    {
+        const WindowsConsole.ControlKeyState AltGr =
+            WindowsConsole.ControlKeyState.LeftControlPressed | WindowsConsole.ControlKeyState.RightAltPressed;
+        if (key.wVirtualKeyCode == VK.ESCAPE)
+        {
+            // Wine reports this key without its character.
+            key.UnicodeChar = '\e';
+        }
+        else if (key.dwControlKeyState.HasFlag(AltGr) && key.UnicodeChar >= ' ')
+        {
+            // Terminal.Gui would report a German @ as Ctrl+Alt+Q. A packet is a character without a key.
+            key.dwControlKeyState = WindowsConsole.ControlKeyState.NoControlKeyPressed;
+            key.wVirtualKeyCode = VK.PACKET;
         }
     }
 }

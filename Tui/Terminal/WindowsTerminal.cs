@@ -61,6 +61,9 @@ internal sealed class WindowsTerminal : IDashboardTerminal
             finally
             {
                 WriteSequence("\e[0m\e[?7h\e[?25h");
+
+                // Wine does not redraw the previous screen buffer.
+                cellWriter?.WriteFrame(new Screen(_app.Driver!.Cols, _app.Driver.Rows));
             }
         }
 
@@ -107,15 +110,17 @@ internal sealed class WindowsTerminal : IDashboardTerminal
         RequestExit(ExitReason.Terminated);
     });
 
-    /// <summary>Clears the dirty lines, so that Terminal.Gui does not write the frame itself.</summary>
+    /// <summary>Clears the dirty lines, so that Terminal.Gui neither writes the frame nor moves the cursor.</summary>
     private void OnDrawComplete()
     {
         Array.Clear(_app.Driver!.GetOutputBuffer().DirtyLines);
+        _app.Driver.SetCursorNeedsUpdate(false);
         _isFramePending = true;
     }
 
     private void OnIteration(DashboardWindow window)
     {
+        _app.Driver!.SetCursorNeedsUpdate(false);
         _input.ForwardInput();
         window.ProcessPendingUpdates();
         if (_exit.Task.IsCompleted)
@@ -135,7 +140,7 @@ internal sealed class WindowsTerminal : IDashboardTerminal
         if (_isFramePending)
         {
             _isFramePending = false;
-            WriteFrame(new Screen(_app.Driver!.GetOutputBuffer()));
+            WriteFrame(new Screen(_app.Driver.GetOutputBuffer()));
             window.OnFrameSent();
         }
 
@@ -154,6 +159,7 @@ internal sealed class WindowsTerminal : IDashboardTerminal
         }
 
         _writer.Reset();
+        _writer.ForgetCursor();
         if (_writer.WriteFrame(screen))
         {
             WriteSequence(Encoding.UTF8.GetString(_writer.Bytes));

@@ -91,7 +91,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         Path.GetRelativePath(folder.Path, path).Replace(Path.DirectorySeparatorChar, '/');
 
     public static bool IsInside(string folder, string path) =>
-        path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+        path.StartsWith(folder.TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
     /// <summary>
     /// Reads a file, following symbolic links. Pipes and devices are treated as empty because reading them could block indefinitely.

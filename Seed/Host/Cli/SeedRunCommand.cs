@@ -41,6 +41,11 @@ internal static class SeedRunCommand
         var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
         var showDashboard = context.Terminals.IsInteractive && !settings.GetBoolean("monitor.seed.headless");
         folder.CreateSubdirectory(folder.SeedDirectory);
+        if (OperatingSystem.IsWindows())
+        {
+            WindowsPermissions.EnsureNotWritableByAll(folder.Path);
+        }
+
         using var seedLock = SeedLock.TryAcquire(folder, out var runningAddress);
         if (seedLock is null)
         {

@@ -66,6 +66,7 @@ internal static class WindowsSeedProgram
         {
             FileModes.CreateFolder(Service.DataDirectory, FileModes.GroupFolder);
             WindowsPermissions.EnsureTrustedOwner(Service.DataDirectory);
+            WindowsPermissions.EnsureNotWritableByAll(Service.DataDirectory);
             if (!File.Exists(path))
             {
                 FileModes.WriteAtomically(path, Encoding.UTF8.GetBytes(CreateConfig().ReplaceLineEndings()), FileModes.OwnerFile);

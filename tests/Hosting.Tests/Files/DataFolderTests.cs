@@ -29,6 +29,10 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
+    public void Ignores_the_trailing_separator_that_a_shell_completes() =>
+        Assert.Equal(_folder.Path, new DataFolder(_folder.Path + Path.DirectorySeparatorChar).Path);
+
+    [Fact]
     public void Preserves_the_contents_of_an_existing_directory()
     {
         var data = new DataFolder(_folder.Path);

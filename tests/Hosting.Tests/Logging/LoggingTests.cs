@@ -47,6 +47,23 @@ public sealed class LoggingTests : IDisposable
     }
 
     [Fact]
+    public void A_reader_that_prevents_renaming_on_Windows_causes_no_loss()
+    {
+        var path = _folder.File("seed.log");
+        File.WriteAllText(path + ".1", "old\n");
+        using (var log = new RotatingFileWriter(path, maxSize: 20, maxBackups: 3))
+        using (File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite))
+        {
+            for (var i = 0; i < 6; i++)
+            {
+                log.WriteLine($"line {i}");
+            }
+        }
+
+        Assert.Equal(7, Directory.GetFiles(_folder.Path).SelectMany(File.ReadAllLines).Count());
+    }
+
+    [Fact]
     public void Throws_UserError_when_the_log_file_cannot_be_opened() =>
         Assert.Throws<UserError>(() => new RotatingFileWriter(Path.Combine(_folder.Path, "no", "such", "folder.log"), 1000, 1));
 

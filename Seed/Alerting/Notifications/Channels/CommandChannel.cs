@@ -39,6 +39,12 @@ internal sealed record CommandChannel(
                 "command", $"a list that starts with an absolute executable path, such as [\"{example}\", \"--verbose\"]");
         }
 
+        if (OperatingSystem.IsWindows() && command[0].EndsWith(".ps1", StringComparison.OrdinalIgnoreCase))
+        {
+            throw fields.CreateInvalidValueError(
+                "command", "a list that starts with a program; for a script, specify the path of powershell.exe, \"-File\" and the script");
+        }
+
         return new CommandChannel(command, [.. fields.GetPairs("environment")], dependencies);
     }
 
