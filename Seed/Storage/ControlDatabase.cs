@@ -129,8 +129,7 @@ internal sealed class ControlDatabase
             // Check the tables again on the next access, in case the database is restored from a backup that predates them.
             _hasTables = false;
             var reason = SqliteFile?.DescribeError(e) ?? DatabaseErrors.Describe(e);
-            throw new DatabaseUnavailableError(
-                $"cannot access the settings in {SqliteFile?.FilePath ?? "the shared database"}: {reason}", e);
+            throw new DatabaseUnavailableError($"cannot access the settings in {SqliteFile?.FilePath ?? "the shared database"}", reason, e);
         }
     }
 
@@ -304,5 +303,18 @@ internal enum DatabaseFailure
 /// <summary>The control database cannot be reached, read or written. The API reports an outage as 503.</summary>
 internal sealed class DatabaseUnavailableError(string message, Exception cause) : UserError(message, cause)
 {
+    public DatabaseUnavailableError(string summary, string reason, Exception cause)
+        : this($"{summary}: {reason}", cause)
+    {
+        Summary = summary;
+        Reason = reason;
+    }
+
+    /// <summary>Gets the message without the <see cref="Reason"/>.</summary>
+    public string Summary { get; } = message;
+
+    /// <summary>Gets the error that the database reported, or an empty string.</summary>
+    public string Reason { get; } = "";
+
     public DatabaseFailure Failure { get; init; }
 }

@@ -15,11 +15,11 @@ internal sealed class ScrapeTargetMonitor(
     /// <summary>The last handshake of each node, so that restarting an agent does not resolve an alert.</summary>
     private Dictionary<string, AgentAdmitted> _agents = [];
     private volatile IReadOnlyList<ConfigProblem>? _problems;
-    private volatile string _error = "";
+    private volatile SeedProblem? _failure;
     private long? _nextRefreshMs;
 
-    /// <summary>Gets the error of the last refresh, or an empty string. A failed refresh keeps the previous problems.</summary>
-    public string Error => _error;
+    /// <summary>Gets the failure of the last refresh, or null. A failed refresh keeps the previous problems.</summary>
+    public SeedProblem? Failure => _failure;
 
     public Task PendingRefresh { get; private set; } = Task.CompletedTask;
 
@@ -31,7 +31,7 @@ internal sealed class ScrapeTargetMonitor(
         if (targets is { Targets.IsEmpty: true, Errors.Count: 0 })
         {
             _problems = [];
-            _error = "";
+            _failure = null;
         }
         else if (targets is not null && now.MonotonicMs >= _nextRefreshMs && PendingRefresh.IsCompleted)
         {
@@ -55,12 +55,12 @@ internal sealed class ScrapeTargetMonitor(
             UpdateAgents(nodes, plan.Agents);
             var problems = await FindProblemsAsync(targets, nodes, now).ConfigureAwait(false);
             _problems = ConfigProblems.Truncate(ScrapeTargetCatalog.Kind, problems);
-            _error = "";
+            _failure = null;
         }
         catch (Exception e)
         {
             log.Warning("Failed to check the scrape targets: {Error}", e.Message);
-            _error = $"failed to check the scrape targets: {e.Message}";
+            _failure = new SeedProblem(SeedProblemKind.Persistence, "failed to check the scrape targets", e.Message);
         }
     }
 

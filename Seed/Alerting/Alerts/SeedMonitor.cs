@@ -34,7 +34,7 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         var registry = dependencies.Problems;
         registry.Replace("rules", SeedProblem.FromConfig(dependencies.RulesFile.Problems));
         registry.Replace("scrape targets", SeedProblem.FromConfig(_scrapeTargets.Poll(now)));
-        registry.Set(SeedProblemKind.Persistence, "scrape target status", _scrapeTargets.Error);
+        registry.Set("scrape target status", _scrapeTargets.Failure);
         registry.Replace("stored reports", dependencies.GetStoredProblems());
 
         // The alert for the backlog already counts the nodes without samples.
@@ -81,7 +81,7 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         }
 
         _hadJournalError = error is not null;
-        var warning = error is null ? "" : "failed to persist alerts: " + error;
-        dependencies.Problems.Set(SeedProblemKind.Persistence, "alert journal", warning);
+        var problem = error is null ? null : new SeedProblem(SeedProblemKind.Persistence, "failed to persist alerts", error);
+        dependencies.Problems.Set("alert journal", problem);
     }
 }

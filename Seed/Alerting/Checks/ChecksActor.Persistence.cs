@@ -7,8 +7,8 @@ internal sealed partial class ChecksActor
         // Skip the warning if no checks are configured. Nothing is written in that case, and other actors already report journal errors.
         if (_engine.Services.Count > 0 || error is null)
         {
-            _dependencies.Problems.Set(
-                SeedProblemKind.Persistence, "check journal", error is null ? "" : "failed to persist check history: " + error);
+            var problem = error is null ? null : new SeedProblem(SeedProblemKind.Persistence, "failed to persist check history", error);
+            _dependencies.Problems.Set("check journal", problem);
         }
     }
 

@@ -49,9 +49,13 @@ internal sealed record SeedProblemKind(string Metric, string Unit)
 }
 
 /// <summary>A problem of the seed itself.</summary>
-internal sealed record SeedProblem(SeedProblemKind Kind, string Text)
+/// <param name="Summary">What has failed, or the whole problem if there is no separate error.</param>
+/// <param name="Error">The underlying error, which several problems can have in common.</param>
+internal sealed record SeedProblem(SeedProblemKind Kind, string Summary, string Error = "")
 {
     private const int MaxListedTexts = 5;
+
+    public string Text => Error.Length == 0 ? Summary : $"{Summary}: {Error}";
 
     /// <summary>Gets the file, entry or component. Each source has its own alert, and problems without a source share one.</summary>
     public string Source { get; init; } = "";

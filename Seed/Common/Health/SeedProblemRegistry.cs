@@ -18,14 +18,22 @@ internal sealed class SeedProblemRegistry(TimeProvider time, ILogger logger, See
     /// <param name="lifetime">The time after which the problem clears itself, or null to keep it.</param>
     /// <returns>True if the problem has changed.</returns>
     public bool Set(SeedProblemKind kind, string key, string text, TimeSpan? lifetime = null) =>
-        Replace(key, text.Length == 0 ? [] : [new SeedProblem(kind, text) { Source = kind.IsGeneral ? key : "" }], lifetime);
+        Set(key, text.Length == 0 ? null : new SeedProblem(kind, text), lifetime);
 
-    /// <summary>Calls <see cref="Set"/>, and logs the problem if it is new.</summary>
-    public void SetAndLog(SeedProblemKind kind, string key, string text)
+    /// <summary>Sets the problem of a component, or clears it if the problem is null. Returns true if it has changed.</summary>
+    public bool Set(string key, SeedProblem? problem, TimeSpan? lifetime = null) =>
+        Replace(key, problem is null ? [] : [problem with { Source = problem.Kind.IsGeneral ? key : "" }], lifetime);
+
+    /// <summary>Sets or clears the problem of a component, and logs the problem if it is new.</summary>
+    public void SetAndLog(SeedProblemKind kind, string key, string text) =>
+        SetAndLog(key, text.Length == 0 ? null : new SeedProblem(kind, text));
+
+    /// <summary>Sets or clears the problem of a component, and logs the problem if it is new.</summary>
+    public void SetAndLog(string key, SeedProblem? problem)
     {
-        if (Set(kind, key, text) && text.Length > 0)
+        if (Set(key, problem) && problem is not null)
         {
-            logger.LogWarning("{Text}", text);
+            logger.LogWarning("{Text}", problem.Text);
         }
     }
 
@@ -80,8 +88,8 @@ internal sealed class SeedProblemRegistry(TimeProvider time, ILogger logger, See
 
         // In a database outage, every component reports the same error.
         string OmitRepeatedError(SeedProblem problem) =>
-            problem.Kind.DependsOnDatabase && problem.Text.Split(": ", 2) is [var failure, var error] && !databaseErrors.Add(error)
-                ? failure
+            problem is { Kind.DependsOnDatabase: true, Error.Length: > 0 } && !databaseErrors.Add(problem.Error)
+                ? problem.Summary
                 : problem.Text;
     }
 

@@ -24,7 +24,8 @@ internal sealed class RetentionUpdater(ConfigStore store, SeedProblemRegistry pr
         }
         catch (DatabaseUnavailableError e)
         {
-            problems.SetAndLog(SeedProblemKind.Persistence, "retention", $"failed to record the retention periods: {e.Message}");
+            problems.SetAndLog(
+                "retention", new SeedProblem(SeedProblemKind.Persistence, "failed to record the retention periods", e.Message));
         }
     }
 

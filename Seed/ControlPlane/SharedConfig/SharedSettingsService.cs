@@ -88,7 +88,8 @@ internal sealed class SharedSettingsService(
         }
         catch (DatabaseUnavailableError e)
         {
-            problems.SetAndLog(SeedProblemKind.Persistence, "seed settings", $"failed to share the settings of this seed: {e.Message}");
+            problems.SetAndLog(
+                "seed settings", new SeedProblem(SeedProblemKind.Persistence, "failed to share the settings of this seed", e.Message));
         }
     }
 

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -54,30 +55,30 @@ internal sealed class ConfigRefreshService(
             logger.LogWarning("Failed to save pending settings before shutdown: {Error}", e.Message);
         }
 
-        if (SaveDeletions() is { Length: > 0 } error)
+        if (SaveDeletions() is { } problem)
         {
-            logger.LogWarning("{Text}", error);
+            logger.LogWarning("{Text}", problem.Text);
         }
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var lastError = "";
+        SeedProblem? lastProblem = null;
         var lastClockWarning = "";
         using var timer = PollTimer.Create(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
             // Database calls cannot be canceled, so shutdown stops waiting for them instead.
-            var error = await Task.Run(Poll, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
-            if (error != lastError && error.Length > 0)
+            var problem = await Task.Run(Poll, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
+            if (problem != lastProblem && problem is not null)
             {
-                logger.LogWarning("Using the last known settings: {Error}", error);
+                logger.LogWarning("Using the last known settings: {Error}", problem.Text);
             }
 
             // Skip the warning for a shared database, because a separate alert reports its outages.
-            if (error != lastError && !store.IsShared)
+            if (problem != lastProblem && !store.IsShared)
             {
-                problems.Set(SeedProblemKind.Persistence, "settings database", error);
+                problems.Set("settings database", problem);
             }
 
             var clockWarning = store.Clock.GetWarning();
@@ -86,9 +87,9 @@ internal sealed class ConfigRefreshService(
                 SaveClock();
             }
 
-            lastError = error;
+            lastProblem = problem;
             lastClockWarning = clockWarning;
-            problems.SetAndLog(SeedProblemKind.Persistence, "pending deletions", SaveDeletions());
+            problems.SetAndLog("pending deletions", SaveDeletions());
             problems.SetAndLog(SeedProblemKind.Notice, "clock", clockWarning);
             problems.SetAndLog(SeedProblemKind.Notice, "database encoding", store.EncodingWarning);
             while (store.TakeRollback() is { } rollback)
@@ -101,8 +102,8 @@ internal sealed class ConfigRefreshService(
         }
     }
 
-    /// <returns>The error message, or an empty string on success.</returns>
-    private string Poll()
+    /// <returns>The problem, or null on success.</returns>
+    private SeedProblem? Poll()
     {
         try
         {
@@ -116,7 +117,7 @@ internal sealed class ConfigRefreshService(
                     Save();
                 }
 
-                return "";
+                return null;
             }
 
             var snapshot = store.Refresh();
@@ -126,25 +127,29 @@ internal sealed class ConfigRefreshService(
                 _cache.Save(snapshot);
             }
 
-            return "";
+            return null;
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            return new SeedProblem(SeedProblemKind.Persistence, e.Summary, e.Reason);
         }
         catch (UserError e)
         {
-            return e.Message;
+            return new SeedProblem(SeedProblemKind.Persistence, e.Message);
         }
     }
 
-    /// <returns>The error message, or an empty string on success.</returns>
-    private string SaveDeletions()
+    /// <returns>The problem, or null on success.</returns>
+    private SeedProblem? SaveDeletions()
     {
         try
         {
             _deletions.Save(store);
-            return "";
+            return null;
         }
         catch (UserError e)
         {
-            return $"a restart would undo recent sign-outs: {e.Message}";
+            return new SeedProblem(SeedProblemKind.Persistence, "a restart would undo recent sign-outs", e.Message);
         }
     }
 

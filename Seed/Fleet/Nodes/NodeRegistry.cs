@@ -236,7 +236,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             if (_nodes.TryGetValue(failure.NodeId, out var node))
             {
                 _dependencies.Problems.Set(
-                    SeedProblemKind.History, $"history of {node.Name}", $"{node.Name}: {failure.Reason}", ReadFailureLifetime);
+                    $"history of {node.Name}", new SeedProblem(SeedProblemKind.History, node.Name, failure.Reason), ReadFailureLifetime);
             }
         });
         Receive<Terminated>(terminated => HandleAggregateStopped(terminated.ActorRef.Path.Name));

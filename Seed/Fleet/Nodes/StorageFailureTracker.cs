@@ -58,7 +58,7 @@ internal sealed class StorageFailureTracker(SeedProblemRegistry problems, ILoggi
         }
 
         var others = _failedNodes.Count == 1 ? "" : $" and {Quantity.FormatCount(_failedNodes.Count - 1, "other node")}";
-        var problem = new SeedProblem(SeedProblemKind.Storage, $"{first.Name}{others}: {first.StorageError}");
+        var problem = new SeedProblem(SeedProblemKind.Storage, first.Name + others, first.StorageError!);
         problems.Replace(SeedPaths.Nodes, [problem with { Count = _failedNodes.Count }]);
     }
 }

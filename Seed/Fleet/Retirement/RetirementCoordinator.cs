@@ -25,7 +25,7 @@ internal sealed class RetirementCoordinator(
     private long _nextUpdateMs = long.MinValue;
     private long _nextCleanupMs = long.MinValue;
     private long _retryAtMs = long.MinValue;
-    private string _error = "";
+    private SeedProblem? _problem;
 
     private MembershipState State => tracker.State;
 
@@ -178,7 +178,7 @@ internal sealed class RetirementCoordinator(
 
     private void OnCleanedUp(RetirementOperation.CleanUp request, RetirementProgress progress)
     {
-        SetError("");
+        SetProblem(null);
         var unarchived = progress.Unarchived.Where(IsRetired).Select(n => new NodeHello { NodeId = n.NodeId, Name = n.Name }).ToList();
         if (unarchived.Count > 0)
         {
@@ -250,22 +250,23 @@ internal sealed class RetirementCoordinator(
     private void Fail(RetirementOperation operation, Exception error)
     {
         _retryAtMs = Now.MonotonicMs + RetryDelayMs;
-        SetError($"failed to update retired nodes: {error.Message}");
-        operation.ReplyTo?.Tell(new QueryRefused { Reason = QueryRefusal.Unavailable, Text = _error });
+        var problem = new SeedProblem(SeedProblemKind.Persistence, "failed to update retired nodes", error.Message);
+        SetProblem(problem);
+        operation.ReplyTo?.Tell(new QueryRefused { Reason = QueryRefusal.Unavailable, Text = problem.Text });
     }
 
-    private void SetError(string error)
+    private void SetProblem(SeedProblem? problem)
     {
-        if (error == _error)
+        if (problem == _problem)
         {
             return;
         }
 
-        _error = error;
-        dependencies.Problems.Set(SeedProblemKind.Persistence, "node retirement", error);
-        if (error.Length > 0)
+        _problem = problem;
+        dependencies.Problems.Set("node retirement", problem);
+        if (problem is not null)
         {
-            _log.Warning("{Error}", error);
+            _log.Warning("{Error}", problem.Text);
         }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class IncidentImportService(
         }
         catch (UserError e)
         {
-            problems.SetAndLog(SeedProblemKind.Persistence, "incidents", $"failed to import incidents: {e.Message}");
+            problems.SetAndLog("incidents", new SeedProblem(SeedProblemKind.Persistence, "failed to import incidents", e.Message));
             return false;
         }
     }

@@ -97,15 +97,15 @@ public sealed class ScrapeStatusTests : AkkaTestKit
         _isFailing = true;
         await PollAsync(0);
         Assert.Null(await PollAsync(60_000));
-        Assert.Equal("failed to check the scrape targets: timed out", _monitor.Error);
+        Assert.Equal("failed to check the scrape targets: timed out", _monitor.Failure?.Text);
 
         _isFailing = false;
         Assert.Single((await PollAsync(90_000))!);
-        Assert.Empty(_monitor.Error);
+        Assert.Null(_monitor.Failure);
 
         _isFailing = true;
         Assert.Single((await PollAsync(120_000))!);
-        Assert.NotNull(_monitor.Error);
+        Assert.NotNull(_monitor.Failure);
     }
 
     [Fact]

@@ -76,8 +76,8 @@ public sealed class SeedProblemAlertTests
     [Fact]
     public void The_warning_states_a_database_error_once()
     {
-        _problems.Set(SeedProblemKind.Persistence, "alerts", "failed to persist alerts: the disk is full");
-        _problems.Set(SeedProblemKind.Persistence, "checks", "failed to persist checks: the disk is full");
+        _problems.Set("alerts", new SeedProblem(SeedProblemKind.Persistence, "failed to persist alerts", "the disk is full"));
+        _problems.Set("checks", new SeedProblem(SeedProblemKind.Persistence, "failed to persist checks", "the disk is full"));
 
         Assert.Equal("failed to persist alerts: the disk is full; failed to persist checks", _problems.GetWarning());
     }
