@@ -175,14 +175,22 @@ internal sealed class LiveWebSocketHandler(
                 case "alerts":
                     return feed.GetAlertsMessage(ParseInt64OrZero(argument));
                 default:
-                    return CompressedResponse.CreateLiveMessage(new ErrorDto($"unknown command \"{command}\""));
+                    return CreateErrorMessage($"unknown command \"{command}\"", StatusCodes.Status400BadRequest);
             }
         }
         catch (BadHttpRequestException e)
         {
-            return CompressedResponse.CreateLiveMessage(new ErrorDto(e.Message));
+            return CreateErrorMessage(e.Message, e.StatusCode);
         }
     }
+
+    private static byte[] CreateErrorMessage(string error, int statusCode) => CompressedResponse.CreateLiveMessage(writer =>
+    {
+        writer.WriteStartObject();
+        writer.WriteString("error", error);
+        writer.WriteNumber("status_code", statusCode);
+        writer.WriteEndObject();
+    });
 
     private static void WriteSnapshot(Utf8JsonWriter writer, FleetAt snapshot)
     {

@@ -23,6 +23,18 @@ public sealed class LiveNodeTests : WebTestKit
         Assert.Equal(["web-2.load", "io"], GetMetricNames(await RequestFrameAsync(socket, "node-values web-2")));
     }
 
+    [Theory]
+    [InlineData("node-values removed", 404)]
+    [InlineData("nonsense", 400)]
+    public async Task An_error_has_a_status_code(string request, int expected)
+    {
+        using var socket = new ClientWebSocket();
+        socket.Options.SetRequestHeader("Authorization", $"Bearer {CreateToken(isOperator: false)}");
+        await socket.ConnectAsync(GetLiveUrl(), CancellationToken.None);
+
+        Assert.Equal(expected, (await RequestFrameAsync(socket, request)).GetProperty("status_code").GetInt32());
+    }
+
     private static IEnumerable<string?> GetMetricNames(JsonElement node) =>
         node.GetProperty("metrics").EnumerateArray().Select(metric => metric.GetProperty("name").GetString());
 
@@ -36,6 +48,9 @@ public sealed class LiveNodeTests : WebTestKit
                 TimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
                 Seed = new SeedInfo { Name = "seed-1" },
             }));
+            Receive<NodeQuery>(
+                query => query.Node == "removed",
+                _ => Sender.Tell(new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = "unknown node" }));
             Receive<NodeQuery>(query => Sender.Tell(new NodeDetail
             {
                 Node = CreateNode(query.Node, "web", AvailabilityUp),

@@ -19,6 +19,7 @@ import { findSeries, indexMetrics, mergeValues } from '../node/metrics.js';
 import { getTab, initTabs, setTabCount } from '../node/tabs.js';
 
 /** @typedef {import('../node/metrics.js').NodeDetail} NodeDetail */
+/** @typedef {{ error: string, status_code: number }} LiveError */
 
 /** @type {Record<string, { noun: string, getCharts: typeof getStorageCharts }>} */
 const CHART_TABS = {
@@ -239,14 +240,13 @@ async function loadLatest() {
   return node;
 }
 
-/** @param {NodeDetail | { error: string }} message */
+/** @param {NodeDetail | LiveError} message */
 async function handleMessage(message) {
   const pinnedTime = getPinnedTime();
   if (pinnedTime === null) {
     showPageNotice('pinned', null);
     if ('error' in message) {
-      // WebSocket responses have no status code.
-      throw new ApiError(message.error, / not found/.test(message.error) ? 404 : 0);
+      throw new ApiError(message.error, message.status_code);
     }
     showLatest(message).renderSample(message);
     return;
@@ -265,7 +265,7 @@ async function handleMessage(message) {
   }
 }
 
-/** @param {NodeDetail | import('../node/metrics.js').NodeValues | { error: string }} response */
+/** @param {NodeDetail | import('../node/metrics.js').NodeValues | LiveError} response */
 function expandResponse(response) {
   if ('values' in response) {
     return mergeValues(knownMetrics, response);
