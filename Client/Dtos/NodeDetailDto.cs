@@ -42,6 +42,8 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
     public IEnumerable<MetricDto> Metrics => includeMetrics ? MetricDto.From(detail) : [];
+    public IEnumerable<HardwareComponentDto> Hardware =>
+        HardwareComponent.FromMetrics(detail.Metrics.Zip(detail.Current)).Select(HardwareComponentDto.From);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Firing => firingCount;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Seed { get; init; }
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? NodesDown { get; init; }

@@ -6,10 +6,11 @@ internal static class HardwareTable
     private const int Gap = 2;
 
     /// <summary>Returns one item per line, with the parts of a component that fit on that line.</summary>
-    public static List<HardwareComponent> Wrap(IReadOnlyList<HardwareComponent> components, int width)
+    public static List<HardwareLine> Wrap(IEnumerable<HardwareComponent> hardware, int width)
     {
+        List<HardwareLine> components = [.. hardware.Select(HardwareLine.From)];
         var nameWidth = components.Select(c => c.Name.Length).DefaultIfEmpty().Max();
-        List<HardwareComponent> aligned = [.. components.Select(c => c with { Name = c.Name.PadRight(nameWidth) })];
+        List<HardwareLine> aligned = [.. components.Select(c => c with { Name = c.Name.PadRight(nameWidth) })];
         if (aligned.TrueForAll(line => Measure(line) <= width))
         {
             return aligned;
@@ -18,7 +19,7 @@ internal static class HardwareTable
         return [.. components.SelectMany(component => WrapComponent(component, width))];
     }
 
-    public static void Draw(Screen screen, Rect inner, IEnumerable<HardwareComponent> lines, Theme theme)
+    public static void Draw(Screen screen, Rect inner, IEnumerable<HardwareLine> lines, Theme theme)
     {
         foreach (var (i, line) in lines.Take(inner.Height).Index())
         {
@@ -30,7 +31,7 @@ internal static class HardwareTable
         }
     }
 
-    private static List<HardwareComponent> WrapComponent(HardwareComponent component, int width)
+    private static List<HardwareLine> WrapComponent(HardwareLine component, int width)
     {
         if (Measure(component) <= width)
         {
@@ -38,7 +39,7 @@ internal static class HardwareTable
         }
 
         var empty = component with { Name = "", Readings = "", State = "" };
-        List<HardwareComponent> lines = [.. TextWrapper.Wrap(component.Name, width).Select(name => empty with { Name = name })];
+        List<HardwareLine> lines = [.. TextWrapper.Wrap(component.Name, width).Select(name => empty with { Name = name })];
         var lastNameIndex = Math.Max(0, lines.Count - 1);
         lines.AddRange(TextWrapper.Wrap(component.Readings, width - Gap).Select(readings => empty with { Readings = readings }));
         var index = lines.FindIndex(lastNameIndex, line => Measure(line with { State = component.State }) <= width);
@@ -54,7 +55,7 @@ internal static class HardwareTable
         return lines;
     }
 
-    private static int Measure(HardwareComponent line) =>
+    private static int Measure(HardwareLine line) =>
         DisplayWidth.GetTextWidth(line.Name) + MeasureWithGap(line.Readings) + MeasureWithGap(line.State);
 
     private static int MeasureWithGap(string text) => text.Length > 0 ? Gap + text.Length : 0;

@@ -3,7 +3,6 @@ using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Web.Live;
 using ClusterMonitor.Tui.Forms;
-using ClusterMonitor.Tui.State;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
@@ -104,35 +103,5 @@ public sealed class BrowserParityTests
         alerts.Apply(new AlertsFrame { Full = true, Alerts = { new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Unknown } } });
 
         Assert.Equal("a1", NodeAlertSummary.GetByNodeId(alerts)["n1"].Id);
-    }
-
-    [Theory]
-    [InlineData("degraded=0 failed=0 full=0", "ok", "ok")]
-    [InlineData("degraded=0 failed=0 errors=null", "ok", "ok")]
-    [InlineData("degraded=null failed=null full=0", "unknown", "warn")]
-    [InlineData("overheated=null", "unknown", "warn")]
-    [InlineData("degraded=0 failed=0 stalled=null", "unknown", "warn")]
-    [InlineData("degraded=null failed=null full=1", "full", "crit")]
-    [InlineData("degraded=0 failed=1 missing=1", "missing", "crit")]
-    [InlineData("stalled=1", "I/O stalled", "crit")]
-    [InlineData("degraded=0 failed=0 device_errors=1", "disk errors", "warn")]
-    [InlineData("degraded=1 device_errors=1", "degraded", "warn")]
-    [InlineData("degraded=1 device_errors=1 data_errors=1", "data errors", "warn")]
-    [InlineData("degraded=1 recovering=1", "degraded, rebuilding", "warn")]
-    [InlineData("degraded=0 failed=0 predicted_failure=1", "predicted failure", "warn")]
-    public void Hardware_states_agree(string states, string label, string tone)
-    {
-        var series = states.Split(' ').Select(state => state.Split('=')).Select(pair => (State: pair[0], Value: pair[1])).ToList();
-        var component = Assert.Single(HardwareComponent.FromMetrics(series.Select(s => (
-            new MetricDescriptorProto { Name = "hw.status", Attributes = { new MetricAttribute { Key = "state", Value = s.State } } },
-            s.Value switch { "0" => 0, "1" => 1, _ => double.NaN }))));
-        var objects = series.Select(s => $$"""{ name: 'hw.status', value: {{s.Value}}, attributes: { state: '{{s.State}}' } }""");
-
-        Assert.Equal((label, tone), (component.State, component.SeverityLevel switch { 0 => "ok", 3 => "crit", _ => "warn" }));
-        Assert.Equal($"{label} {tone}", ignoreCase: true, actual: EmbeddedModuleLoader.Evaluate($$"""
-            import { getComponents } from './js/node/hardware.js';
-            const [{ status }] = getComponents([{{string.Join(',', objects)}}]);
-            export const result = `${status.label} ${status.tone}`;
-            """));
     }
 }

@@ -8,7 +8,7 @@ public sealed class NodeScriptTests
 {
     private const string Setup = """
         import { getAddedChart, getOverviewCharts, getStorageCharts } from './js/node/chart-specs.js';
-        import { describeUpdates, getComponents, getPorts } from './js/node/hardware.js';
+        import { describeUpdates, getPorts } from './js/node/hardware.js';
         import { append, estimateTimeToFull, slide } from './js/node/live-history.js';
         import { getCustomMetrics, getFilesystems, getSelector, getValue, indexMetrics, mergeValues } from './js/node/metrics.js';
         import { getPeriods, getWorstState } from './js/charts/periods.js';
@@ -29,25 +29,9 @@ public sealed class NodeScriptTests
         const deviceMetrics = [
           ...[['Gi10', 1], ['Gi2', null], ['Gi11', 0]].map(([device, value]) => metric('hw.network.up', '1', value, { device })),
           metric('system.network.io', 'By', 5, { device: 'Gi10', direction: 'receive' }),
-          metric('hw.printer.supply.level', '1', 0.25, { device: 'Toner' }),
-          metric('hw.battery.charge', '1', 1, { type: 'ups', device: 'ups' }),
         ];
         const index = indexMetrics(metrics);
         """;
-
-    [Fact]
-    public void Lists_hardware_components_with_faulty_ones_first() => Assert.Equal(
-        "raid md0: : Degraded\ndisk sda: : Unknown\nfan cpu: 1,098 rpm: OK\ngpu A4000: 63%, 61.5 W: ",
-        Evaluate("getComponents(metrics).map(({ name, readings, status }) => `${name}: ${readings}: ${status?.label ?? ''}`).join('\\n')"));
-
-    [Fact]
-    public void Shows_the_data_and_metadata_usage_of_a_thin_pool() => Assert.Equal(
-        "thin pool pve-data: 98% data, 25% metadata",
-        Evaluate("""
-            getComponents([['data', 0.98], ['metadata', 0.25]].map(([resource, value]) =>
-              metric('hw.thin_pool.utilization', '1', value, { type: 'thin pool', device: 'pve-data', resource })))
-              .map(c => `${c.name}: ${c.readings}`)
-            """));
 
     [Theory]
     [InlineData("getOverviewCharts(pools, { state: 'up', cores: 1 })", "ZFS pools: tank,Thin pools: pve data,btrfs metadata: /srv")]
@@ -75,16 +59,14 @@ public sealed class NodeScriptTests
               .map(f => `${f.attributes.mountpoint} ${f.used} ${f.limitedBy} ${f.fault}`)
             """));
 
-    [Theory]
-    [InlineData("getPorts(deviceMetrics).map(p => `${p.name} ${p.link} ${p.received}`)", "Gi11 0 null,Gi2 null null,Gi10 1 5")]
-    [InlineData("getComponents(deviceMetrics).map(c => `${c.name}: ${c.readings}`)", "Toner: 25% remaining,ups: 100%")]
-    public void Lists_the_ports_and_supplies_of_a_device(string expression, string expected) =>
-        Assert.Equal(expected, Evaluate(expression));
+    [Fact]
+    public void Lists_the_ports_of_a_device() => Assert.Equal(
+        "Gi11 0 null,Gi2 null null,Gi10 1 5", Evaluate("getPorts(deviceMetrics).map(p => `${p.name} ${p.link} ${p.received}`)"));
 
     [Theory]
     [InlineData("getCustomMetrics(metrics).map(getSelector)", "backup_size_bytes{db=<b>}")]
     [InlineData("describeUpdates(metrics)", "12 updates pending, 3 security-related, reboot required")]
-    [InlineData("getComponents([]).length + getCustomMetrics([]).length + describeUpdates([])", "0")]
+    [InlineData("getCustomMetrics([]).length + describeUpdates([])", "0")]
     public void Describes_custom_metrics_and_updates(string expression, string expected) => Assert.Equal(expected, Evaluate(expression));
 
     [Theory]

@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.NodeDetails;
+
 namespace ClusterMonitor.Tui.Tests.State;
 
 public sealed class FilesystemUsageTests
@@ -33,7 +35,7 @@ public sealed class FilesystemUsageTests
     {
         var pool = Assert.Single(HardwareComponent.FromMetrics([(Describe("data"), 0.98), (Describe("metadata"), 0.25)]));
 
-        Assert.Equal(("thin pool pve-data", "98% data  25% metadata"), (pool.Name, pool.Readings));
+        Assert.Equal(("thin pool pve-data", "98% data  25% metadata"), (pool.Name, HardwareLine.From(pool).Readings));
 
         static MetricDescriptorProto Describe(string resource) => new()
         {

@@ -82,12 +82,6 @@ public sealed class ReferencePageTests
             "export const FLAG_METRICS = new Set([",
             .. flags.Select(name => $"  '{name}',"),
             "]);",
-            "",
-            "/** In descending order of severity. */",
-            "export const HARDWARE_STATES = [",
-            .. HardwareStates.All.Select(s =>
-                $"  {{ state: '{s.Name}', label: '{char.ToUpperInvariant(s.Label[0])}{s.Label[1..]}', severity: {s.Severity} }},"),
-            "];",
         ]);
     }
 

@@ -8,7 +8,7 @@ import { SECOND, formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl, getPinnedTime, setPinnedTime } from '../lib/url.js';
 import { renderPort } from './device.js';
 import { initFilesystems } from './filesystems.js';
-import { describeUpdates, getComponents, getPorts } from './hardware.js';
+import { describeUpdates, formatComponent, getPorts } from './hardware.js';
 import { formatAttributes, getCores, getCustomMetrics, getDisplayUnit, getFilesystems, getSelector, indexMetrics } from './metrics.js';
 
 const MAX_SAMPLE_AGE_MS = 15 * SECOND;
@@ -112,7 +112,7 @@ export function initDetails(nodeName, addChart) {
       h('span', {}, formatPercent(percent)),
       h('meter', { max: 100, value: percent ?? 0, 'aria-hidden': 'true' })));
   const updateHardware = createList(find('#hardware tbody'), component => component.name,
-    (/** @type {ReturnType<typeof getComponents>[number]} */ { name, status, readings }) => h('tr', {},
+    (/** @type {ReturnType<typeof formatComponent>} */ { name, status, readings }) => h('tr', {},
       h('td', { class: 'wrap' }, name), h('td', {}, status && renderStatus(status)), h('td', { class: 'wrap' }, readings)));
   const updatePorts = createList(find('#ports tbody'), port => port.name,
     (/** @type {ReturnType<typeof getPorts>[number]} */ port) => renderPort(nodeName, port));
@@ -152,9 +152,8 @@ export function initDetails(nodeName, addChart) {
       find('#ports').hidden = ports.length === 0;
       updatePorts(ports);
 
-      const components = getComponents(node.metrics);
-      find('#hardware').hidden = components.length === 0;
-      updateHardware(components);
+      find('#hardware').hidden = node.hardware.length === 0;
+      updateHardware(node.hardware.map(formatComponent));
     },
 
     /**

@@ -17,6 +17,14 @@ export const CPU = 'system.cpu.utilization';
 /** @typedef {Map<string, Metric[]>} MetricIndex Series keyed by metric name. */
 
 /**
+ * @typedef {object} HardwareComponent
+ * @property {string} name
+ * @property {string | null} state
+ * @property {number} severity From 0 (healthy) to 3 (failed).
+ * @property {{ value: number, unit: string, label: string }[]} readings
+ */
+
+/**
  * @typedef {object} NodeDetail
  * @property {string} time
  * @property {{ id: string, ephemeral: boolean, pool: string, last_sample: string | null, labels: Record<string, string> }} node
@@ -44,6 +52,7 @@ export const CPU = 'system.cpu.utilization';
  * @property {{ from: string, to: string, reason: string }[]} outages
  * @property {{ pid: number, name: string, script?: string, count?: number, cpu: number, memory_bytes: number }[]} processes
  * @property {Metric[]} metrics
+ * @property {HardwareComponent[]} hardware Faulty components come first.
  */
 
 /** @typedef {{ detail: NodeDetail, values: (number | null)[], totals: (number | null)[] }} NodeValues */

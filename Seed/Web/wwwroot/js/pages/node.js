@@ -258,7 +258,8 @@ async function handleMessage(message) {
   }
   if ('error' in message) {
     showPageNotice('pinned', `No data for ${formatDateTime(pinnedTime, true)}: ${message.error}.`, 'warn');
-    view?.renderSample({ .../** @type {NodeDetail} */ (latest), time: new Date(pinnedTime).toISOString(), metrics: [], processes: [] });
+    const time = new Date(pinnedTime).toISOString();
+    view?.renderSample({ .../** @type {NodeDetail} */ (latest), time, metrics: [], processes: [], hardware: [] });
   } else {
     showPageNotice('pinned', null);
     view?.renderSample(message);

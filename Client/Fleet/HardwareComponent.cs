@@ -1,12 +1,30 @@
-namespace ClusterMonitor.Tui.State;
+namespace ClusterMonitor.Client.Fleet;
+
+/// <param name="Label">The words that follow the value, or an empty string.</param>
+/// <param name="ShortLabel">The label for narrow tables.</param>
+internal sealed record HardwareReading(double Value, string Unit, string Label, string ShortLabel);
 
 /// <summary>A hardware component such as a RAID array, fan or GPU.</summary>
 /// <param name="Name">The type and device name, such as <c>raid md0</c>.</param>
-/// <param name="Readings">The formatted readings, such as <c>63% 4.66 GiB 61.5 W</c>.</param>
 /// <param name="State">The state label, or an empty string if the component does not report a state.</param>
 /// <param name="SeverityLevel">The severity, from 0 (healthy) to 3 (failed).</param>
-internal sealed record HardwareComponent(string Name, string Readings, string State, int SeverityLevel)
+internal sealed record HardwareComponent(string Name, IReadOnlyList<HardwareReading> Readings, string State, int SeverityLevel)
 {
+    /// <summary>The metrics that are shown as readings, in display order.</summary>
+    private static readonly (string Metric, string Unit, string Label, string ShortLabel)[] ReadingMetrics =
+    [
+        ("hw.gpu.utilization", "1", "", ""),
+        ("hw.gpu.memory.usage", "By", "memory", ""),
+        ("hw.power", "W", "", ""),
+        ("hw.fan.speed", "rpm", "", ""),
+        ("hw.battery.charge", "1", "", ""),
+        ("hw.battery.time_left", "s", "remaining", "remaining"),
+        ("hw.ups.utilization", "1", "load", "load"),
+        ("hw.physical_disk.endurance_utilization", "1", "life remaining", "life"),
+        ("hw.pool.utilization", "1", "used", "used"),
+        ("hw.printer.supply.level", "1", "remaining", ""),
+    ];
+
     /// <summary>Returns all hardware components of a node, failed components first.</summary>
     public static IReadOnlyList<HardwareComponent> FromMetrics(IEnumerable<(MetricDescriptorProto Metric, double Value)> metrics) =>
     [
@@ -21,31 +39,32 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
 
     private static HardwareComponent Create(string type, string device, List<(MetricDescriptorProto Metric, double Value)> values)
     {
-        string[] readings =
-        [
-            FormatReading("hw.gpu.utilization", "1"),
-            FormatReading("hw.gpu.memory.usage", "By"),
-            FormatReading("hw.power", "W"),
-            FormatReading("hw.fan.speed", "rpm"),
-            FormatReading("hw.battery.charge", "1"),
-            FormatReading("hw.battery.time_left", "s", " remaining"),
-            FormatReading("hw.ups.utilization", "1", " load"),
-            FormatReading("hw.physical_disk.endurance_utilization", "1", " life"),
-            FormatReading("hw.pool.utilization", "1", " used"),
-            FormatReading("hw.printer.supply.level", "1"),
-            .. values.Where(v => v.Metric.Name == "hw.thin_pool.utilization" && !double.IsNaN(v.Value))
-                .Select(v => $"{Quantity.Say(v.Value, "1")} {GetAttribute(v.Metric, "resource")}"),
-        ];
         var states = values.Where(v => v.Metric.Name is "hw.status" or "hw.printer.status").ToList();
         var isSuspended = values.Exists(v => v.Metric.Name == "hw.gpu.utilization" && double.IsNaN(v.Value));
         var (label, severityLevel) = GetStatus(states.ConvertAll(v => (GetAttribute(v.Metric, "state") ?? "", v.Value)), isSuspended);
         var title = type == device || type == "printer" ? device : $"{type} {device}";
-        return new HardwareComponent(title, string.Join("  ", readings.Where(f => f.Length > 0)), label, severityLevel);
+        return new HardwareComponent(title, GetReadings(values.FindAll(v => double.IsFinite(v.Value))), label, severityLevel);
+    }
 
-        double GetValue(string name) => values.Where(v => v.Metric.Name == name).Select(v => v.Value).DefaultIfEmpty(double.NaN).First();
+    private static List<HardwareReading> GetReadings(List<(MetricDescriptorProto Metric, double Value)> values)
+    {
+        var readings = new List<HardwareReading>();
+        foreach (var (name, unit, label, shortLabel) in ReadingMetrics)
+        {
+            var index = values.FindIndex(v => v.Metric.Name == name);
+            if (index >= 0)
+            {
+                readings.Add(new HardwareReading(values[index].Value, unit, label, shortLabel));
+            }
+        }
 
-        string FormatReading(string name, string unit, string suffix = "") =>
-            GetValue(name) is var value && double.IsNaN(value) ? "" : Quantity.Say(value, unit) + suffix;
+        foreach (var (metric, value) in values.Where(v => v.Metric.Name == "hw.thin_pool.utilization"))
+        {
+            var resource = GetAttribute(metric, "resource") ?? "";
+            readings.Add(new HardwareReading(value, "1", resource, resource));
+        }
+
+        return readings;
     }
 
     private static (string Label, int Severity) GetStatus(List<(string State, double Value)> states, bool isSuspended)
