@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import tempfile
+from xml.etree import ElementTree
 
 from cluster import ROOT, until
 
@@ -19,8 +20,9 @@ def windows_path(path: str) -> str:
 def pack_later_version(program: str, folder: str) -> str:
     """Builds an installer for the same program as of an hour later, and returns its path."""
     committed = subprocess.run(["git", "log", "-1", "--format=%ct"], capture_output=True, text=True, check=True).stdout
+    release = ElementTree.parse(os.path.join(ROOT, "Directory.Build.props")).findtext(".//Version")
     packed = subprocess.run(
-        [os.path.join(ROOT, "packaging", "windows", "pack.sh"), program, folder, "0.4.0+later"],
+        [os.path.join(ROOT, "packaging", "windows", "pack.sh"), program, folder, f"{release}+later"],
         env=os.environ | {"SOURCE_DATE_EPOCH": str(int(committed) + 3600)},
         capture_output=True,
         text=True,

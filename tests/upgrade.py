@@ -3,13 +3,17 @@
 
 usage: tests/upgrade.py OLD_CLONE [sqlite|postgres]...    default: both
 
-OLD_CLONE is a checkout of release 0.3.0 or later. Run `dotnet build Seed -c Release` in that checkout and in this one first. With sqlite,
-the second seed is a standby. With postgres, the seeds share a database. The output ends with `N passed, N failed`.
+OLD_CLONE is a checkout of release 0.3.0 or later. Run `dotnet build Seed -c Release` in that checkout first. With sqlite, the second seed
+is a standby. With postgres, the seeds share a database. The output ends with `N passed, N failed`.
+
+  PACKAGES  the output directory of packaging/build.sh, whose seed is the new release    default: the Release build of this checkout
 """
 import collections
 import json
+import os
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -22,12 +26,26 @@ DATABASES = ["sqlite", "postgres"]
 TIMEOUT_SECONDS = 180
 
 
-class Release:
-    def __init__(self, clone):
-        program = Path(clone, "Seed", "bin", "Release", "net10.0", "Seed").resolve()
-        if not program.exists():
-            sys.exit(f"{program} not found; run `dotnet build Seed -c Release` in {clone}")
+def find_built_seed(clone):
+    program = Path(clone, "Seed", "bin", "Release", "net10.0", "Seed").resolve()
+    if not program.exists():
+        sys.exit(f"{program} not found; run `dotnet build Seed -c Release` in {clone}")
 
+    return program
+
+
+def extract_packaged_seed(packages, directory):
+    architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+    files = sorted(Path(packages).glob(f"clustermonitor-seed_*_{architecture}.deb"))
+    if not files:
+        sys.exit(f"no seed package for {architecture} in {packages}; run packaging/build.sh")
+
+    subprocess.run(["dpkg-deb", "--extract", files[-1], directory], check=True)
+    return Path(directory, "usr", "lib", "clustermonitor", "Seed", "Seed")
+
+
+class Release:
+    def __init__(self, program):
         self.command = [str(program), "--unified-cli"]
 
     def run(self, *arguments, allow_fallback=True):
@@ -237,8 +255,12 @@ def main():
     if len(sys.argv) < 2 or sys.argv[1].startswith("-") or not set(databases) <= set(DATABASES):
         sys.exit(__doc__)
 
-    old, new = Release(sys.argv[1]), Release(ROOT)
-    passed = sum(run(database, old, new) for database in databases)
+    old = Release(find_built_seed(sys.argv[1]))
+    with tempfile.TemporaryDirectory() as directory:
+        packages = os.environ.get("PACKAGES")
+        new = Release(extract_packaged_seed(packages, directory) if packages else find_built_seed(ROOT))
+        passed = sum(run(database, old, new) for database in databases)
+
     failed = len(STEPS) * len(databases) - passed
     print(f"{passed} passed, {failed} failed")
     return 1 if failed else 0

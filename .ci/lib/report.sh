@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # Runs checks and reports their results. Stages run concurrently, so the results are collected in files in $scratch.
 
+lanes=()
+
 start_report() {
   touch "${scratch:?}"/{counts,failures,times}
 }
@@ -35,6 +37,28 @@ time_stage() {
   if has_failed "$current_stage"; then result=FAIL; fi
   printf '%-5s stage %-9s %6s\n' "$result" "$current_stage" "$(format_time $((SECONDS - began)))" |
     tee -a "$scratch/times" | print_atomically
+}
+
+# run_lanes LANE…: passes each list of stages to the caller's run_stages, concurrently. Each lane is a process group, so that it can be
+# ended as a whole.
+run_lanes() {
+  local lane process
+  set -m
+  for lane; do
+    # shellcheck disable=SC2086 # A lane is a list of words.
+    run_stages $lane </dev/null &
+    lanes+=($!)
+  done
+  set +m
+  for process in "${lanes[@]}"; do
+    wait "$process" || record_failure 'a stage ended unexpectedly'
+  done
+  lanes=()
+}
+
+end_lanes() {
+  local process
+  for process in "${lanes[@]}"; do kill -- "-$process" 2>/dev/null || true; done
 }
 
 # check NAME COMMAND…: shows the output only if the command fails.

@@ -1,0 +1,104 @@
+#!/usr/bin/env bash
+# Builds the packages of the current commit from a fresh clone, and runs the installation and upgrade tests on those same files.
+#
+# usage: packaging/release.sh [DIR]    the output directory, which must not exist; default: artifacts/release
+#
+# DIR is created only if every test passes. Requires root on a disposable Debian 12 machine, because missing tools are installed.
+# The last line is `N passed, N failed`.
+set -euo pipefail
+
+# The last commit of the previous release.
+previous_release=52cdadc2
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# shellcheck source=.ci/lib/report.sh
+source "$root/.ci/lib/report.sh"
+# shellcheck source=.ci/lib/tools.sh
+source "$root/.ci/lib/tools.sh"
+
+fail() {
+  echo "release.sh: $*" >&2
+  exit 2
+}
+
+install_release_tools() {
+  install_tools || return 1
+  command -v mmdebstrap && command -v qemu-aarch64-static && return 0
+  apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends mmdebstrap qemu-user-static
+}
+
+build_previous_release() {
+  git clone -q "$root" "$scratch/previous" &&
+    git -C "$scratch/previous" checkout -q "$previous_release" &&
+    dotnet build "$scratch/previous/Seed" -c Release --nologo -v q
+}
+
+write_checksums() { (cd "$packages" && sha256sum -- * >"$scratch/SHA256SUMS"); }
+
+verify_checksums() { (cd "$packages" && sha256sum --check --quiet "$scratch/SHA256SUMS"); }
+
+stage_build() {
+  check 'the tools for the tests' install_release_tools
+  check 'the packages for Linux' packaging/build.sh --programs "$scratch/programs" --out "$packages"
+  check 'the installers for Windows' packaging/build.sh --only windows --only windows-seed --programs "$scratch/programs" --out "$packages"
+  check 'the checksums' write_checksums
+}
+
+stage_packages() { check 'the packages, images, archive and tools' tests/packages.sh --packages "$packages"; }
+
+stage_fleet() { check 'an autoscaled fleet and the provisioning recipes' env PACKAGES="$packages" tests/fleet.sh; }
+
+stage_install() { check 'the install command' env PACKAGES="$packages" tests/install-command.sh; }
+
+stage_upgrade() {
+  check "the previous release, $previous_release" build_previous_release
+  check 'the upgrade on SQLite and PostgreSQL' env PACKAGES="$packages" tests/upgrade.py "$scratch/previous"
+}
+
+stage_windows() {
+  check 'the Linux programs that the Windows tests use' dotnet build Seed -c Release --nologo -v q
+  check 'the agent on Windows' .ci/agent-on-windows "$packages"
+  check 'the seed on Windows' .ci/seed-on-windows "$packages"
+}
+
+run_stages() {
+  local stage
+  for stage; do time_stage "$stage" "stage_$stage"; done
+}
+
+case ${1:-} in
+  -h | --help)
+    sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "${BASH_SOURCE[0]}"
+    exit 0
+    ;;
+  -*) fail "unknown option '$1'; see --help" ;;
+esac
+
+out=$(realpath -m "${1:-$root/artifacts/release}")
+(($# <= 1)) || fail 'too many arguments; see --help'
+[[ $(id -u) -eq 0 ]] || fail 'root privileges are required, because the tests boot containers'
+[[ ! -e $out ]] || fail "$out already exists; remove it or choose another directory"
+[[ -z $(git -C "$root" status --porcelain) ]] || fail 'the working tree has uncommitted changes; commit or stash them'
+
+scratch=$(mktemp -d)
+packages=$scratch/packages
+trap 'end_lanes; rm -rf --one-file-system "$scratch"' EXIT
+start_report
+
+# The tests run PostgreSQL and containers under other accounts, which must be able to read the packages.
+chmod 755 "$scratch"
+git clone -q "$root" "$scratch/clone"
+cd "$scratch/clone"
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
+
+run_lanes build
+if ! has_failed build; then
+  # The fleet test waits for most of its time, so it can share the processors.
+  run_lanes 'packages upgrade' 'fleet install windows'
+  check 'the tests did not change the files' verify_checksums
+fi
+
+finish
+mkdir -p "$(dirname "$out")"
+mv "$scratch/SHA256SUMS" "$packages/"
+mv "$packages" "$out"
