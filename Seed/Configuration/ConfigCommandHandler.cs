@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Notifications.Channels;
@@ -11,7 +12,7 @@ namespace ClusterMonitor.Seed.Configuration;
 /// thread.
 /// </summary>
 internal sealed class ConfigCommandHandler(
-    ConfigService service, IConfigSource config, string rulesFile, ChannelDependencies channels, Random random)
+    ConfigService service, IConfigSource config, AlertingConfigService files, string rulesFile, ChannelDependencies channels, Random random)
 {
     private readonly Lock _lock = new();
 
@@ -50,7 +51,7 @@ internal sealed class ConfigCommandHandler(
         var receiver = request.Receiver.Length > 0
             ? ReceiverSet.ReadStored(
                 request.Name, service.Preview(RulesDocument.ReceiversKey, request.Name, request.Receiver, caller), channels)
-            : FindReceiver(request.Name);
+            : files.ReadReceiver(request.Name);
         if (receiver.Channel is EmailChannel email)
         {
             // Shorten the 5-minute RFC 5321 timeout because a user is waiting. Postfix can delay its greeting by up to 6 seconds.
@@ -128,7 +129,4 @@ internal sealed class ConfigCommandHandler(
 
     private bool HasEnabledReceiver() =>
         service.List(RulesDocument.ReceiversKey).Items.Any(item => HoconReader.Read(item.Body, item.Name).IsEnabled());
-
-    private Receiver FindReceiver(string name) =>
-        new RulesFile(rulesFile, channels.GetEnvironmentVariable, channels, config).ReadReceiver(name);
 }

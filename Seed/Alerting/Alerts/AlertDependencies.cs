@@ -14,7 +14,7 @@ internal sealed record AlertDependencies(
     ICanTell Fleet,
     ICanTell NotificationSender,
     INodeHistory? History,
-    Rules.IRulesFile RulesFile,
+    IAlertingConfigSource Config,
     Func<double> GetDiskUsage,
     ClockMonitor Clock)
 {

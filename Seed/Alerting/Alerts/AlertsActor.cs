@@ -49,12 +49,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         MigrationTimeout,
     }
 
-    protected override void PreStart()
-    {
-        _dependencies.RulesFile.Reset();
-        base.PreStart();
-    }
-
     protected override void PostStop()
     {
         _publisher.CompletePolls();
@@ -187,7 +181,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Receive<LongPollExpired>(_publisher.HandleExpiredPoll);
         Receive<MaintenanceQuery>(_ =>
         {
-            ApplyStoredChanges(); // The caller may have added a schedule since the last tick.
+            ApplyConfigChanges(); // The caller may have added a schedule since the last tick.
             Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs));
         });
         Receive<ReceiverStatusQuery>(_ => Sender.Tell(ReceiverStatusReader.Read(State, _engine.Evaluator.Rules)));
@@ -228,9 +222,9 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _peers.SendSnapshot(State, seedName: null, Now);
     }
 
-    private void ApplyStoredChanges()
+    private void ApplyConfigChanges()
     {
-        if (_rules.HasStoredChanges)
+        if (_rules.HasChanges)
         {
             ReloadRules();
         }
@@ -251,18 +245,18 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         RegisterCommonHandlers();
         Receive<RuleStatusQuery>(query =>
         {
-            ApplyStoredChanges(); // The caller may have added a rule since the last tick.
+            ApplyConfigChanges(); // The caller may have added a rule since the last tick.
             Sender.Tell(RuleStatusReader.Read(query, _engine.Evaluator, Now.WallMs));
         });
         Receive<TimerKind>(timer => timer == TimerKind.Tick, _ =>
         {
-            ApplyStoredChanges();
+            ApplyConfigChanges();
             _leader.Tick(canWrite: JournalError is null);
         });
         Receive<TimerKind>(timer => timer == TimerKind.Refresh, _ => RefreshLeader());
         Receive<NodeStatusChanged>(change => change.Identity is not null, change =>
         {
-            ApplyStoredChanges(); // A renamed node must not be evaluated before its overrides have moved.
+            ApplyConfigChanges(); // A renamed node must not be evaluated before its overrides have moved.
             _leader.Handle(change, Sender, canWrite: JournalError is null);
         });
         ReceiveAny(message => _leader.Handle(message, Sender, canWrite: JournalError is null));

@@ -7,11 +7,11 @@ namespace ClusterMonitor.Seed.Alerting.Alerts;
 internal sealed class RuleDistributor(
     AlertEngine engine, AlertPublisher publisher, AlertDependencies dependencies, IActorContext context, ILoggingAdapter log)
 {
-    private readonly RulesReloader _reloader = new(dependencies.RulesFile, log);
+    private readonly RulesReloader _reloader = new(dependencies.Config, log);
     private readonly IActorRef _owner = context.Self;
     private readonly IActorRef _deadMansSwitch = StartDeadMansSwitch(context, dependencies);
 
-    public bool HasStoredChanges => _reloader.HasStoredChanges;
+    public bool HasChanges => _reloader.HasChanges;
 
     /// <param name="onLeaderRulesChanged">Invoked on the leader after the engine has received new rules.</param>
     /// <returns>True if the rules or the error state changed.</returns>

@@ -32,7 +32,7 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
     public void PollProblems(ClockReading now)
     {
         var registry = dependencies.Problems;
-        registry.Replace("rules", SeedProblem.FromConfig(dependencies.RulesFile.Problems));
+        registry.Replace("rules", SeedProblem.FromConfig(dependencies.Config.Current.Rules.Problems));
         registry.Replace("scrape targets", SeedProblem.FromConfig(_scrapeTargets.Poll(now)));
         registry.Set("scrape target status", _scrapeTargets.Failure);
         registry.Replace("stored reports", dependencies.GetStoredProblems());

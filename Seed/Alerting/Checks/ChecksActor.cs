@@ -25,12 +25,11 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly FailureLog _failureLog = new(Context.GetLogger());
     private readonly int _maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20);
-    private readonly RefreshThrottle _pollThrottle = new();
     private AgentMesh? _mesh;
     private ChecksEngine _engine;
     private long _publishedVersion;
     private bool _haveStatesChanged;
-    private string _configError = "";
+    private LoadedChecks _config = LoadedChecks.Empty;
     private IReadOnlyList<string> _seedsWithDifferentConfig = [];
     private ChecksConfigured? _configuredChecks;
     private DevicesConfigured? _configuredDevices;
@@ -53,9 +52,11 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     private enum TimerEvent
     {
         Tick,
-        ReloadConfig,
+        ReportHash,
         RecordLiveness,
     }
+
+    private bool HasConfigChanged => !ReferenceEquals(_dependencies.Config.Current.Checks, _config);
 
     protected override void OnRecovered()
     {
@@ -68,11 +69,10 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             RegisterUpdateHandlers();
             RegisterQueryHandlers();
         });
-        _dependencies.File.Reset();
         ReloadConfig();
         _dependencies.Membership.Tell(new RepublishState(), Self);
         Timers.StartPeriodicTimer(TimerEvent.Tick, TimerEvent.Tick, _settings.TickInterval);
-        Timers.StartPeriodicTimer(TimerEvent.ReloadConfig, TimerEvent.ReloadConfig, _settings.ReloadInterval);
+        Timers.StartPeriodicTimer(TimerEvent.ReportHash, TimerEvent.ReportHash, _settings.HashReportInterval);
         Timers.StartPeriodicTimer(TimerEvent.RecordLiveness, TimerEvent.RecordLiveness, _settings.LivenessInterval);
     }
 
@@ -124,14 +124,14 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         {
             switch (timerEvent)
             {
-                case TimerEvent.Tick when _dependencies.File.HasStoredChanges:
+                case TimerEvent.Tick when HasConfigChanged:
                     ReloadConfig();
                     break;
                 case TimerEvent.Tick:
                     OnTick();
                     break;
-                case TimerEvent.ReloadConfig:
-                    PollConfig();
+                case TimerEvent.ReportHash:
+                    _dependencies.Peers?.Tell(new ChecksHashReported(_engine.ConfigHash), Self);
                     break;
                 default:
                     RecordLiveness();
@@ -158,7 +158,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             pull => pull.Check.Length == 0,
             pull =>
             {
-                ApplyStoredChanges();
+                ApplyConfigChanges();
                 _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _engine.Version);
             });
         Receive<ChecksPull>(pull => WithService(pull.Check, service => Sender.Tell(new ChecksFrame
@@ -166,7 +166,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             SeedIncarnation = _settings.SeedIncarnation,
             Full = true,
             TimeMs = Now.WallMs,
-            Problem = _configError,
+            Problem = _config.File.ErrorMessage,
             Services = { _engine.GetServiceInfo(service, Now.WallMs, includeHistory: true) },
         })));
         Receive<MeshPull>(
@@ -180,13 +180,13 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         Receive<ScopeMatchQuery>(query => Sender.Tell(new ScopeMatches(_engine.Services.Values
             .Where(s => query.Matches(s.Check.Name, s.Check.Labels))
             .ToDictionary(s => s.Check.Name, s => s.Check.Name, StringComparer.Ordinal))));
-        Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query) with { PausedNames = _dependencies.File.PausedNames }));
+        Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query) with { PausedNames = _config.PausedNames }));
         Receive<CheckTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
         Receive<TryCheck>(request => WithService(
             request.Check, service => StartOnDemandCheck(service.Check, _engine.Assigner.GetLocations(service.Check), service.Reason)));
         Receive<TestCheckDraft>(TestDraft);
-        Receive<WorkloadsQuery>(q => Sender.Tell(PushJobList.Create(q, _engine.Services.Values, _dependencies.File.Paused, Now.WallMs)));
+        Receive<WorkloadsQuery>(q => Sender.Tell(PushJobList.Create(q, _engine.Services.Values, _config.Paused, Now.WallMs)));
         Receive<SetMaintenance>(request => WithService(
             request.Node,
             service => HandleSetMaintenance(service, request),
@@ -217,7 +217,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: the end is before the start" };
         }
 
-        ApplyStoredChanges();
+        ApplyConfigChanges();
         var scope = new ScopeMatcher(query.Scope);
         var histories = State.Services
             .Where(s => (query.Node.Length == 0 || s.Key == query.Node) && scope.ContainsCheck(s.Key))
@@ -269,59 +269,37 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     }
 
     /// <summary>Lets a request see a change that its sender has just stored, without waiting for the next tick.</summary>
-    private void ApplyStoredChanges()
+    private void ApplyConfigChanges()
     {
-        if (_dependencies.File.HasStoredChanges)
+        if (HasConfigChanged)
         {
             ReloadConfig();
         }
     }
 
-    /// <summary>On an overloaded seed, a poll can take longer than its interval, and would delay results without limit.</summary>
-    private void PollConfig()
-    {
-        var startMs = Now.MonotonicMs;
-        if (_engine.IsSeedBehind && _pollThrottle.GetDelayMs(startMs) > 0)
-        {
-            return;
-        }
-
-        ReloadConfig();
-        _dependencies.Peers?.Tell(new ChecksHashReported(_engine.ConfigHash), Self);
-        _pollThrottle.Record(startMs, Now.MonotonicMs);
-    }
-
     private void ReloadConfig()
     {
-        try
+        var previousError = _config.File.ErrorMessage;
+        _config = _dependencies.Config.Current.Checks;
+        var checks = _config.Enabled;
+        if (_config.File.Error is { } error && error.Message != previousError)
         {
-            if (_dependencies.File.ReloadIfChanged() is not { } checks)
-            {
-                return;
-            }
-
-            if (checks.Count > 0 || _engine.Services.Count > 0)
-            {
-                _log.Info("Loaded {Checks}", Quantity.FormatCount(checks.Count, "check"));
-            }
-
-            _configError = _dependencies.File.Error;
-            var names = _engine.UpdateChecks(checks, _dependencies.File.PausedNames, Now, _dependencies.File.IsComplete);
-            _pushes?.Configure(_engine.Services.Values, names, _dependencies.File.PausedNames);
-            _configuredChecks = new ChecksConfigured(
-                [.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], _dependencies.File.Paused);
-            _configuredDevices = _engine.GetConfiguredDevices(names);
-            _dependencies.Alerts.Tell(_configuredChecks, Self);
-            _dependencies.Membership.Tell(_configuredDevices, Self);
-            ReportStoredCheckWarnings(_dependencies.File.Warnings);
-        }
-        catch (HoconException e)
-        {
-            _configError = e.Message;
-            _log.Error("Failed to load the checks file ({Effect}): {Error}", _dependencies.File.Effect, e.Message);
+            _log.Error("Failed to load the checks file ({Effect}): {Error}", _config.File.Effect, error.Message);
         }
 
-        _dependencies.Problems.Replace(SeedPaths.Checks, SeedProblem.FromConfig(_dependencies.File.Problems));
+        if (checks.Count > 0 || _engine.Services.Count > 0)
+        {
+            _log.Info("Loaded {Checks}", Quantity.FormatCount(checks.Count, "check"));
+        }
+
+        var names = _engine.UpdateChecks(checks, _config.PausedNames, Now, _config.IsComplete);
+        _pushes?.Configure(_engine.Services.Values, names, _config.PausedNames);
+        _configuredChecks = new ChecksConfigured([.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], _config.Paused);
+        _configuredDevices = _engine.GetConfiguredDevices(names);
+        _dependencies.Alerts.Tell(_configuredChecks, Self);
+        _dependencies.Membership.Tell(_configuredDevices, Self);
+        ReportStoredCheckWarnings(_config.Warnings);
+        _dependencies.Problems.Replace(SeedPaths.Checks, SeedProblem.FromConfig(_config.Problems));
         _engine.IncrementVersion();
         _haveStatesChanged = true;
         OnTick();
@@ -428,7 +406,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         string subject = "check",
         string hint = "run `clustermonitor check list` to list checks")
     {
-        ApplyStoredChanges();
+        ApplyConfigChanges();
         if (_engine.Services.TryGetValue(name, out var service))
         {
             action(service);
@@ -448,9 +426,9 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     {
         var frame = _engine.CreateFrame(knownVersion, Now.WallMs);
         frame.SeedIncarnation = _settings.SeedIncarnation;
-        frame.Problem = _configError;
+        frame.Problem = _config.File.ErrorMessage;
         frame.Differing.Add(_seedsWithDifferentConfig);
-        frame.Paused.Add(_dependencies.File.Paused);
+        frame.Paused.Add(_config.Paused);
         return ChecksFramePaginator.TrimToPage(frame, after, _maxFrameBytes);
     }
 }

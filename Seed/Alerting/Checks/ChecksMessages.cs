@@ -18,8 +18,8 @@ internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, st
     /// <summary>The interval at which checks are assigned and time-based transitions are evaluated.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The interval at which the checks file is polled for changes.</summary>
-    public TimeSpan ReloadInterval { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>The interval at which the hash of the checks is reported to the other seeds.</summary>
+    public TimeSpan HashReportInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// The interval at which seed liveness is persisted. The recorded start of a seed outage is accurate to within this interval.
@@ -41,7 +41,7 @@ internal sealed record ChecksDependencies(
     ICanTell Nodes,
     ICanTell Alerts,
     ICanTell Fleet,
-    ChecksFile File,
+    IAlertingConfigSource Config,
     ClockMonitor Clock)
 {
     /// <summary>The actor that shares the check configuration hash with other seeds, or null if they share a database.</summary>

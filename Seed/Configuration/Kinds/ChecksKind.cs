@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Pushes;
 using ClusterMonitor.Seed.ControlPlane.Auth;
@@ -6,7 +7,7 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
-internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>> file) : IConfigKind
+internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
 {
     /// <summary>
     /// The keys whose values the API can return. All other keys are write-only, including <c>headers</c> and misspelled keys in a file.
@@ -30,7 +31,7 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
     public IEnumerable<string> DestinationKeys => AllDestinationKeys;
 
-    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get();
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => files.ReadCheckEntries();
 
     public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path switch
     {
@@ -71,7 +72,8 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
             warnings.Add($"check {other} has the same token, so each push counts for both checks");
         }
 
-        return stored.ContainsKey(name) || stored.Count + file.Get().Keys.Count(key => !stored.ContainsKey(key)) < CheckReader.MaxChecks
+        return stored.ContainsKey(name)
+            || stored.Count + files.ReadCheckEntries().Keys.Count(key => !stored.ContainsKey(key)) < CheckReader.MaxChecks
             ? KindHelpers.CreateChange(Name, name, body, warnings)
             : throw new ConfigError(QueryRefusal.Conflict, $"too many checks (max {CheckReader.MaxChecks}); delete unused checks first");
     }
@@ -112,7 +114,7 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
     /// <summary>A device that is down or in maintenance suppresses the alerts of the checks that run on it.</summary>
     private bool BecomesHostOfHiddenCheck(Check device, ControlPlane.Auth.Scope scope, ConfigSnapshot snapshot)
     {
-        var checks = file.Get().Select(entry => TryRead(entry.Key, () => entry.Value))
+        var checks = files.ReadCheckEntries().Select(entry => TryRead(entry.Key, () => entry.Value))
             .Concat(snapshot.GetAll(Name).Values.Select(entry => TryRead(entry.Name, entry.ParseBody)))
             .OfType<Check>()
             .ToList();

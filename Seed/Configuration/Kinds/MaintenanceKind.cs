@@ -1,10 +1,11 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
-internal sealed class MaintenanceKind(ConfigFileCache<RulesDocument> file) : IConfigKind
+internal sealed class MaintenanceKind(AlertingConfigService files) : IConfigKind
 {
     public string Name => RulesDocument.MaintenanceKey;
 
@@ -12,7 +13,7 @@ internal sealed class MaintenanceKind(ConfigFileCache<RulesDocument> file) : ICo
 
     public Permission WritePermission => Permission.Operate;
 
-    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get().Maintenance;
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => files.ReadRulesDocument().Maintenance;
 
     public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.ControlPlane.Auth;
@@ -7,7 +8,7 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
-internal sealed partial class ReceiversKind(ConfigFileCache<RulesDocument> file, RoutesKind routes, ChannelDependencies channels)
+internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesKind routes, ChannelDependencies channels)
     : IConfigKind
 {
     /// <summary>
@@ -27,7 +28,7 @@ internal sealed partial class ReceiversKind(ConfigFileCache<RulesDocument> file,
 
     public Permission WritePermission => Permission.Configure;
 
-    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get().Receivers;
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => files.ReadRulesDocument().Receivers;
 
     public bool IsSecret(HoconObject body, IReadOnlyList<string> path)
     {
@@ -52,7 +53,7 @@ internal sealed partial class ReceiversKind(ConfigFileCache<RulesDocument> file,
         if (body is null)
         {
             var users = allRoutes.Where(route => RoutesKind.GetReceiverNames(route.Block).Contains(name)).Select(r => r.Name).ToList();
-            return users.Count == 0 || file.Get().Receivers.ContainsKey(name)
+            return users.Count == 0 || files.ReadRulesDocument().Receivers.ContainsKey(name)
                 ? KindHelpers.CreateChange(Name, name, null)
                 : throw new ConfigError(
                     QueryRefusal.Conflict,

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.ControlPlane.Auth;
@@ -8,7 +9,7 @@ namespace ClusterMonitor.Seed.Configuration.Kinds;
 /// <summary>
 /// Manages notification routes. Routes in the rules file are evaluated first, followed by stored routes sorted by <c>order</c> and name.
 /// </summary>
-internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDependencies channels) : IConfigKind
+internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencies channels) : IConfigKind
 {
     public const string UnreachablePrefix = "this route is never reached";
 
@@ -50,7 +51,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
 
         var addsCatchAll = new ConfigBlock(body, $"{Name}.{name}").GetBoolean(AddCatchAllKey, defaultValue: false);
         body = new HoconObject([.. body.Fields.Where(field => field.Key != AddCatchAllKey)], body.Origin);
-        var document = file.Get();
+        var document = files.ReadRulesDocument();
         var route = StoredRuleReader.ReadRouteOrder(name, body);
         var parsed = StoredRuleReader.ReadRoute(
             name, route, new GroupingConfig(), [.. document.Receivers.Keys.Union(snapshot.GetAll(RulesDocument.ReceiversKey).Keys)]);
@@ -142,7 +143,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
     /// <summary>Returns a warning for each enabled route that matches the predicate and whose initial receivers are all paused.</summary>
     public IEnumerable<string> GetPauseWarnings(ConfigSnapshot snapshot, Func<(string Name, HoconObject Block), bool> predicate)
     {
-        var inFile = file.Get().Receivers;
+        var inFile = files.ReadRulesDocument().Receivers;
         return GetRoutes(snapshot)
             .Where(route => predicate(route) && route.Block.IsEnabled()
                 && new ConfigBlock(route.Block, route.Name).GetStrings(RulesDocument.ReceiversKey) is { IsEmpty: false } names
@@ -180,7 +181,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
 
     private HashSet<string> GetValidReceiverNames(ConfigSnapshot snapshot)
     {
-        var inFile = file.Get().Receivers;
+        var inFile = files.ReadRulesDocument().Receivers;
         lock (_lock)
         {
             return [.. inFile.Keys, .. _receivers.GetAll(snapshot, inFile, warnings: []).Select(receiver => receiver.Name)];
@@ -188,7 +189,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
     }
 
     private IEnumerable<(string Name, HoconObject Block)> GetFileRoutes() =>
-        file.Get().Routes.Select((route, index) => (Route.GetFileRouteName(index), route));
+        files.ReadRulesDocument().Routes.Select((route, index) => (Route.GetFileRouteName(index), route));
 
     private IEnumerable<string> GetCoverageWarnings(string name, ConfigSnapshot snapshot)
     {

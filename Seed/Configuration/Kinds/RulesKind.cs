@@ -1,10 +1,11 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
-internal sealed class RulesKind(ConfigFileCache<RulesDocument> file) : IConfigKind
+internal sealed class RulesKind(AlertingConfigService files) : IConfigKind
 {
     private readonly Lazy<Dictionary<string, HoconObject>> _defaults =
         new(() => RulesDocument.GetBlocks(DefaultRules.Document, RulesDocument.RulesKey));
@@ -23,7 +24,7 @@ internal sealed class RulesKind(ConfigFileCache<RulesDocument> file) : IConfigKi
     public static IEnumerable<string> GetRuleNames(RulesDocument file, ConfigSnapshot snapshot) =>
         RulesDocument.GetBlocks(file.Root, RulesDocument.RulesKey).Keys.Concat(snapshot.GetAll(RulesDocument.RulesKey).Keys);
 
-    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get().Rules;
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => files.ReadRulesDocument().Rules;
 
     public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
 
@@ -47,7 +48,7 @@ internal sealed class RulesKind(ConfigFileCache<RulesDocument> file) : IConfigKi
             KindHelpers.RequireRunActions(caller, "remediate");
         }
 
-        var unknownNames = RuleLinter.LintRuleNames(RulesDocument.Wrap(Name, name, body), GetRuleNames(file.Get(), snapshot));
+        var unknownNames = RuleLinter.LintRuleNames(RulesDocument.Wrap(Name, name, body), GetRuleNames(files.ReadRulesDocument(), snapshot));
         return KindHelpers.CreateChange(Name, name, body, [.. warnings, .. unknownNames]);
     }
 }

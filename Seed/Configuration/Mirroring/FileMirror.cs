@@ -7,10 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace ClusterMonitor.Seed.Configuration.Mirroring;
 
 /// <param name="Name">The name that identifies the file on all seeds.</param>
-/// <param name="Load">
-/// Called for each new version, including a deletion. Throws <see cref="HoconException"/> if the file is invalid.
-/// </param>
-internal sealed record MirroredFile(string Name, string Path, Action Load);
+/// <param name="Validate">Throws <see cref="HoconException"/> if the file is invalid.</param>
+internal sealed record MirroredFile(string Name, string Path, Action Validate);
 
 /// <summary>Synchronizes a user-edited config file across all seeds through the store. Not thread-safe.</summary>
 internal sealed class FileMirror(
@@ -122,7 +120,7 @@ internal sealed class FileMirror(
                 }
 
                 // A file that is valid on the seed that published it can still be invalid here, for example if an include is missing.
-                file.Load();
+                file.Validate();
                 return true;
             case MirrorAction.Publish:
                 Publish(local, entry, shared, seed);
@@ -142,7 +140,7 @@ internal sealed class FileMirror(
 
     private void Publish(FileBundle? local, ConfigEntry? expected, FileVersion? replaced, MirrorSeed seed)
     {
-        file.Load();
+        file.Validate();
         string? body = null;
         if (local is not null)
         {

@@ -15,11 +15,12 @@ internal static class ConfigProblems
         [.. snapshot.GetAll(kind).Values.Where(e => e.ExpiresMs > nowMs).Select(e => $"seed {e.Name}: {e.Body}")];
 
     /// <summary>Describes an invalid file and the skipped stored entries, each of which raises its own <c>seed-config</c> alert.</summary>
-    /// <param name="error">The error in the file, or an empty string if the file is valid.</param>
     public static IReadOnlyList<ConfigProblem> Describe<T>(
-        string fileName, string error, FileFallback<T>? fallback, IReadOnlyList<ConfigProblem> skippedStoredEntries)
+        string fileName, FileState<T> file, IReadOnlyList<ConfigProblem> skippedStoredEntries)
+        where T : class
     {
-        var prefix = $"{fileName} is invalid ({fallback?.Effect ?? FileFallback.NoEffect}): ";
+        var (error, fallback) = (file.ErrorMessage, file.Fallback);
+        var prefix = $"{fileName} is invalid ({file.Effect}): ";
         List<ConfigProblem> problems =
         [
             .. error.Length == 0 || fallback is { ExplainsError: true } ? [] : new[] { new ConfigProblem(fileName, prefix + error) },

@@ -13,11 +13,7 @@ internal sealed record FileFallback<T>(T Content, IReadOnlyList<ConfigProblem> S
 }
 
 /// <summary>Finds the content to use in place of an invalid config file.</summary>
-/// <param name="name">The name under which the store has the last valid version.</param>
-/// <param name="read">Reads the file with optional overrides (see <see cref="HoconFile.ReadWithOverrides"/>) and filter.</param>
-/// <param name="merge">Adds the new, valid entries of the file (the second argument) to the last valid version.</param>
-internal sealed class FileFallbackReader<T>(
-    string name, string path, Func<Func<string, string?>?, InvalidEntryFilter?, T> read, Func<T, T, T> merge)
+internal sealed class FileFallbackReader<T>(IConfigFileReader<T> reader, ConfigSnapshot snapshot)
     where T : class
 {
     private const int MaxListedNames = 5;
@@ -29,16 +25,19 @@ internal sealed class FileFallbackReader<T>(
     /// <param name="lastValid">The last valid version in memory, or null to read it from the store.</param>
     /// <param name="previous">The fallback that is in effect, which is kept if the file has a syntax error.</param>
     /// <returns>The fallback, or null if no version can be parsed.</returns>
-    public FileFallback<T>? Find(ConfigSnapshot snapshot, T? lastValid = null, FileFallback<T>? previous = null)
+    public FileFallback<T>? Find(T? lastValid, FileFallback<T>? previous)
     {
-        var stored = SharedFile.GetOverrides(snapshot, name, path);
+        var stored = SharedFile.GetOverrides(snapshot, reader.Name, reader.FilePath);
         lastValid ??= stored is null ? null : TryRead(stored, null)?.Content;
         if (TryRead(null, new InvalidEntryFilter()) is { } current)
         {
             current = current with { ExplainsError = current.Skipped.Count > 0 };
-            return lastValid is null
-                ? current
-                : current with { Content = merge(lastValid, current.Content), Effect = FileFallback.MergedEffect, IsComplete = true };
+            return lastValid is null ? current : current with
+            {
+                Content = reader.AddNewEntries(lastValid, current.Content),
+                Effect = FileFallback.MergedEffect,
+                IsComplete = true,
+            };
         }
 
         return previous is not null ? previous with { ExplainsError = false }
@@ -51,7 +50,7 @@ internal sealed class FileFallbackReader<T>(
     {
         try
         {
-            var content = read(getOverride, filter);
+            var content = reader.ReadContent(snapshot, GuardedFile.ReadHocon(getOverride), filter);
             var skipped = filter?.Skipped ?? [];
             var names = string.Join(", ", skipped.Take(MaxListedNames).Select(entry => entry.Source))
                 + (skipped.Count > MaxListedNames ? $" and {skipped.Count - MaxListedNames} more" : "");

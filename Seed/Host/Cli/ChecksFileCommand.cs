@@ -61,7 +61,7 @@ internal static class ChecksFileCommand
         }
 
         var existingChecks = LoadChecks(new ChecksFile(path, run.Context.Environment.GetValueOrDefault, StaticConfigSource.Empty));
-        if (existingChecks.FirstOrDefault(c => c.Name == name) is { } duplicate)
+        if (existingChecks.Enabled.FirstOrDefault(c => c.Name == name) is { } duplicate)
         {
             throw new UserError(
                 $"check {name} already exists in {path} (target {duplicate.Task.Target}); use --name to choose a different name");
@@ -146,8 +146,9 @@ internal static class ChecksFileCommand
     {
         var path = run.GetDataFolder().ChecksFile;
         var file = new ChecksFile(path, run.Context.Environment.GetValueOrDefault, run.ReadStoredConfig());
-        var checks = LoadChecks(file);
-        foreach (var warning in file.Warnings)
+        var loaded = LoadChecks(file);
+        var checks = loaded.Enabled;
+        foreach (var warning in loaded.Warnings)
         {
             run.Context.WriteError(warning);
         }
@@ -179,7 +180,7 @@ internal static class ChecksFileCommand
         return await CheckCommands.TestAsync(run, link, name).ConfigureAwait(false);
     }
 
-    private static IReadOnlyList<Check> LoadChecks(ChecksFile file)
+    private static LoadedChecks LoadChecks(ChecksFile file)
     {
         try
         {

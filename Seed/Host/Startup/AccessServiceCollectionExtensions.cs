@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Outputs;
@@ -73,8 +74,7 @@ internal static class AccessServiceCollectionExtensions
             return handler.HandleAsync(request, receiver: null, receiverConfig: null);
         }
 
-        var config = provider.GetRequiredService<IConfigSource>();
-        var receiver = new RulesFile(options.RulesFile, options.GetEnvironmentVariable, channels, config).ReadReceiver(request.Receiver);
+        var receiver = provider.GetRequiredService<AlertingConfigService>().ReadReceiver(request.Receiver);
         var entry = provider.GetRequiredService<ConfigService>().Get(RulesDocument.ReceiversKey, request.Receiver);
         return handler.HandleAsync(request, receiver, HoconReader.Read(entry.Body, entry.Name));
     }

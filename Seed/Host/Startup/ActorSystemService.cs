@@ -1,4 +1,5 @@
 using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration.Mirroring;
@@ -52,6 +53,8 @@ internal sealed class ActorSystemService(
             {
                 services.GetRequiredService<FileMirrorService>().Poll();
             }
+
+            services.GetRequiredService<AlertingConfigService>().Poll();
 
             // Release the disk reserve again: creating the control database refills it, and the journal needs free space to open.
             reserve.ReleaseIfNeeded();

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Notifications;
@@ -18,38 +19,19 @@ internal static class ConfigServiceCollectionExtensions
     {
         var environment = options.GetEnvironmentVariable;
         return services
-            .AddSingleton(provider =>
-            {
-                var config = provider.GetRequiredService<IConfigSource>();
-                return new ConfigFileCache<RulesDocument>(
-                    options.RulesFile,
-                    config,
-                    () => new RulesFile(options.RulesFile, environment, CreateChannels(), config).ReadDocument(),
-                    new RulesFile(options.RulesFile, environment, CreateChannels(), config).CreateDocumentFallbackReader(),
-                    () => RulesDocument.Default);
-            })
-            .AddSingleton(provider => new ConfigFileCache<Dictionary<string, HoconObject>>(
-                options.Folder.ChecksFile,
-                provider.GetRequiredService<IConfigSource>(),
-                () => ChecksFile.Parse(options.Folder.ChecksFile, environment, GuardedFile.ReadHocon()).Entries,
-                new FileFallbackReader<Dictionary<string, HoconObject>>(
-                    SharedFile.ChecksName,
-                    options.Folder.ChecksFile,
-                    (overrides, filter) =>
-                        ChecksFile.Parse(options.Folder.ChecksFile, environment, GuardedFile.ReadHocon(overrides), filter).Entries,
-                    ChecksFile.MergeEntries),
-                () => []))
-            .AddSingleton(provider => new RoutesKind(GetRulesFile(provider), CreateChannels()))
+            .AddSingleton(provider => options.CreateAlertingConfig(provider.GetRequiredService<IConfigSource>()))
+            .AddSingleton<IAlertingConfigSource>(GetFiles)
+            .AddSingleton(provider => new RoutesKind(GetFiles(provider), CreateChannels()))
             .AddSingleton<IConfigKind>(provider => provider.GetRequiredService<RoutesKind>())
             .AddSingleton<IConfigKind>(
-                provider => new ReceiversKind(GetRulesFile(provider), provider.GetRequiredService<RoutesKind>(), CreateChannels()))
-            .AddSingleton<IConfigKind>(provider => new RulesKind(GetRulesFile(provider)))
-            .AddSingleton<IConfigKind>(provider => new MaintenanceKind(GetRulesFile(provider)))
-            .AddSingleton<IConfigKind>(
-                provider => new ChecksKind(provider.GetRequiredService<ConfigFileCache<Dictionary<string, HoconObject>>>()))
+                provider => new ReceiversKind(GetFiles(provider), provider.GetRequiredService<RoutesKind>(), CreateChannels()))
+            .AddSingleton<IConfigKind>(provider => new RulesKind(GetFiles(provider)))
+            .AddSingleton<IConfigKind>(provider => new MaintenanceKind(GetFiles(provider)))
+            .AddSingleton<IConfigKind>(provider => new ChecksKind(GetFiles(provider)))
             .AddSingleton(provider => new ConfigCommandHandler(
                 provider.GetRequiredService<ConfigService>(),
                 provider.GetRequiredService<IConfigSource>(),
+                GetFiles(provider),
                 options.RulesFile,
                 CreateChannels(),
                 new Random(options.Random.Next())))
@@ -95,8 +77,13 @@ internal static class ConfigServiceCollectionExtensions
         ChannelDependencies CreateChannels() => new ChannelDependencies(options.Time, environment).WithSettings(options.Settings);
     }
 
-    private static ConfigFileCache<RulesDocument> GetRulesFile(IServiceProvider provider) =>
-        provider.GetRequiredService<ConfigFileCache<RulesDocument>>();
+    public static AlertingConfigService CreateAlertingConfig(this SeedOptions options, IConfigSource store) => new(
+        options.RulesFile,
+        options.Folder.ChecksFile,
+        new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings),
+        store);
+
+    private static AlertingConfigService GetFiles(IServiceProvider provider) => provider.GetRequiredService<AlertingConfigService>();
 
     private static IServiceCollection AddHandler<TService, TRequest>(
         this IServiceCollection services, Func<TService, TRequest, Caller, IMessage> handle)

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Mirroring;
@@ -15,12 +16,11 @@ internal static class MirroringServiceCollectionExtensions
         {
             var store = provider.GetRequiredService<ConfigStore>();
             var environment = options.GetEnvironmentVariable;
-            var rules = provider.GetRequiredService<ConfigFileCache<RulesDocument>>();
-            var checks = provider.GetRequiredService<ConfigFileCache<Dictionary<string, HoconObject>>>();
+            var config = provider.GetRequiredService<AlertingConfigService>();
             MirroredFile[] files =
             [
-                new(SharedFile.RulesName, options.RulesFile, rules.Reload),
-                new(SharedFile.ChecksName, options.Folder.ChecksFile, checks.Reload),
+                new(SharedFile.RulesName, options.RulesFile, () => ThrowIfInvalid(config.Rules)),
+                new(SharedFile.ChecksName, options.Folder.ChecksFile, () => ThrowIfInvalid(config.Checks)),
             ];
             return new FileMirrorService(
                 [.. files.Select(file => new FileMirror(file, options.Folder, store, environment, provider.GetLogger<FileMirror>()))],
@@ -30,4 +30,13 @@ internal static class MirroringServiceCollectionExtensions
                 provider.GetLogger<FileMirrorService>());
         })
         .AddSingleton<IHostedService>(provider => provider.GetRequiredService<FileMirrorService>());
+
+    private static void ThrowIfInvalid<T>(WatchedFile<T> file)
+        where T : class
+    {
+        if (file.ReadLatest().Error is { } error)
+        {
+            throw new HoconException(error.Origin, error.Problem);
+        }
+    }
 }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks;
@@ -77,12 +78,6 @@ internal static class MonitoringServiceCollectionExtensions
         });
 
     private static IServiceCollection AddAlerts(this IServiceCollection services) => services
-        .AddScoped<IRulesFile>((provider, options, _) =>
-            new RulesFile(
-                options.RulesFile,
-                options.GetEnvironmentVariable,
-                provider.GetRequiredService<ChannelDependencies>(),
-                provider.GetRequiredService<IConfigSource>()))
         .AddActor(SeedPaths.Alerts, (provider, options, context) =>
         {
             var health = provider.GetRequiredService<MonitoringHealth>();
@@ -92,7 +87,7 @@ internal static class MonitoringServiceCollectionExtensions
                 provider.GetActor(SeedPaths.Fleet),
                 provider.GetActor(SeedPaths.Notifications),
                 context.History,
-                provider.GetRequiredService<IRulesFile>(),
+                provider.GetRequiredService<IAlertingConfigSource>(),
                 options.GetDiskUsage,
                 options.Time)
             {
@@ -238,8 +233,6 @@ internal static class MonitoringServiceCollectionExtensions
             RequiresLeaderElection = context.RequiresLeaderElection,
             ProcessStartMs = provider.GetRequiredService<MonitoringHealth>().HasCrashed ? context.Identity.StartedAtMs : null,
         })
-        .AddScoped((provider, options, _) =>
-            new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable, provider.GetRequiredService<IConfigSource>()))
         .AddActor(SeedPaths.Checks, (provider, options, context) =>
         {
             var settings = provider.GetRequiredService<ChecksSettings>();
@@ -248,7 +241,7 @@ internal static class MonitoringServiceCollectionExtensions
                 provider.GetActor(SeedPaths.Nodes),
                 provider.WithOutputForwarding(provider.GetActor(SeedPaths.Alerts)),
                 provider.GetActor(SeedPaths.Fleet),
-                provider.GetRequiredService<ChecksFile>(),
+                provider.GetRequiredService<IAlertingConfigSource>(),
                 options.Time)
             {
                 Peers = context.Peers,

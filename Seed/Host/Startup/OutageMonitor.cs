@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
@@ -15,14 +16,24 @@ internal static class OutageMonitor
     /// Reports a startup failure as an outage if the seed has used the database before. Errors during initial setup do not trigger
     /// notifications.
     /// </summary>
-    public static Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger) =>
-        error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile)
-            ? new OutageNotifier(OutageKind.Database, options, LoadCachedConfig(options.Folder, logger), logger).ReportAsync()
-            : Task.CompletedTask;
+    public static async Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger)
+    {
+        if (error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile))
+        {
+            using var config = options.CreateAlertingConfig(LoadCachedConfig(options.Folder, logger));
+            config.Poll();
+            await new OutageNotifier(OutageKind.Database, options, config, logger).ReportAsync().ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Runs until the actor system shuts down.</summary>
     public static async Task RunAsync(
-        ActorSystem system, SeedOptions options, IConfigSource config, SeedHealthTracker health, HistoryDatabase database, ILogger logger)
+        ActorSystem system,
+        SeedOptions options,
+        IAlertingConfigSource config,
+        SeedHealthTracker health,
+        HistoryDatabase database,
+        ILogger logger)
     {
         var notifier = new OutageNotifier(OutageKind.Database, options, config, logger);
         var cluster = Cluster.Get(system);

@@ -28,7 +28,7 @@ internal sealed record OutageKind(string RuleName, string FileName, Severity? Se
 /// Notifies receivers that alerts are not being evaluated. Does not depend on the journal or on actors. State is stored in a file, so that
 /// a seed in a restart loop notifies only once. This type is not thread-safe.
 /// </summary>
-internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options, IConfigSource config, ILogger logger)
+internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options, IAlertingConfigSource config, ILogger logger)
 {
     private const long RetryIntervalMs = 30_000;
 
@@ -107,21 +107,15 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
 
     private RuleSet? ReadRules(OutageState outage)
     {
-        var file = new RulesFile(options.RulesFile, options.GetEnvironmentVariable, CreateChannelDependencies(), config);
-        try
+        var loaded = config.Current.Rules;
+        if (loaded.File is { Error: { } error, Fallback: null })
         {
-            return file.ReloadIfChanged() ?? file.Default;
-        }
-        catch (HoconException) when (file.HasFallback)
-        {
-            return file.Default;
-        }
-        catch (HoconException e)
-        {
-            logger.LogWarning("Cannot send notifications about the seed outage: {Error}", e.Message);
+            logger.LogWarning("Cannot send notifications about the seed outage: {Error}", error.Message);
             Save(outage with { RetryAtMs = NowMs + RetryIntervalMs });
             return null;
         }
+
+        return loaded.RuleSet;
     }
 
     private AlertInfo CreateAlert(OutageState outage, Rule? rule, AlertState state, string text) => new()

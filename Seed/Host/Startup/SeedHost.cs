@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet.Projection;
@@ -83,6 +84,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddActorSystem()
             .AddConfigRefresh(options)
             .AddFileMirroring(options)
+            .AddHostedService(provider => provider.GetRequiredService<AlertingConfigService>())
             .AddSettingsPublisher(options)
             .AddNodeSettings(options)
             .AddStartupCallback(events.OnListening)

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Akka.Cluster.Sharding;
 using Akka.Cluster.Tools.Singleton;
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Checks.Mesh;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Clustering.Replication;
@@ -116,8 +117,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             Leadership = new SeedLeadership(services.GetRequiredService<MonitoringHealth>()),
         };
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
-        var storedConfig = services.GetRequiredService<IConfigSource>();
-        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, storedConfig, health, database.Database, logger));
+        var alertingConfig = services.GetRequiredService<IAlertingConfigSource>();
+        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, alertingConfig, health, database.Database, logger));
         return pipeline;
     }
 

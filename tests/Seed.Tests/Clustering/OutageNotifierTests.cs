@@ -69,10 +69,12 @@ public sealed class OutageNotifierTests : DataFolderTestBase
         return webhook;
     }
 
-    private OutageNotifier CreateNotifier() => new(
-        OutageKind.Database,
-        TestSeed.CreateOptions(
-            SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", _clock, new Random(1)),
-        StaticConfigSource.Empty,
-        NullLogger.Instance);
+    private OutageNotifier CreateNotifier()
+    {
+        var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
+        var options = TestSeed.CreateOptions(settings, Folder, "a", _clock, new Random(1));
+        var config = options.CreateAlertingConfig(StaticConfigSource.Empty);
+        config.Poll();
+        return new OutageNotifier(OutageKind.Database, options, config, NullLogger.Instance);
+    }
 }

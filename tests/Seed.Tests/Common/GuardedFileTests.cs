@@ -1,9 +1,11 @@
 using ClusterMonitor.Hosting.Settings;
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Outbound;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Tests.Alerting;
 
 namespace ClusterMonitor.Seed.Tests.Common;
 
@@ -25,17 +27,16 @@ public sealed class GuardedFileTests : IDisposable
     {
         var secret = Write("url", "https://hooks.example/token");
         var path = Write("rules.conf", $"rules.mine {{ state = down }}, receivers.ops {{ type = webhook, url = \"file:{secret}\" }}");
-        var file = new RulesFile(path, _ => null, new ChannelDependencies(TimeProvider.System, _ => null), StaticConfigSource.Empty);
-        Assert.NotNull(file.ReloadIfChanged());
+        using var config = CreateConfig();
+        config.Poll();
 
         await HangAsync(path);
         await HangAsync(secret);
-        file.ReloadIfChanged();
-        var error = Assert.Throws<HoconException>(file.ReloadIfChanged);
+        var rules = config.Reload().Rules;
 
-        Assert.Contains("the file system is not responding", error.Message, StringComparison.Ordinal);
-        Assert.NotNull(file.ReloadIfChanged()!.Find("mine"));
-        Assert.Single(file.Problems);
+        Assert.Contains("the file system is not responding", rules.File.ErrorMessage, StringComparison.Ordinal);
+        Assert.NotNull(rules.RuleSet.Find("mine"));
+        Assert.Single(rules.Problems);
         Assert.Equal("https://hooks.example/token", SecretFileCache.Read(new Secret($"file:{secret}"), _ => null));
     }
 
@@ -43,15 +44,14 @@ public sealed class GuardedFileTests : IDisposable
     public async Task Checks_stay_in_effect_while_their_mount_hangs()
     {
         var path = Write("checks.conf", "shop { tcp = \"shop.example:443\" }");
-        var file = new ChecksFile(path, _ => null, StaticConfigSource.Empty);
-        Assert.Single(file.ReloadIfChanged()!);
+        using var config = CreateConfig();
+        config.Poll();
 
         await HangAsync(path);
-        file.ReloadIfChanged();
-        Assert.Throws<HoconException>(file.ReloadIfChanged);
+        var checks = config.Reload().Checks;
 
-        Assert.Single(file.ReloadIfChanged()!);
-        Assert.Single(file.Problems);
+        Assert.Single(checks.Enabled);
+        Assert.Single(checks.Problems);
     }
 
     [Fact]
@@ -65,6 +65,12 @@ public sealed class GuardedFileTests : IDisposable
 
     private Task<TaskCanceledException> HangAsync(string path) => Assert.ThrowsAsync<TaskCanceledException>(
         () => GuardedFile.RunAsync(path, () => _mountResponds.Wait(Timeout.Infinite), new CancellationToken(canceled: true)));
+
+    private AlertingConfigService CreateConfig() => new(
+        Path.Combine(_folder.FullName, "rules.conf"),
+        Path.Combine(_folder.FullName, "checks.conf"),
+        new ChannelDependencies(TimeProvider.System, _ => null),
+        StaticConfigSource.Empty);
 
     private string Write(string name, string text)
     {

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Tests.Alerting;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
@@ -41,7 +42,8 @@ public sealed class ConfigSecretsTests : ConfigTestBase
         Assert.DoesNotContain(Secret, $"{result} {Service.List(kind)} {Service.Export(kind)}", StringComparison.Ordinal);
         Assert.DoesNotContain(
             Secret,
-            kind == "checks" ? CreateChecksFile().Read()[0].DisplayTarget : CreateRulesFile().ReadReceiver("it").Channel.Destination,
+            kind == "checks" ? CreateChecksFile().Read().Enabled[0].DisplayTarget
+                : CreateRulesFile().ReadReceiver("it").Channel.Destination,
             StringComparison.Ordinal);
         Put(kind, "it", Service.Get(kind, "it").Body);
         Assert.Equal(stored, Store.Current.Find(kind, "it")!.Body);
@@ -79,7 +81,7 @@ public sealed class ConfigSecretsTests : ConfigTestBase
     {
         File.WriteAllText(Folder.ChecksFile, $"a = \"{url}\"");
 
-        var check = Assert.Single(CreateChecksFile().Read());
+        var check = Assert.Single(CreateChecksFile().Read().Enabled);
 
         Assert.Equal((url, expected), (check.Task.Target, check.DisplayTarget));
         Assert.DoesNotContain(Secret, Service.Get("checks", "a").Body, StringComparison.Ordinal);
@@ -98,11 +100,11 @@ public sealed class ConfigSecretsTests : ConfigTestBase
     public void Error_in_the_checks_file_contains_no_secrets(string text)
     {
         File.WriteAllText(Folder.ChecksFile, text);
-        var file = CreateChecksFile();
 
-        var error = Assert.Throws<HoconException>(file.ReloadIfChanged);
+        var error = Files.Reload().Checks.File.Error;
 
-        Assert.DoesNotContain(Secret, $"{error.Message} {file.Error}", StringComparison.Ordinal);
+        Assert.NotNull(error);
+        Assert.DoesNotContain(Secret, error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -171,7 +171,7 @@ public sealed class ConfigServiceTests : ConfigTestBase
             ' ',
             set.Routes.Select(route => route.Rule.All[0]).Concat(set.Receivers.Keys).Concat(set.MaintenanceSchedules.Select(m => m.Name))
                 .Concat(set.Find("filesystem-full")!.Overrides.Select(o => $"{o.Key}={o.Threshold}"))
-                .Concat(CreateChecksFile().Read().Select(check => check.Task.ToString()))) : "";
+                .Concat(CreateChecksFile().Read().Enabled.Select(check => check.Task.ToString()))) : "";
     }
 
     [Slow]

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration;
@@ -47,6 +48,8 @@ public abstract class ConfigTestBase : DataFolderTestBase
     private protected ConfigService Service => _provider.Value.GetRequiredService<ConfigService>();
 
     private protected ConfigCommandHandler Handler => _provider.Value.GetRequiredService<ConfigCommandHandler>();
+
+    private protected AlertingConfigService Files => _provider.Value.GetRequiredService<AlertingConfigService>();
 
     private protected RulesFile CreateRulesFile() => new(Folder.RulesFile, _ => null, NotificationTestData.CreateDependencies(), Store);
 

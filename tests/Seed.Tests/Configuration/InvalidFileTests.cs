@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration.Mirroring;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Tests.Alerting;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
@@ -17,27 +18,27 @@ public sealed class InvalidFileTests : ConfigTestBase
     public void Invalid_check_does_not_stop_the_others(string invalid)
     {
         File.WriteAllText(Folder.ChecksFile, $"db = ${{?DB}}db.example\n{invalid}\nshop = shop.example");
-        var file = CreateChecksFile();
 
-        Assert.Equal(["db", "shop"], ReloadInvalid(file));
+        var checks = ReloadInvalidChecks();
+
+        Assert.Equal(["db", "shop"], checks.Enabled.Select(check => check.Name));
         Assert.Equal(["db", "shop"], Service.List("checks").Items.Select(item => item.Name));
-        Assert.False(file.IsComplete);
+        Assert.False(checks.IsComplete);
         Assert.StartsWith(
-            $"checks.conf is invalid (its entries are in effect, except core): {Folder.ChecksFile}:2:", Assert.Single(file.Problems).Text);
+            $"checks.conf is invalid (its entries are in effect, except core): {Folder.ChecksFile}:2:",
+            Assert.Single(checks.Problems).Text);
 
         File.WriteAllText(Folder.ChecksFile, "shop = shop.example");
-        Assert.Null(file.ReloadIfChanged());
-        Assert.Single(file.ReloadIfChanged()!);
-        Assert.Empty(file.Problems);
+        checks = Files.Reload().Checks;
+        Assert.Single(checks.Enabled);
+        Assert.Empty(checks.Problems);
     }
 
     [Fact]
     public void Invalid_edit_adds_its_valid_checks_and_keeps_everything_else()
     {
         File.WriteAllText(Folder.ChecksFile, "broken = a.example\nchanged = a.example\nremoved = a.example");
-        var file = CreateChecksFile();
-        file.ReloadIfChanged();
-        Service.List("checks");
+        Files.Reload();
 
         foreach (var (text, source) in new[]
         {
@@ -45,15 +46,14 @@ public sealed class InvalidFileTests : ConfigTestBase
         })
         {
             File.WriteAllText(Folder.ChecksFile, text);
-            Assert.Null(file.ReloadIfChanged());
-            Assert.Throws<HoconException>(file.ReloadIfChanged);
+            var checks = ReloadInvalidChecks();
 
             Assert.Equal(
                 ["added b.example", "broken a.example", "changed a.example", "removed a.example"],
-                file.ReloadIfChanged()!.Select(check => $"{check.Name} {check.Host}"));
+                checks.Enabled.Select(check => $"{check.Name} {check.Host}"));
             Assert.Equal(["added", "broken", "changed", "removed"], Service.List("checks").Items.Select(item => item.Name));
-            Assert.Equal(source, file.Problems[0].Source);
-            Assert.True(file.IsComplete);
+            Assert.Equal(source, checks.Problems[0].Source);
+            Assert.True(checks.IsComplete);
         }
     }
 
@@ -63,19 +63,15 @@ public sealed class InvalidFileTests : ConfigTestBase
         File.WriteAllText(
             Folder.RulesFile,
             $"rules {{ old.state = down, node-left.enabled = off, swap-storm.for = 7m }}, receivers.chat {{ {Webhook} }}");
-        var file = CreateRulesFile();
-        file.ReloadIfChanged();
-        Service.List("rules");
+        Files.Reload();
 
         File.WriteAllText(Folder.RulesFile, "rules { added.state = down, memory-full.enabled = off, swap-storm.for = soon }");
-        Assert.Null(file.ReloadIfChanged());
-        Assert.Throws<HoconException>(file.ReloadIfChanged);
-        var rules = file.ReloadIfChanged()!;
+        var (rules, _, problems) = Files.Reload().Rules;
 
         Assert.Equal(["added", "old"], new[] { "added", "old", "node-left", "memory-full" }.Where(name => rules.Find(name) is not null));
         Assert.Equal(420_000, rules.Find("swap-storm")!.ForMs);
         Assert.Equal(["chat"], rules.Channels.ByName.Keys);
-        Assert.Equal("rules.conf (rules.swap-storm)", Assert.Single(file.Problems).Source);
+        Assert.Equal("rules.conf (rules.swap-storm)", Assert.Single(problems).Source);
         Assert.Equal(
             ["added", "memory-full", "node-left", "old", "swap-storm"],
             Service.List("rules").Items.Where(item => item.Source == ConfigItemSource.File).Select(item => item.Name));
@@ -85,13 +81,13 @@ public sealed class InvalidFileTests : ConfigTestBase
     public void Problems_are_limited_and_hide_secrets()
     {
         File.WriteAllLines(Folder.ChecksFile, Enumerable.Range(0, 30).Select(i => $"c{i}.http = \"ftp://a.example/?token=s3cret\""));
-        var file = CreateChecksFile();
 
-        Assert.Empty(ReloadInvalid(file));
+        var checks = ReloadInvalidChecks();
 
-        Assert.Equal(11, file.Problems.Count);
-        Assert.EndsWith("(and 19 more)", file.Problems[^1].Text);
-        Assert.All(file.Problems, problem => Assert.DoesNotContain("s3cret", problem.Text));
+        Assert.Empty(checks.Enabled);
+        Assert.Equal(11, checks.Problems.Count);
+        Assert.EndsWith("(and 19 more)", checks.Problems[^1].Text);
+        Assert.All(checks.Problems, problem => Assert.DoesNotContain("s3cret", problem.Text));
     }
 
     [Fact]
@@ -101,10 +97,11 @@ public sealed class InvalidFileTests : ConfigTestBase
         var stored = new SharedFile(FileBundle.Read(Folder.ChecksFile, _ => "public", out _)!.Files, []);
         Store.Update("a", _ => [new(SharedFile.Kind, SharedFile.ChecksName, stored.Serialize())]);
         File.WriteAllText(Folder.ChecksFile, "oops {");
-        var file = CreateChecksFile();
 
-        Assert.Equal(["shop"], ReloadInvalid(file));
-        Assert.Equal("the last valid version is in effect, except core", file.Effect);
+        var checks = ReloadInvalidChecks();
+
+        Assert.Equal(["shop"], checks.Enabled.Select(check => check.Name));
+        Assert.Equal("the last valid version is in effect, except core", checks.File.Effect);
     }
 
     [Fact]
@@ -112,11 +109,10 @@ public sealed class InvalidFileTests : ConfigTestBase
     {
         File.WriteAllText(Folder.ChecksFile, "oops {");
         Store.Update("test", _ => [new("checks", "a", "png = a"), new("checks", "b", "{"), new("routes", "c", "receivers = gone")]);
-        var (checks, rules) = (CreateChecksFile(), CreateRulesFile());
 
-        Assert.Empty(ReloadInvalid(checks));
-        rules.ReloadIfChanged();
+        var (rules, checks) = Files.Reload();
 
+        Assert.Empty(checks.Enabled);
         Assert.Collection(
             checks.Problems,
             problem => Assert.StartsWith("checks.conf is invalid (none of its entries are in effect): ", problem.Text),
@@ -125,8 +121,7 @@ public sealed class InvalidFileTests : ConfigTestBase
         Assert.Equal([new("routes/c", "the stored entry routes/c is skipped: unknown receivers: gone")], rules.Problems);
 
         Delete("routes", "c");
-        rules.ReloadIfChanged();
-        Assert.Empty(rules.Problems);
+        Assert.Empty(Files.Current.Rules.Problems);
     }
 
     [Fact]
@@ -142,12 +137,9 @@ public sealed class InvalidFileTests : ConfigTestBase
             ]
             grouping.wait = soon
             """);
-        var file = CreateRulesFile();
 
-        Assert.Throws<HoconException>(file.ReloadIfChanged);
-        var rules = file.ReloadIfChanged()!;
+        var (rules, file, problems) = Files.Reload().Rules;
 
-        Assert.Null(file.ReloadIfChanged());
         Assert.NotNull(rules.Find("mine"));
         Assert.Null(rules.Find("node-left"));
         Assert.Equal(DefaultRules.RuleSet.Find("filesystem-full")!.Definition, rules.Find("filesystem-full")!.Definition);
@@ -157,7 +149,7 @@ public sealed class InvalidFileTests : ConfigTestBase
         Assert.Equal(
             ["grouping", "receivers.pager", "route 1", "rules.filesystem-full", "rules.typo"],
             file.Effect.Split("except ")[1].Split(", ").Order(StringComparer.Ordinal));
-        Assert.Contains("cannot resolve ${PAGER_URL}", file.Problems.Single(p => p.Source == "rules.conf (receivers.pager)").Text);
+        Assert.Contains("cannot resolve ${PAGER_URL}", problems.Single(p => p.Source == "rules.conf (receivers.pager)").Text);
         Assert.Equal("chat", Assert.Single(Service.List("receivers").Items).Name);
     }
 
@@ -177,9 +169,10 @@ public sealed class InvalidFileTests : ConfigTestBase
         Assert.Equal(ConfigItemSource.Store, Service.Get("checks", "core").Source);
     }
 
-    private static IEnumerable<string> ReloadInvalid(ChecksFile file)
+    private LoadedChecks ReloadInvalidChecks()
     {
-        Assert.Throws<HoconException>(file.ReloadIfChanged);
-        return file.ReloadIfChanged()!.Select(check => check.Name);
+        var checks = Files.Reload().Checks;
+        Assert.NotNull(checks.File.Error);
+        return checks;
     }
 }

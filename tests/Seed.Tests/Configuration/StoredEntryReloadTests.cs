@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration.Mirroring;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Tests.Alerting;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
@@ -12,18 +13,18 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
     [Fact]
     public void Default_rule_can_be_overridden_disabled_and_reset()
     {
-        var file = CreateRulesFile();
         Put("rules", "filesystem-full", "above = 80%, overrides.db-1.above = 99%");
-        var rule = file.ReloadIfChanged()!.Find("filesystem-full")!;
+        var rule = FindRule()!;
         Assert.Equal((0.8, 0.99), (GetThreshold(rule, "web-1"), GetThreshold(rule, "db-1")));
-        Assert.Null(file.ReloadIfChanged());
 
         Put("rules", "filesystem-full", "enabled = off");
-        Assert.Null(file.ReloadIfChanged()!.Find("filesystem-full"));
+        Assert.Null(FindRule());
 
         Assert.Equal(ConfigItemSource.Default, Delete("rules", "filesystem-full").Item.Source);
-        Assert.Equal(0.97, GetThreshold(file.ReloadIfChanged()!.Find("filesystem-full")!, "db-1"));
+        Assert.Equal(0.97, GetThreshold(FindRule()!, "db-1"));
         Assert.Equal(QueryRefusal.Conflict, Assert.Throws<ConfigError>(() => Delete("rules", "filesystem-full")).Reason);
+
+        Rule? FindRule() => Files.Current.Rules.RuleSet.Find("filesystem-full");
 
         static double GetThreshold(Rule rule, string node) =>
             ((ThresholdCondition)rule.ResolveFor(node, new Dictionary<string, string>())!.Condition).Threshold;
@@ -49,18 +50,16 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
     public void Invalid_rules_file_keeps_its_last_content_and_does_not_block_stored_entries()
     {
         File.WriteAllText(Folder.RulesFile, "rules.from-file.state = down");
-        var file = CreateRulesFile();
-        file.ReloadIfChanged();
+        Files.Reload();
         File.WriteAllText(Folder.RulesFile, "rules {");
-        Assert.Null(file.ReloadIfChanged());
-        Assert.Throws<HoconException>(file.ReloadIfChanged);
+        Files.Reload();
 
         Put("rules", "stored", "state = down");
-        var rules = file.ReloadIfChanged()!;
+        var rules = Files.Current.Rules;
 
-        Assert.NotNull(rules.Find("from-file"));
-        Assert.NotNull(rules.Find("stored"));
-        Assert.Contains(Folder.RulesFile, rules.FileError, StringComparison.Ordinal);
+        Assert.NotNull(rules.RuleSet.Find("from-file"));
+        Assert.NotNull(rules.RuleSet.Find("stored"));
+        Assert.Contains(Folder.RulesFile, rules.File.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,15 +76,14 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
             File.WriteAllText(path, "oops {");
         }
 
-        var (rules, checks) = (CreateRulesFile(), CreateChecksFile());
-        Assert.Throws<HoconException>(rules.ReloadIfChanged);
-        Assert.Throws<HoconException>(checks.ReloadIfChanged);
+        var (rules, checks) = Files.Reload();
 
-        Assert.Equal(["chat"], rules.Default.Channels.ByName.Keys);
-        Assert.Equal("shop", Assert.Single(checks.ReloadIfChanged()!).Name);
-        Assert.Null(checks.ReloadIfChanged());
+        Assert.NotNull(rules.File.Error);
+        Assert.NotNull(checks.File.Error);
+        Assert.Equal(["chat"], rules.RuleSet.Channels.ByName.Keys);
+        Assert.Equal("shop", Assert.Single(checks.Enabled).Name);
         Assert.Equal(["chat", "shop"], Service.List("receivers").Items.Concat(Service.List("checks").Items).Select(item => item.Name));
-        Assert.Throws<HoconException>(rules.Read);
+        Assert.Throws<HoconException>(CreateRulesFile().Read);
 
         void Share(string name, string path) => Store.Update(
             "a", _ => [new(SharedFile.Kind, name, new SharedFile(FileBundle.Read(path, _ => null, out var _)!.Files, []).Serialize())]);
@@ -95,14 +93,13 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
     public void Rules_file_becomes_valid_when_the_receiver_of_its_route_is_stored()
     {
         File.WriteAllText(Folder.RulesFile, "routes = [{ receivers = chat }]");
-        var file = CreateRulesFile();
-        Assert.Throws<HoconException>(file.ReloadIfChanged);
+        Assert.NotNull(Files.Reload().Rules.File.Error);
 
         Put("receivers", "chat", Webhook);
-        var rules = file.ReloadIfChanged()!;
+        var rules = Files.Reload().Rules;
 
-        Assert.Equal("", rules.FileError);
-        Assert.False(Assert.Single(rules.Routes).IsDefault);
+        Assert.Null(rules.File.Error);
+        Assert.False(Assert.Single(rules.RuleSet.Routes).IsDefault);
     }
 
     [Fact]
@@ -111,7 +108,7 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
         Put("receivers", "chat", Webhook);
         Store.Update("test", _ => [new("routes", "all", "receivers = [chat, gone]")]);
 
-        var rules = CreateRulesFile().ReloadIfChanged()!;
+        var rules = Files.Reload().Rules.RuleSet;
 
         var route = Assert.Single(rules.Routes);
         Assert.False(route.IsDefault);
@@ -146,26 +143,23 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
     public void Stored_checks_are_applied_while_the_checks_file_is_invalid()
     {
         File.WriteAllText(Folder.ChecksFile, "shop {");
-        var file = CreateChecksFile();
-        Assert.Throws<HoconException>(file.ReloadIfChanged);
-        Assert.Null(file.ReloadIfChanged());
+        Files.Reload();
 
         Put("checks", "db", "ping = db.example");
-        Assert.Equal("db", Assert.Single(file.ReloadIfChanged()!).Name);
-        Assert.False(file.IsComplete);
-        Assert.NotEqual("", file.Error);
+        var checks = Files.Current.Checks;
+        Assert.Equal("db", Assert.Single(checks.Enabled).Name);
+        Assert.False(checks.IsComplete);
+        Assert.NotNull(checks.File.Error);
 
         File.WriteAllText(Folder.ChecksFile, "shop = shop.example");
-        Assert.Null(file.ReloadIfChanged());
-        Assert.Equal(["db", "shop"], file.ReloadIfChanged()!.Select(check => check.Name));
-        Assert.Equal(("", true), (file.Error, file.IsComplete));
+        checks = Files.Reload().Checks;
+        Assert.Equal(["db", "shop"], checks.Enabled.Select(check => check.Name));
+        Assert.Equal(("", true), (checks.File.ErrorMessage, checks.IsComplete));
     }
 
     [Fact]
     public void Cost_of_a_change_grows_at_most_linearly_and_unchanged_entries_are_not_parsed_again()
     {
-        var checks = CreateChecksFile();
-        var rules = CreateRulesFile();
         var small = MeasureAllocations(200, 50);
         var large = MeasureAllocations(1_999, 500);
 
@@ -191,7 +185,8 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
         {
             Put("checks", "changed", "ping = a.example");
             Put("rules", "changed", "state = down");
-            return (checks.ReloadIfChanged()![0], rules.ReloadIfChanged()!.Find("r0")!);
+            var (rules, checks) = Files.Current;
+            return (checks.Enabled[0], rules.RuleSet.Find("r0")!);
         }
     }
 }

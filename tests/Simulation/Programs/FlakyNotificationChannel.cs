@@ -65,37 +65,3 @@ internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : ICh
         Taken,
     }
 }
-
-/// <summary>Provides rules that send a separate notification for each unreachable node.</summary>
-internal sealed class FakeRulesFile(FlakyNotificationChannel channel) : IRulesFile
-{
-    private const string RulesConfig =
-        """
-        rules.node-unreachable { state = [unreachable, down], for = 10s, clear-for = 5s, severity = critical, text = "{node} is {state}: {reason}" }
-        grouping { by = [node], interval = 5s }
-        flapping { fires = 100 }
-        receivers.on-call { type = command, run = [true] }
-        routes = [ { receivers = on-call } ]
-        """;
-
-    private bool _isLoaded;
-
-    public RuleSet Default => RuleSet.Empty;
-
-    public void Reset() => _isLoaded = false;
-
-    public RuleSet? ReloadIfChanged()
-    {
-        if (_isLoaded)
-        {
-            return null;
-        }
-
-        _isLoaded = true;
-        var receiver = new Receiver("on-call", "simulated", channel, TimeSpan.FromSeconds(30));
-        return RuleSetReader.Read(HoconReader.Read(RulesConfig, "rules.conf")) with
-        {
-            Channels = new ReceiverSet(ImmutableSortedDictionary<string, Receiver>.Empty.Add(receiver.Name, receiver)),
-        };
-    }
-}

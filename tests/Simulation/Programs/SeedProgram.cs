@@ -1,6 +1,7 @@
 using ClusterMonitor.Hosting.Files;
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Hosting.Settings;
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
@@ -180,9 +181,7 @@ internal sealed class SeedProgram : ILinkEndpoint
             })
             .AddSingleton(new RetirementDependencies(_fleet.Retirement, _fleet.GetPool, () => Fleet.RetireAfter, () => []))
             .AddSingleton(new ChecksSettings(Host, incarnation, Fleet.LocalAgent) { Persistence = new() { EventsPerSnapshot = 20 } })
-            .AddSingleton(new ChecksFile(
-                Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable, StaticConfigSource.Empty))
-            .AddSingleton<IRulesFile>(new FakeRulesFile(_fleet.NotificationChannel))
+            .AddSingleton<IAlertingConfigSource>(new SimulatedAlertingConfig(_fleet.NotificationChannel, options.GetEnvironmentVariable))
             .AddSingleton<INodeJournal>(new UnsupportedNodeJournal())
             .BuildServiceProvider();
     }

@@ -20,9 +20,6 @@ internal sealed record RuleSet(
 
     public ImmutableArray<string> Warnings { get; init; } = [];
 
-    /// <summary>The error in the rules file while the last valid version is in use; otherwise, an empty string.</summary>
-    public string FileError { get; init; } = "";
-
     /// <summary>The report schedules, keyed by receiver name.</summary>
     public ImmutableSortedDictionary<string, ReportSchedule> Reports { get; init; } =
         ImmutableSortedDictionary<string, ReportSchedule>.Empty;

@@ -1,53 +1,45 @@
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
-/// <summary>
-/// Reloads the rules file when it changes and reports errors to the log and to dashboards. The last valid rules remain active while the
-/// file is invalid.
-/// </summary>
-internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
+/// <summary>Applies the rules when they change, and reports errors and warnings to the log and to dashboards.</summary>
+internal sealed class RulesReloader(IAlertingConfigSource config, ILoggingAdapter log)
 {
-    private bool _hasRules;
+    private LoadedRules? _applied;
 
     /// <summary>The parse error, including the file, line, column and key, or an empty string if the file is valid.</summary>
-    public string Error { get; private set; } = "";
+    public string Error => _applied?.File.ErrorMessage ?? "";
 
     /// <summary>The advice about the valid rules, or an empty string if there is none.</summary>
     public string Warning { get; private set; } = "";
 
-    public bool HasStoredChanges => file.HasStoredChanges;
+    public bool HasChanges => !ReferenceEquals(config.Current.Rules, _applied);
 
     /// <returns>True if the rules or the error state changed.</returns>
     public bool TryReload(Action<RuleSet> apply)
     {
-        try
+        var loaded = config.Current.Rules;
+        if (ReferenceEquals(loaded, _applied))
         {
-            if (file.ReloadIfChanged() is not { } rules)
-            {
-                return false;
-            }
+            return false;
+        }
 
-            apply(rules);
+        var rules = loaded.RuleSet;
+        apply(rules);
+        if (loaded.File.Error is { } error && error.Message != Error)
+        {
+            log.Error("Failed to load the rules file ({Effect}): {Error}", loaded.File.Effect, error.Message);
+        }
+        else
+        {
             log.Info(
-                _hasRules
-                    ? "Reloaded the rules file (rules: {Rules}, receivers: {Receivers})"
-                    : "Loaded alert rules (rules: {Rules}, receivers: {Receivers})",
+                _applied is null
+                    ? "Loaded alert rules (rules: {Rules}, receivers: {Receivers})"
+                    : "Reloaded the rules file (rules: {Rules}, receivers: {Receivers})",
                 rules.Rules.Length,
                 rules.Receivers.Count);
-            Warning = ReportWarnings(rules);
-            Error = rules.FileError;
-        }
-        catch (HoconException e)
-        {
-            Error = e.Message;
-            Warning = "";
-            log.Error("Failed to load the rules file ({Effect}): {Error}", file.Effect, e.Message);
-            if (!_hasRules)
-            {
-                apply(file.Default);
-            }
         }
 
-        _hasRules = true;
+        Warning = ReportWarnings(rules);
+        _applied = loaded;
         return true;
     }
 

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 /// <summary>Merges the stored rules, receivers, routes and maintenance schedules with those in the rules file.</summary>
 internal sealed class StoredRuleMerger(ChannelDependencies channels)
 {
-    private static readonly string[] Kinds =
+    public static readonly ImmutableArray<string> Kinds =
         [RulesDocument.RulesKey, RulesDocument.ReceiversKey, RulesDocument.RoutesKey, RulesDocument.MaintenanceKey, AssignedNames.Kind];
 
     private readonly ParsedEntryCache<StoredRule> _rules = new(RulesDocument.RulesKey, StoredRuleReader.ReadRule);

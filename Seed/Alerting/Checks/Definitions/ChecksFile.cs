@@ -1,14 +1,36 @@
-using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Definitions;
 
-/// <summary>
-/// Combines the user's checks file and the stored checks. The file is optional and can be created or deleted at runtime. If the file is
-/// invalid, a <see cref="FileFallback{T}"/> is used, and changes to stored checks are still applied.
-/// </summary>
+/// <param name="Entries">The blocks of the checks, including the paused ones.</param>
+internal sealed record ChecksFileContent(
+    IReadOnlyList<Check> Checks, IReadOnlyList<PausedCheck> Paused, IReadOnlyDictionary<string, HoconObject> Entries)
+{
+    public static ChecksFileContent Empty { get; } = new([], [], ImmutableDictionary<string, HoconObject>.Empty);
+}
+
+/// <summary>The checks of the file, combined with the stored checks.</summary>
+/// <param name="Warnings">A warning for each stored check that is skipped.</param>
+/// <param name="Problems">The errors that prevent configured checks from running.</param>
+internal sealed record LoadedChecks(
+    IReadOnlyList<Check> Enabled,
+    IReadOnlyCollection<PausedCheck> Paused,
+    FileState<ChecksFileContent> File,
+    IReadOnlyList<string> Warnings,
+    IReadOnlyList<ConfigProblem> Problems)
+{
+    public static LoadedChecks Empty { get; } = new([], [], new(LastValid: null), [], []);
+
+    public IReadOnlyCollection<string> PausedNames { get; } = Paused.Select(check => check.Name).ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Gets whether all checks of a valid version of the file are included.</summary>
+    public bool IsComplete => File.Fallback?.IsComplete ?? File.HasBeenValid;
+}
+
+/// <summary>Reads the user's checks file, and combines it with the stored checks.</summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class ChecksFile(string path, Func<string, string?> environment, IConfigSource config)
+    : IConfigFileReader<ChecksFileContent>
 {
     public const string Kind = "checks";
 
@@ -16,78 +38,15 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
     private static readonly string TooManyChecksError = $"too many checks (max {CheckReader.MaxChecks})";
 
-    private readonly FileChangeDetector _changeDetector = new(path);
     private readonly ParsedEntryCache<(Check? Check, PausedCheck? Paused)> _storedChecks = new(Kind, (name, body) =>
         CheckReader.Read(name, body) is { } check ? (check, null) : (null, CheckReader.ReadPaused(name, body)));
 
-    private FileContent? _file;
-    private FileFallback<FileContent>? _fallback;
-    private bool _hasUnappliedFile;
-    private ConfigSnapshot _appliedSnapshot = ConfigSnapshot.Empty;
+    public string Name => SharedFile.ChecksName;
 
-    /// <summary>Gets the error in the file at the last reload, or an empty string if it was valid.</summary>
-    public string Error { get; private set; } = "";
+    public string FilePath => path;
 
-    /// <summary>Gets a description of what is used in place of the file while it is invalid.</summary>
-    public string Effect => _fallback?.Effect ?? FileFallback.NoEffect;
-
-    /// <summary>Gets the errors that prevent configured checks from running.</summary>
-    public IReadOnlyList<ConfigProblem> Problems => ConfigProblems.Describe(SharedFile.ChecksName, Error, _fallback, _storedChecks.Skipped);
-
-    /// <summary>Gets a warning for each stored check that was skipped during the last reload.</summary>
-    public IReadOnlyList<string> Warnings { get; private set; } = [];
-
-    /// <summary>Gets the checks that were disabled as of the last reload.</summary>
-    public IReadOnlyCollection<PausedCheck> Paused { get; private set; } = [];
-
-    public IReadOnlyCollection<string> PausedNames { get; private set; } = [];
-
-    /// <summary>Gets whether the last reload included all checks of a valid version of the file.</summary>
-    public bool IsComplete => _fallback?.IsComplete ?? _file is not null;
-
-    /// <summary>Gets whether stored checks have changed since the last reload. Does not access the file.</summary>
-    public bool HasStoredChanges => !ReferenceEquals(config.Current.GetAll(Kind), _appliedSnapshot.GetAll(Kind));
-
-    /// <summary>Returns the reloaded checks, or null if nothing has changed since the last call.</summary>
-    /// <exception cref="HoconException">The file is invalid. Thrown once per change.</exception>
-    public IReadOnlyList<Check>? ReloadIfChanged()
-    {
-        var snapshot = config.Current;
-        if (_changeDetector.HasChanged())
-        {
-            try
-            {
-                _file = _changeDetector.Exists ? ReadGuarded() : FileContent.Empty;
-                _fallback = null;
-                Error = "";
-            }
-            catch (HoconException e)
-            {
-                Error = e.Message;
-                _fallback = new FileFallbackReader<FileContent>(SharedFile.ChecksName, path, ReadGuarded, MergeContent)
-                    .Find(snapshot, ReferenceEquals(_file, FileContent.Empty) ? null : _file, _fallback);
-                _hasUnappliedFile = _fallback is not null;
-                throw;
-            }
-        }
-        else if (!_hasUnappliedFile && ReferenceEquals(snapshot.GetAll(Kind), _appliedSnapshot.GetAll(Kind)))
-        {
-            return null;
-        }
-
-        _appliedSnapshot = snapshot;
-        _hasUnappliedFile = false;
-        return Merge(_fallback?.Content ?? _file ?? FileContent.Empty, snapshot);
-    }
-
-    /// <summary>Resets change detection so that the next call reloads the checks.</summary>
-    public void Reset()
-    {
-        _changeDetector.Reset();
-        _appliedSnapshot = ConfigSnapshot.Empty;
-        _file = null;
-        _fallback = null;
-    }
+    public static bool HasSameEntries(ConfigSnapshot first, ConfigSnapshot second) =>
+        ReferenceEquals(first.GetAll(Kind), second.GetAll(Kind));
 
     /// <summary>Returns the entries of a file as blocks, including disabled checks. An address is expanded to a block.</summary>
     public static Dictionary<string, HoconObject> GetEntries(HoconObject file) => LegacyKeyMap.ChecksFile.Upgrade(file).Fields
@@ -137,20 +96,24 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
     /// <summary>Reads the file, if it exists, and combines it with the stored checks.</summary>
     /// <exception cref="HoconException">The file is invalid.</exception>
-    public IReadOnlyList<Check> Read() => Merge(Path.Exists(path) ? ReadFile() : FileContent.Empty, config.Current);
-
-    /// <summary>Reads and validates a file, and returns its checks and their blocks.</summary>
-    /// <param name="filter">If set, invalid checks are skipped.</param>
-    /// <exception cref="HoconException">The file is invalid. Viewers can see the message, so tokens in URLs are masked.</exception>
-    public static (IReadOnlyList<Check> Checks, Dictionary<string, HoconObject> Entries) Parse(
-        string path, Func<string, string?> environment, Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null)
+    public LoadedChecks Read()
     {
-        HoconObject Read(Func<string, string?> variables) => HoconFile.ReadWithOverrides(path, variables, fallback: null, getOverride);
+        var store = config.Current;
+        return Merge(new(Path.Exists(path) ? ReadContent(store, getOverride: null, filter: null) : null), store);
+    }
+
+    /// <exception cref="HoconException">The file is invalid. Viewers can see the message, so tokens in URLs are masked.</exception>
+    public ChecksFileContent ReadContent(ConfigSnapshot store, Func<string, string?>? getOverride, InvalidEntryFilter? filter)
+    {
+        HoconObject Parse(Func<string, string?> variables) => HoconFile.ReadWithOverrides(path, variables, fallback: null, getOverride);
 
         try
         {
-            var file = filter is null ? Read(environment) : RemoveInvalidChecks(InvalidEntryFilter.Parse(environment, Read), filter);
-            return (CheckReader.Read(file), GetEntries(file));
+            var file = filter is null ? Parse(environment) : RemoveInvalidChecks(InvalidEntryFilter.Parse(environment, Parse), filter);
+            var checks = CheckReader.Read(file);
+            var entries = GetEntries(file);
+            var paused = entries.Keys.Except(checks.Select(check => check.Name)).Select(name => CheckReader.ReadPaused(name, entries[name]));
+            return new ChecksFileContent(checks, [.. paused], entries);
         }
         catch (HoconException e)
         {
@@ -158,16 +121,32 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         }
     }
 
-    /// <summary>Adds the new entries of an invalid file to its last valid version, unless the result exceeds the limit.</summary>
-    public static Dictionary<string, HoconObject> MergeEntries(
-        Dictionary<string, HoconObject> lastValid, Dictionary<string, HoconObject> current) =>
-        lastValid.UnionBy(current, entry => entry.Key).ToDictionary() is { Count: <= CheckReader.MaxChecks } merged ? merged : lastValid;
-
-    private static FileContent MergeContent(FileContent lastValid, FileContent current) =>
-        MergeEntries(lastValid.Entries, current.Entries) is var entries && entries == lastValid.Entries ? lastValid : new FileContent(
+    /// <summary>Returns the last valid version unchanged if the result would exceed the limit.</summary>
+    public ChecksFileContent AddNewEntries(ChecksFileContent lastValid, ChecksFileContent current)
+    {
+        var entries = lastValid.Entries.UnionBy(current.Entries, entry => entry.Key).ToDictionary();
+        return entries.Count > CheckReader.MaxChecks ? lastValid : new ChecksFileContent(
             [.. lastValid.Checks, .. current.Checks.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
             [.. lastValid.Paused, .. current.Paused.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
             entries);
+    }
+
+    /// <summary>Adds the stored checks, and parses only those that have changed since the last call. Not thread-safe.</summary>
+    public LoadedChecks Merge(FileState<ChecksFileContent> state, ConfigSnapshot store)
+    {
+        var file = state.Content ?? ChecksFileContent.Empty;
+        var warnings = new List<string>();
+        var entries = _storedChecks.GetAll(store, file.Entries, warnings);
+        var stored = entries.Select(entry => entry.Value.Check).OfType<Check>().ToList();
+        var capacity = CheckReader.MaxChecks - file.Checks.Count;
+        warnings.AddRange(stored.Skip(capacity).Select(check => _storedChecks.Skip(check.Name, TooManyChecksError)));
+        return new LoadedChecks(
+            [.. file.Checks.Concat(stored.Take(capacity)).OrderBy(check => check.Name, StringComparer.Ordinal)],
+            [.. file.Paused, .. entries.Select(entry => entry.Value.Paused).OfType<PausedCheck>()],
+            state,
+            warnings,
+            ConfigProblems.Describe(Name, state, [.. _storedChecks.Skipped]));
+    }
 
     private static HoconException Redact(HoconException error) => new(error.Origin, CheckTarget.RedactMessage(error.Problem));
 
@@ -196,36 +175,4 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
     private static HoconObject ExpandAddress(HoconScalar address) =>
         new([new((CheckTarget.ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).Word(), address)], address.Origin);
-
-    private FileContent ReadGuarded(Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null) =>
-        ReadFile(GuardedFile.ReadHocon(getOverride), filter);
-
-    private FileContent ReadFile(Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null)
-    {
-        var (checks, entries) = Parse(path, environment, getOverride, filter);
-        List<PausedCheck> paused =
-            [.. entries.Keys.Except(checks.Select(check => check.Name)).Select(name => CheckReader.ReadPaused(name, entries[name]))];
-
-        // Keep only the source positions so that the syntax tree can be garbage collected.
-        return new FileContent(checks, paused, entries.ToDictionary(e => e.Key, e => new HoconObject([], e.Value.Origin)));
-    }
-
-    private List<Check> Merge(FileContent file, ConfigSnapshot snapshot)
-    {
-        var warnings = new List<string>();
-        var entries = _storedChecks.GetAll(snapshot, file.Entries, warnings);
-        var stored = entries.Select(entry => entry.Value.Check).OfType<Check>().ToList();
-        Paused = [.. file.Paused, .. entries.Select(entry => entry.Value.Paused).OfType<PausedCheck>()];
-        PausedNames = Paused.Select(check => check.Name).ToHashSet(StringComparer.Ordinal);
-        var capacity = CheckReader.MaxChecks - file.Checks.Count;
-        warnings.AddRange(stored.Skip(capacity).Select(check => _storedChecks.Skip(check.Name, TooManyChecksError)));
-        Warnings = warnings;
-        return [.. file.Checks.Concat(stored.Take(capacity)).OrderBy(check => check.Name, StringComparer.Ordinal)];
-    }
-
-    private sealed record FileContent(
-        IReadOnlyList<Check> Checks, IReadOnlyList<PausedCheck> Paused, Dictionary<string, HoconObject> Entries)
-    {
-        public static FileContent Empty { get; } = new([], [], []);
-    }
 }

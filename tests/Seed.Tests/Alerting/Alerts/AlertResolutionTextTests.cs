@@ -70,7 +70,7 @@ public sealed class AlertResolutionTextTests
         var file = new RulesFile("/does/not/exist", _ => null, NotificationTestData.CreateDependencies(), StaticConfigSource.Empty);
 
         Assert.All(
-            file.Default.Rules.Where(r => r.Condition is SeriesCondition),
+            file.ReadOrDefault().Rules.Where(r => r.Condition is SeriesCondition),
             r => Assert.Contains("clear-text", r.Definition, StringComparison.Ordinal));
     }
 

@@ -1,6 +1,9 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
@@ -170,36 +173,44 @@ internal sealed class AlertsTestKit : AkkaTestKit
         return Sys.ActorOf(Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents)), "alerts");
     }
 
-    internal sealed class FakeRulesFile(string text) : IRulesFile
+    internal sealed class FakeRulesFile(string text) : IAlertingConfigSource
     {
-        private string? _lastLoadedText;
+        private (string Text, ReceiverSet Channels, IReadOnlyList<ConfigProblem> Problems) _loadedFrom;
+        private LoadedRules _rules = new(RuleSet.Empty, new(LastValid: null), []);
 
         public string Text { get; set; } = text;
         public ReceiverSet Channels { get; set; } = ReceiverSet.Empty;
         public IReadOnlyList<ConfigProblem> Problems { get; set; } = [];
-        public RuleSet Default => RuleSet.Empty;
 
         /// <summary>Gets or sets whether the next poll throws an unexpected exception.</summary>
         public bool ThrowOnNextPoll { get; set; }
 
-        public void Reset() => _lastLoadedText = null;
+        AlertingConfig IAlertingConfigSource.Current => Poll();
 
-        public RuleSet? ReloadIfChanged()
+        private AlertingConfig Poll()
         {
-            var text = Text;
             if (ThrowOnNextPoll)
             {
-                (ThrowOnNextPoll, _lastLoadedText) = (false, text);
+                ThrowOnNextPoll = false;
                 throw new InvalidOperationException("Simulated failure.");
             }
 
-            if (_lastLoadedText == text)
+            var source = (Text, Channels, Problems);
+            if (_loadedFrom != source)
             {
-                return null;
+                _loadedFrom = source;
+                try
+                {
+                    var rules = RuleSetReader.Read(HoconReader.Read(source.Text, "rules.conf")) with { Channels = source.Channels };
+                    _rules = new LoadedRules(rules, new(LastValid: null), source.Problems);
+                }
+                catch (HoconException e)
+                {
+                    _rules = _rules with { File = new FileState<RulesFileContent>(LastValid: null, e) };
+                }
             }
 
-            _lastLoadedText = text;
-            return RuleSetReader.Read(HoconReader.Read(text, "rules.conf")) with { Channels = Channels };
+            return new AlertingConfig(_rules, LoadedChecks.Empty);
         }
     }
 }

@@ -108,33 +108,6 @@ public sealed class RuleSetReaderTests
             Assert.Throws<HoconException>(() => AlertScenario.ParseRules("rules.web { unit = \"app-*\" }")).Message);
     }
 
-    [Fact]
-    public void Uses_the_default_rules_when_the_rules_file_is_missing()
-    {
-        var file = new RulesFile("no-such-file.conf", _ => null, new(TimeProvider.System, _ => null), StaticConfigSource.Empty);
-        var rules = file.Default;
-        Assert.Contains(rules.Rules, r => r.Name == "node-unreachable");
-        Assert.Contains(rules.Rules, r => r.Name == "filesystem-full-soon" && r.Condition is TrendCondition);
-        Assert.Empty(rules.Receivers);
-        Assert.Same(rules.Rules[0].Name, file.ReloadIfChanged()!.Rules[0].Name);
-        Assert.Null(file.ReloadIfChanged());
-    }
-
-    [Fact]
-    public void Waits_for_the_rules_file_to_stop_changing_before_reloading()
-    {
-        var path = Path.GetTempFileName();
-        File.WriteAllText(path, "receivers.push { type = ntfy, topic = x }");
-        var file = new RulesFile(path, _ => null, new(TimeProvider.System, _ => null), StaticConfigSource.Empty);
-        Assert.Single(file.ReloadIfChanged()!.Receivers);
-        File.WriteAllText(path, "");
-        Assert.Null(file.ReloadIfChanged());
-        File.WriteAllText(path, "receivers { push { type = ntfy, topic = x }, pull { type = ntfy, topic = y } }");
-        Assert.Null(file.ReloadIfChanged());
-        Assert.Equal(2, file.ReloadIfChanged()!.Receivers.Count);
-        File.Delete(path);
-    }
-
     [Theory]
     [InlineData("90%", 0.9)]
     [InlineData("0.5", 0.5)]

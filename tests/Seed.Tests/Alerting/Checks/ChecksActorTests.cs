@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Checks;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Checks;
 
@@ -50,6 +51,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
         harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
         harness.WaitForState(AvailabilityUp);
         WriteChecksFile("shop = \"ftp://shop.example/\"\n");
+        harness.Config.Reload();
         harness.AwaitAssert(() =>
         {
             var frame = harness.Ask<ChecksFrame>(new ChecksPull());
@@ -81,23 +83,10 @@ public sealed class ChecksActorTests : DataFolderTestBase
     public void Reports_disabled_checks_as_paused()
     {
         WriteChecksFile("shop = \"https://shop.example/\"\ndb { tcp = \"db:1\", enabled = off, labels { team = ops, bad = [1] } }");
-        var file = new ChecksFile(Path.Combine(Folder.Path, "checks.conf"), _ => null, StaticConfigSource.Empty);
-        Assert.Equal("shop", Assert.Single(file.Read()).Name);
+        var file = new ChecksFile(Path.Combine(Folder.Path, "checks.conf"), _ => null, StaticConfigSource.Empty).Read();
+        Assert.Equal("shop", Assert.Single(file.Enabled).Name);
         Assert.Equal("db", Assert.Single(file.PausedNames));
         Assert.Equal(new PausedCheck { Name = "db", Labels = { ["team"] = "ops" } }, Assert.Single(file.Paused));
-    }
-
-    [Fact]
-    public void Reloads_the_file_only_after_it_stops_changing()
-    {
-        var file = new ChecksFile(Path.Combine(Folder.Path, "checks.conf"), _ => null, StaticConfigSource.Empty);
-        Assert.Single(file.ReloadIfChanged()!);
-        WriteChecksFile("");
-        Assert.Null(file.ReloadIfChanged());
-        WriteChecksFile("shop = \"https://shop.example/\"\nother = \"https://shop.example/other\"");
-        Assert.Null(file.ReloadIfChanged());
-        Assert.Equal(2, file.ReloadIfChanged()!.Count);
-        Assert.Null(file.ReloadIfChanged());
     }
 
     [Fact]
@@ -159,9 +148,14 @@ public sealed class ChecksActorTests : DataFolderTestBase
             TestJournal.Prepare(Sys);
             (Nodes, Alerts) = (CreateTestProbe(), CreateTestProbe());
             var membership = CreateTestProbe();
-            var file = new ChecksFile(Path.Combine(folder, "checks.conf"), _ => null, StaticConfigSource.Empty);
+            Config = new AlertingConfigService(
+                Path.Combine(folder, "rules.conf"),
+                Path.Combine(folder, "checks.conf"),
+                NotificationTestData.CreateDependencies(),
+                StaticConfigSource.Empty);
+            Config.Poll();
             var dependencies = new ChecksDependencies(
-                membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, new ClockMonitor(TimeProvider.System))
+                membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, Config, new ClockMonitor(TimeProvider.System))
             {
                 Peers = null,
                 Problems = TestProblems.Create(),
@@ -169,7 +163,6 @@ public sealed class ChecksActorTests : DataFolderTestBase
             var settings = new ChecksSettings("seed", 9, "")
             {
                 TickInterval = TimeSpan.FromMilliseconds(20),
-                ReloadInterval = TimeSpan.FromMilliseconds(50),
                 LivenessInterval = TimeSpan.FromMilliseconds(20),
             };
             Checks = Sys.ActorOf(Props.Create(() => new ChecksActor(settings, dependencies)), "checks");
@@ -182,6 +175,8 @@ public sealed class ChecksActorTests : DataFolderTestBase
                     TestActor);
             }
         }
+
+        public AlertingConfigService Config { get; }
 
         public TestProbe Nodes { get; }
         public TestProbe Alerts { get; }

@@ -94,23 +94,4 @@ public sealed class ReceiverConfigTests
         Assert.Null(Secret.TryParse("env:"));
         File.Delete(file);
     }
-
-    [Fact]
-    [LinuxOnly]
-    public void Reloads_the_rules_file_and_changes_the_definition_when_a_secret_file_changes()
-    {
-        var (rules, secret) = (Path.GetTempFileName(), Path.GetTempFileName());
-        File.WriteAllText(secret, "old");
-        File.WriteAllText(rules, $"receivers.push {{ type = ntfy, topic = x, token = \"file:{secret}\" }}");
-        var file = new RulesFile(rules, _ => null, NotificationTestData.CreateDependencies(), StaticConfigSource.Empty);
-        var before = file.ReloadIfChanged()!.Channels.ByName["push"];
-        Assert.Null(file.ReloadIfChanged());
-
-        File.WriteAllText(secret, "newer");
-        var after = file.ReloadIfChanged()!.Channels.ByName["push"];
-        Assert.NotEqual(before.Definition, after.Definition);
-        Assert.Null(file.ReloadIfChanged());
-        File.Delete(rules);
-        File.Delete(secret);
-    }
 }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Tests.Alerting;
 using ClusterMonitor.Seed.Tests.Configuration;
 
 namespace ClusterMonitor.Seed.Tests.Common.Health;
@@ -17,6 +18,7 @@ public sealed class ConfigProblemTests : ConfigTestBase
         Assert.Equal(kind == "receivers" ? 0 : 1, Service.List(kind).Items.Count);
 
         File.WriteAllText(path, valid);
+        Files.Reload();
         var expected = Assert.Single(Service.List(kind).Items);
 
         File.WriteAllText(path, invalid);

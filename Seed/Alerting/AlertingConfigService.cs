@@ -1,0 +1,92 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Checks.Definitions;
+using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.ControlPlane.Store;
+using Microsoft.Extensions.Hosting;
+
+namespace ClusterMonitor.Seed.Alerting;
+
+/// <summary>The validated rules and checks that are in effect. Each part keeps its instance until it changes.</summary>
+internal sealed record AlertingConfig(LoadedRules Rules, LoadedChecks Checks);
+
+internal interface IAlertingConfigSource
+{
+    /// <summary>Gets the configuration, including every change that has been stored. Does not access files or the database.</summary>
+    AlertingConfig Current { get; }
+}
+
+/// <summary>
+/// Reads <c>rules.conf</c>, <c>checks.conf</c> and the stored entries into one <see cref="AlertingConfig"/>. Files are read in the
+/// background, so that a slow disk cannot delay an actor. This type is thread-safe.
+/// </summary>
+internal sealed class AlertingConfigService : BackgroundService, IAlertingConfigSource
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _mergeLock = new();
+    private readonly RulesFile _rulesFile;
+    private readonly ChecksFile _checksFile;
+    private readonly IConfigSource _store;
+    private readonly TimeProvider _time;
+    private ConfigSnapshot _mergedStore = ConfigSnapshot.Empty;
+    private AlertingConfig? _current;
+
+    public AlertingConfigService(string rulesPath, string checksPath, ChannelDependencies channels, IConfigSource store)
+    {
+        _rulesFile = new RulesFile(rulesPath, channels.GetEnvironmentVariable, channels, store);
+        _checksFile = new ChecksFile(checksPath, channels.GetEnvironmentVariable, store);
+        _store = store;
+        _time = channels.Clock;
+        Rules = new WatchedFile<RulesFileContent>(_rulesFile, store);
+        Checks = new WatchedFile<ChecksFileContent>(_checksFile, store);
+    }
+
+    public WatchedFile<RulesFileContent> Rules { get; }
+
+    public WatchedFile<ChecksFileContent> Checks { get; }
+
+    public AlertingConfig Current => Merge();
+
+    /// <summary>Reads the files if they have changed. Must be called once before <see cref="Current"/> is used.</summary>
+    public void Poll()
+    {
+        Rules.Poll();
+        Checks.Poll();
+        Merge();
+    }
+
+    /// <summary>Returns the syntax tree of the rules file on disk, or of the version that is used in its place.</summary>
+    public RulesDocument ReadRulesDocument() => Rules.ReadLatest().Content?.Document ?? RulesDocument.Default;
+
+    /// <summary>Returns the entries of the checks file on disk, or of the version that is used in its place.</summary>
+    public IReadOnlyDictionary<string, HoconObject> ReadCheckEntries() => (Checks.ReadLatest().Content ?? ChecksFileContent.Empty).Entries;
+
+    /// <inheritdoc cref="RulesFile.ReadReceiver"/>
+    public Receiver ReadReceiver(string name) => _rulesFile.ReadReceiver(name);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = PollTimer.Create(PollInterval, _time);
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        {
+            Poll();
+        }
+    }
+
+    private AlertingConfig Merge()
+    {
+        lock (_mergeLock)
+        {
+            var store = _store.Current;
+            var (rulesFile, checksFile) = (Rules.Settled, Checks.Settled);
+            var rules = ReferenceEquals(_current?.Rules.File, rulesFile) && StoredRuleMerger.HasSameEntries(store, _mergedStore)
+                ? _current.Rules
+                : _rulesFile.Merge(rulesFile, store);
+            var checks = ReferenceEquals(_current?.Checks.File, checksFile) && ChecksFile.HasSameEntries(store, _mergedStore)
+                ? _current.Checks
+                : _checksFile.Merge(checksFile, store);
+            _mergedStore = store;
+            return _current = new AlertingConfig(rules, checks);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+namespace ClusterMonitor.Seed.ControlPlane.Store;
+
+/// <summary>Reads and validates one config file. Implementations must be thread-safe.</summary>
+internal interface IConfigFileReader<T>
+{
+    /// <summary>Gets the name under which the store has the last valid version.</summary>
+    string Name { get; }
+
+    string FilePath { get; }
+
+    /// <summary>Gets the kinds of stored entries that can make an invalid file valid, such as a receiver that a route names.</summary>
+    IEnumerable<string> StoredDependencies => [];
+
+    /// <param name="getOverride">See <see cref="HoconFile.ReadWithOverrides"/>.</param>
+    /// <param name="filter">If set, invalid entries are skipped.</param>
+    /// <exception cref="HoconException">The file is invalid.</exception>
+    T ReadContent(ConfigSnapshot store, Func<string, string?>? getOverride, InvalidEntryFilter? filter);
+
+    /// <summary>Adds the new, valid entries of an invalid file to its last valid version.</summary>
+    T AddNewEntries(T lastValid, T current);
+
+    /// <summary>Loads the secret files that the content refers to, and returns their paths.</summary>
+    IEnumerable<string> LoadSecrets(T content) => [];
+}
+
+/// <summary>The result of reading a config file.</summary>
+/// <param name="LastValid">The last valid content, or null if the file was missing or has never been valid.</param>
+/// <param name="Error">The error in the file, or null if it is valid or missing.</param>
+internal sealed record FileState<T>(T? LastValid, HoconException? Error = null, FileFallback<T>? Fallback = null)
+    where T : class
+{
+    /// <summary>Gets whether the file has been valid or missing at any time since the seed started.</summary>
+    public bool HasBeenValid { get; init; } = Error is null;
+
+    /// <summary>Gets the content that is in effect, or null if there is none.</summary>
+    public T? Content => Fallback?.Content ?? LastValid;
+
+    public string ErrorMessage => Error?.Message ?? "";
+
+    /// <summary>Gets a description of what is used in place of the file while it is invalid.</summary>
+    public string Effect => Fallback?.Effect ?? FileFallback.NoEffect;
+}
+
+/// <summary>
+/// Rereads a config file when the file, one of its includes or one of its secret files changes. The file does not have to exist. This type
+/// is thread-safe.
+/// </summary>
+internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource config)
+    where T : class
+{
+    private readonly Lock _lock = new();
+    private Dictionary<string, FileStamp>? _polledStamps;
+    private Reading? _latest;
+    private volatile FileState<T> _settled = new(LastValid: null) { HasBeenValid = false };
+
+    /// <summary>Gets the last version that had stopped changing. Does not access the file.</summary>
+    public FileState<T> Settled => _settled;
+
+    /// <summary>Returns the version on disk, so that a request sees an edit that its sender has just saved.</summary>
+    public FileState<T> ReadLatest()
+    {
+        lock (_lock)
+        {
+            return ReadIfChanged(GetStamps());
+        }
+    }
+
+    /// <summary>
+    /// Updates <see cref="Settled"/>. Editors may truncate a file before writing it, so a change applies only after two consecutive polls
+    /// see the same state.
+    /// </summary>
+    public void Poll()
+    {
+        lock (_lock)
+        {
+            var stamps = GetStamps();
+            if (_polledStamps is null || AreEqual(stamps, _polledStamps))
+            {
+                _settled = ReadIfChanged(stamps);
+                stamps = _latest!.Stamps;
+            }
+
+            _polledStamps = stamps;
+        }
+    }
+
+    private static bool AreEqual(Dictionary<string, FileStamp> first, Dictionary<string, FileStamp> second) =>
+        first.Count == second.Count && first.All(file => second.TryGetValue(file.Key, out var stamp) && stamp == file.Value);
+
+    private Dictionary<string, FileStamp> GetStamps() =>
+        (_latest?.Stamps.Keys ?? (IEnumerable<string>)[reader.FilePath]).ToDictionary(path => path, GuardedFile.GetStamp);
+
+    private FileState<T> ReadIfChanged(Dictionary<string, FileStamp> stamps)
+    {
+        var store = config.Current;
+        if (_latest is null || !AreEqual(stamps, _latest.Stamps) || (_latest.State.Error is not null && ShouldRetry(_latest.Store, store)))
+        {
+            _latest = Read(stamps, store);
+        }
+
+        return _latest.State;
+    }
+
+    private bool ShouldRetry(ConfigSnapshot previous, ConfigSnapshot store) =>
+        reader.StoredDependencies.Append(SharedFile.Kind).Any(kind => !ReferenceEquals(previous.GetAll(kind), store.GetAll(kind)));
+
+    /// <param name="knownStamps">Stamps from before the read, so that a change during the read causes another one.</param>
+    private Reading Read(Dictionary<string, FileStamp> knownStamps, ConfigSnapshot store)
+    {
+        var stamps = new Dictionary<string, FileStamp> { [reader.FilePath] = knownStamps[reader.FilePath] };
+        FileState<T> state;
+        try
+        {
+            state = new(stamps[reader.FilePath] == default ? null : reader.ReadContent(store, GuardedFile.ReadHocon(Watch), filter: null));
+        }
+        catch (HoconException e)
+        {
+            var fallback = new FileFallbackReader<T>(reader, store).Find(_settled.LastValid, _settled.Fallback);
+            state = _settled with { Error = e, Fallback = fallback };
+        }
+
+        foreach (var secretFile in state.Content is null ? [] : reader.LoadSecrets(state.Content))
+        {
+            Watch(secretFile);
+        }
+
+        return new Reading(state, stamps, store);
+
+        string? Watch(string path)
+        {
+            stamps.TryAdd(path, knownStamps.TryGetValue(path, out var stamp) ? stamp : GuardedFile.GetStamp(path));
+            return null;
+        }
+    }
+
+    private sealed record Reading(FileState<T> State, Dictionary<string, FileStamp> Stamps, ConfigSnapshot Store);
+}
