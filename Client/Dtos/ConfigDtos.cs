@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ClusterMonitor.Client.Configuration;
 
 namespace ClusterMonitor.Client.Dtos;
 
@@ -48,6 +49,10 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sentence { get; init; }
 
+    /// <summary>Gets the condition of a rule with its keys. Only present in the list of rules.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Expression { get; init; }
+
     /// <summary>Gets the heading under which a valid rule is listed. Only present in the list of rules.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Topic { get; init; }
@@ -75,6 +80,9 @@ internal sealed record ConfigItemDto(
         Sentence = Json.NullIfEmpty(item.Sentence),
         Topic = Json.NullIfEmpty(item.Topic),
     };
+
+    public static ConfigItemDto FromRule(ConfigItem item) =>
+        From(item) with { Expression = new RuleExpression(ConfigValueText.GetEffectiveBody(item)).ToString() };
 
     public static string GetSourceName(ConfigItemSource source) => source switch
     {

@@ -73,3 +73,6 @@ internal sealed record FieldChoiceDto(string Value, string Label)
 }
 
 internal sealed record FieldConditionDto(string Key, IEnumerable<string> Values);
+
+/// <param name="Text">The text for a form field. Empty if there is nothing to suggest.</param>
+internal sealed record SuggestionDto(string Text);

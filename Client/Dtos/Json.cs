@@ -62,6 +62,8 @@ internal static class Json
 [JsonSerializable(typeof(CompletionsDto))]
 [JsonSerializable(typeof(CsvDto))]
 [JsonSerializable(typeof(NodeDetailDto))]
+[JsonSerializable(typeof(IEnumerable<NodeChartDto>))]
+[JsonSerializable(typeof(SuggestionDto))]
 [JsonSerializable(typeof(IEnumerable<SeriesDto>))]
 [JsonSerializable(typeof(TopDto))]
 [JsonSerializable(typeof(ChangesDto))]

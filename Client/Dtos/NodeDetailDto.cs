@@ -10,6 +10,7 @@ namespace ClusterMonitor.Client.Dtos;
 internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = null, bool includeMetrics = true)
 {
     private readonly FleetRow _row = FleetRow.From(detail.Node);
+    private readonly NodeDetailMetrics _tables = new(detail);
 
     public DateTimeOffset? Time => Json.ToTimestamp(detail.TimeMs);
 
@@ -42,8 +43,11 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
     public IEnumerable<MetricDto> Metrics => includeMetrics ? MetricDto.From(detail) : [];
-    public IEnumerable<HardwareComponentDto> Hardware =>
-        HardwareComponent.FromMetrics(detail.Metrics.Zip(detail.Current)).Select(HardwareComponentDto.From);
+    public IEnumerable<HardwareComponentDto> Hardware => _tables.Hardware.Select(HardwareComponentDto.From);
+    public IEnumerable<FilesystemDto> Filesystems => _tables.Filesystems.Select(FilesystemDto.From);
+    public IEnumerable<PortDto> Ports => _tables.Ports.Select(PortDto.From);
+    public IEnumerable<CoreDto> CoreUsage => _tables.Cores.Select(CoreDto.From);
+    public string? Updates => Json.NullIfEmpty(_tables.UpdateStatus);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Firing => firingCount;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Seed { get; init; }
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? NodesDown { get; init; }
@@ -75,7 +79,7 @@ internal readonly struct ProcessDto(ProcessEntry process)
 internal readonly struct MetricDto(MetricDescriptorProto metric, double value, double total)
 {
     public string Name => metric.Name;
-    public Dictionary<string, string> Attributes => metric.Attributes.DistinctBy(a => a.Key).ToDictionary(a => a.Key, a => a.Value);
+    public Dictionary<string, string> Attributes => GetAttributes(metric);
     public string Unit => metric.Unit;
     public double? Value => Json.FiniteOrNull(value);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public double? Total => Json.FiniteOrNull(total);
@@ -84,6 +88,9 @@ internal readonly struct MetricDto(MetricDescriptorProto metric, double value, d
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RequiresState =>
         !MetricStates.IsDefault(metric.Name, metric.Attributes.FirstOrDefault(a => a.Key == MetricStates.Attribute)?.Value);
+
+    public static Dictionary<string, string> GetAttributes(MetricDescriptorProto metric) =>
+        metric.Attributes.DistinctBy(a => a.Key).ToDictionary(a => a.Key, a => a.Value);
 
     public static IEnumerable<MetricDto> From(NodeDetail detail) => detail.Metrics
         .Zip(detail.Current, detail.Totals.Concat(detail.Current.Select(_ => double.NaN)))

@@ -26,30 +26,5 @@ internal static class MetricRule
         return fields;
     }
 
-    /// <summary>Suggests about twice the current value, like <c>suggestThreshold</c> in the web UI.</summary>
-    /// <param name="value">The current value, or NaN if it is unknown.</param>
-    public static string SuggestThreshold(double value, string unit)
-    {
-        if (unit == "1")
-        {
-            return value < 0.85 ? "90%" : "95%";
-        }
-
-        var threshold = 2 * double.MaxNumber(value, 0);
-        if (unit.StartsWith("By", StringComparison.Ordinal))
-        {
-            var (suffix, factor) = threshold < 1 << 30 ? ("MiB", 1 << 20) : ("GiB", 1 << 30);
-            return FormatTwoDigits(Math.Max(1, threshold / factor)) + suffix;
-        }
-
-        return double.IsNaN(value) ? "" : FormatTwoDigits(threshold) + (unit == "s" ? "s" : "");
-    }
-
-    private static string FormatTwoDigits(double value)
-    {
-        var rounded = double.Parse(value.ToString("0.0e0", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
-        return rounded.ToString("0.############", CultureInfo.InvariantCulture);
-    }
-
     private static KeyValuePair<string, HoconValue> Create(string key, string text) => new(key, FieldText.Quote(text));
 }

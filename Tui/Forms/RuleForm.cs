@@ -63,7 +63,7 @@ internal sealed class RuleForm : EntryForm
         : this(item: null)
     {
         Settings.Find(MetricKey)!.Field.Edit(metric.Text);
-        Settings.Find("above")!.Field.Edit(MetricRule.SuggestThreshold(value, unit));
+        Settings.Find("above")!.Field.Edit(ThresholdSuggester.Suggest(value, unit));
     }
 
     public override string Title => Item is null ? "New alert rule" : base.Title;

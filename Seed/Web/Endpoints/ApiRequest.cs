@@ -64,11 +64,13 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
     public string GetQueryValue(string name) => context.Request.Query[name].ToString();
 
+    /// <summary>Returns the values of a repeated query parameter, except for empty ones.</summary>
+    public IEnumerable<string> GetQueryValues(string name) => context.Request.Query[name].OfType<string>().Where(value => value.Length > 0);
+
     /// <summary>
     /// Parses the <c>metric</c> parameters, which may include attributes, for example <c>system.network.io{direction=receive}</c>.
     /// </summary>
-    public IEnumerable<MetricSelector> GetMetricSelectors() =>
-        context.Request.Query["metric"].OfType<string>().Where(m => m.Length > 0).Select(m => MetricSelectors.Parse(m, []));
+    public IEnumerable<MetricSelector> GetMetricSelectors() => GetQueryValues("metric").Select(m => MetricSelectors.Parse(m, []));
 
     /// <summary>Parses the <c>since</c> and <c>until</c> parameters, each of which is an absolute time or a duration before now.</summary>
     /// <param name="defaultSince">The value to use if <c>since</c> is absent.</param>

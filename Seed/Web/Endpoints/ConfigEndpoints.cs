@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using Microsoft.AspNetCore.Builder;
@@ -180,7 +181,7 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
         {
             "" or "json" => CompressedResponse.FromJson(
                 (await AskAsync<ConfigList>(context, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items.Select(
-                    ConfigItemDto.From)),
+                    item => kind == RulesDocument.RulesKey ? ConfigItemDto.FromRule(item) : ConfigItemDto.From(item))),
             "hocon" => new CompressedResponse(
                 "text/plain; charset=utf-8",
                 Encoding.UTF8.GetBytes(

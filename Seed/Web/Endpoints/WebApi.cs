@@ -111,6 +111,8 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         CheckEndpoints.Map(routes);
         ExplorerEndpoints.Map(routes);
         CatalogEndpoints.Map(routes);
+        NodeChartEndpoints.Map(routes);
+        RuleFormEndpoints.Map(routes);
         routes.Get(
             Permission.Read,
             "/applications",

@@ -15,7 +15,7 @@ internal static class CoreGrid
 
     public static void Draw(Screen screen, Rect inner, AppState state, Theme theme)
     {
-        var cores = state.Node.Metrics?.CoreUtilization ?? [];
+        var cores = state.Node.Metrics?.Cores ?? [];
         var perRow = Math.Max(Math.Max(1, inner.Width / CellWidth), DivideRoundUp(cores.Count, Math.Clamp(inner.Height, 1, MaxRows)));
         if (inner.Width / perRow < CellWidthWithoutBar)
         {
@@ -33,28 +33,28 @@ internal static class CoreGrid
             screen.DrawText(x, y, buffer[..length], new Style(theme.Muted));
             if (width > 10)
             {
-                BarGauge.Draw(screen, x + 3, y, width - 9, cores[i], theme, default);
+                BarGauge.Draw(screen, x + 3, y, width - 9, cores[i].Utilization, theme, default);
             }
 
-            screen.DrawTextRight(x + width - 1, y, Quantity.Percent(cores[i], buffer), new Style(theme.Text));
+            screen.DrawTextRight(x + width - 1, y, Quantity.Percent(cores[i].Utilization, buffer), new Style(theme.Text));
         }
     }
 
-    private static void DrawCompact(Screen screen, Rect inner, IReadOnlyList<double> cores, Theme theme)
+    private static void DrawCompact(Screen screen, Rect inner, IReadOnlyList<CoreUsage> cores, Theme theme)
     {
         for (var i = 0; i < cores.Count && i / inner.Width < inner.Height; i++)
         {
-            if (double.IsNaN(cores[i]))
+            if (double.IsNaN(cores[i].Utilization))
             {
                 continue;
             }
 
-            var level = Math.Clamp((int)(cores[i] * theme.LevelGlyphs.Length), 0, theme.LevelGlyphs.Length - 1);
+            var level = Math.Clamp((int)(cores[i].Utilization * theme.LevelGlyphs.Length), 0, theme.LevelGlyphs.Length - 1);
             screen.Put(
                 inner.X + (i % inner.Width),
                 inner.Y + (i / inner.Width),
                 theme.LevelGlyphs[level],
-                new Style(theme.GetHeatColor(cores[i])));
+                new Style(theme.GetHeatColor(cores[i].Utilization)));
         }
     }
 

@@ -112,10 +112,10 @@ internal sealed class NodePanes
 
         AddPages("filesystems", metrics.Filesystems, headerRows: 0, _tables.DrawFilesystems);
         AddPane("applications", metrics.Applications.Count, _tables.DrawApplications);
-        if (metrics.CoreUtilization.Count > 0)
+        if (metrics.Cores.Count > 0)
         {
             panes.Add(new Pane(
-                "cores", $"{metrics.CoreUtilization.Count}", CoreGrid.GetRowCount(metrics.CoreUtilization.Count, width), CoreGrid.Draw));
+                "cores", $"{metrics.Cores.Count}", CoreGrid.GetRowCount(metrics.Cores.Count, width), CoreGrid.Draw));
         }
 
         AddPane("containers", metrics.Containers.Count, _tables.DrawContainers);

@@ -1,47 +1,12 @@
-using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Web.Live;
-using ClusterMonitor.Tui.Forms;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
 /// <summary>Runs the same cases against logic that exists in both C# and JavaScript.</summary>
 public sealed class BrowserParityTests
 {
-    [Theory]
-    [InlineData(0.3, "1", "90%")]
-    [InlineData(0.92, "1", "95%")]
-    [InlineData(0.0213, "s", "0.043s")]
-    [InlineData(62.5, "{thread}", "130")]
-    [InlineData(double.NaN, "s", "")]
-    [InlineData(-4, "Cel", "0")]
-    [InlineData(100, "By/s", "1MiB")]
-    [InlineData(7e8, "By", "1.3GiB")]
-    public void Suggested_thresholds_agree(double value, string unit, string expected)
-    {
-        Assert.Equal(expected, MetricRule.SuggestThreshold(value, unit));
-        Assert.Equal(expected, EmbeddedModuleLoader.Evaluate($$"""
-            import { suggestThreshold } from './js/rules/catalog.js';
-            export const result = suggestThreshold({{value}}, '{{unit}}');
-            """));
-    }
-
-    [Theory]
-    [InlineData("all", "failed", "failed")]
-    [InlineData("all", "status = 5*, 429", "all{status=~\"5.*|429\"}")]
-    [InlineData("all{app=\"a\"}", "host=a.b", "all{app=\"a\",host=~\"a[.]b\"}")]
-    public void Error_ratio_queries_agree(string requests, string errors, string failed)
-    {
-        var expected = $"sum by (node) (rate({failed}[5m])) / sum by (node) (rate({requests}[5m]))";
-
-        Assert.Equal(expected, ErrorRatio.CreateQuery(requests, errors));
-        Assert.Equal(expected, EmbeddedModuleLoader.Evaluate($$"""
-            import { createErrorRatioQuery } from './js/rules/catalog.js';
-            export const result = createErrorRatioQuery('{{requests}}', '{{errors}}');
-            """));
-    }
-
     [Theory]
     [InlineData("disk-*", "WEB-?", "role", "web", true)]
     [InlineData("Disk-*", "", "role", "web", false)]

@@ -1,5 +1,4 @@
 using ClusterMonitor.Client.Configuration;
-using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using Jint;
 
@@ -38,20 +37,6 @@ public sealed class RuleScriptTests : IDisposable
         Assert.Equal(expected, Edit("filesystem-nearly-full", stored, edit));
 
     [Theory]
-    [InlineData("95%")]
-    [InlineData("80%")]
-    [InlineData("1%")]
-    public void The_displayed_clear_threshold_matches_the_one_that_the_seed_derives(string threshold)
-    {
-        var condition = (ThresholdCondition)DefaultRules.RuleSet.Find("filesystem-nearly-full")!.Condition;
-        var displayed = _engine.Evaluate($"model.deriveClear({{ threshold: '90%', clear: '87%' }}, '{threshold}')").AsString();
-
-        Assert.True(ThresholdParser.TryParse(threshold, out var value));
-        Assert.True(ThresholdParser.TryParse(displayed, out var clear));
-        Assert.Equal(condition.GetClearThreshold(value), clear, tolerance: 0.0005);
-    }
-
-    [Theory]
     [InlineData("below", "$threshold")]
     [InlineData("attributes.mount", "attributes")]
     [InlineData("inhibits.0.rules", "$other")]
@@ -59,12 +44,6 @@ public sealed class RuleScriptTests : IDisposable
     public void An_error_path_is_mapped_to_its_field(string path, string expected) =>
         Assert.Equal(
             expected, _engine.Evaluate($"draft.getFieldName('{path}', {{ $overrides: {{ 3: {{ $target: 'a.b' }} }} }})").AsString());
-
-    [Theory]
-    [InlineData("0s", "up == 0")]
-    [InlineData("5m", "up == 0 for 5m")]
-    public void The_description_omits_a_duration_of_zero(string duration, string expected) =>
-        Assert.Equal(expected, _engine.Evaluate($"model.describeCondition({{ query: 'up == 0', for: '{duration}' }})").AsString());
 
     private string Edit(string ruleName, string stored, string edit) => _engine.Evaluate($$"""
         (() => {

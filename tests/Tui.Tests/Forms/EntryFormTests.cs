@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
 

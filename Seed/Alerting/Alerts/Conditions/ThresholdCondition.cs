@@ -62,10 +62,13 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
     /// Returns the value of <see cref="ClearThreshold"/> for a different threshold. The hysteresis margin is preserved, except that it is
     /// scaled down for smaller thresholds. Otherwise, the clear threshold could cross zero and the alert would never resolve.
     /// </summary>
-    public double GetClearThreshold(double threshold)
+    public double GetClearThreshold(double threshold) => GetClearThreshold(Threshold, ClearThreshold, threshold);
+
+    /// <inheritdoc cref="GetClearThreshold(double)"/>
+    public static double GetClearThreshold(double threshold, double clear, double newThreshold)
     {
-        var scale = Math.Abs(threshold) < Math.Abs(Threshold) ? Math.Abs(threshold / Threshold) : 1;
-        return threshold + ((ClearThreshold - Threshold) * scale);
+        var scale = Math.Abs(newThreshold) < Math.Abs(threshold) ? Math.Abs(newThreshold / threshold) : 1;
+        return newThreshold + ((clear - threshold) * scale);
     }
 
     public override bool? Evaluate(in SeriesReading reading) => Evaluate(reading.Value, reading.WasTrue);

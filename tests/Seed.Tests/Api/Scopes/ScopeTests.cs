@@ -101,7 +101,11 @@ public sealed class ScopeTests : DataFolderTestBase
         Assert.Contains("""{node="apple-1",application="cache"} 1""", exported);
         Assert.DoesNotContain("zebra", exported);
         Assert.DoesNotContain("zebra-shop", (await SendAsync(_scopedViewer, HttpMethod.Get, "config/checks/zebra-shob")).Body);
-        string[] routes = ["nodes/X", "nodes/X/history?metric=system.cpu.utilization", "nodes/X/changes", "events?node=X", "jobs?node=X"];
+        string[] routes =
+        [
+            "nodes/X", "nodes/X/history?metric=system.cpu.utilization", "nodes/X/changes", "nodes/X/charts?set=overview", "events?node=X",
+            "jobs?node=X",
+        ];
         foreach (var route in routes)
         {
             var hidden = await SendAsync(_scopedViewer, HttpMethod.Get, route.Replace("X", "zebra-1", StringComparison.Ordinal));

@@ -22,16 +22,6 @@ export function findShorthand(shorthands, text) {
 }
 
 /**
- * Returns the full name if the metric has no short name or has a separate short name for each direction.
- * @param {Shorthand[]} shorthands
- * @param {string} metric
- */
-export function getShortName(shorthands, metric) {
-  const matches = shorthands.filter(({ rule }) => rule.metric === metric);
-  return matches.length === 1 ? matches[0].name : metric;
-}
-
-/**
  * Returns the names of the metrics that any node has reported recently.
  * @returns {Promise<string[]>}
  */

@@ -9,13 +9,28 @@ import { isReporting } from '../lib/states.js';
 import { MINUTE, SECOND, formatDateTime } from '../lib/time.js';
 import { onUrlChange } from '../lib/url.js';
 import { append, slide } from './live-history.js';
-import { getValue } from './metrics.js';
+import { getLiveValue } from './metrics.js';
 
 /** The history is reloaded periodically to pick up samples that an agent buffered during an outage. */
 const REFRESH_INTERVAL_MS = 5 * MINUTE;
 const RETRY_INTERVAL_MS = 5 * SECOND;
 
-/** @typedef {import('./chart-specs.js').ChartSpec} ChartSpec */
+/** @typedef {{ name: string, selector: string, metric: string, sources: Record<string, string>[] }} SeriesSpec */
+
+/**
+ * An item of /api/v1/nodes/NAME/charts.
+ * @typedef {object} ChartSpec
+ * @property {string} title
+ * @property {string} subtitle
+ * @property {SeriesSpec[]} series
+ * @property {string | null} default_rule The rule for the "Threshold" link.
+ * @property {string} rule_metric The selector for the "Create rule" link.
+ * @property {boolean} stacked
+ * @property {number | null} max
+ * @property {{ value: number, label: string } | null} reference_line
+ * @property {string | null} added_as The value of the `chart` parameter, if the user added the chart.
+ */
+
 /** @typedef {import('../charts/range.js').Range} Range */
 
 /**
@@ -60,17 +75,17 @@ export function createChartGrid(parent, nodeName, onRemove) {
 
   /** @param {ChartSpec} spec */
   function createPanel(spec) {
-    const { title, subtitle, stacked, max, addedAs } = spec;
-    const fullTitle = `${title} ${subtitle ?? ''}`.trim();
+    const { title, subtitle, stacked, max, added_as: addedAs } = spec;
+    const fullTitle = `${title} ${subtitle}`.trim();
     const actions = [
-      ...spec.defaultRule ? [h('a', { class: 'btn sm ghost', href: withQuery('rule', { name: spec.defaultRule, node: nodeName }),
+      ...spec.default_rule ? [h('a', { class: 'btn sm ghost', href: withQuery('rule', { name: spec.default_rule, node: nodeName }),
         'data-needs': 'configure', 'data-unscoped': true, 'aria-label': `Threshold for ${fullTitle}` }, 'Threshold')] : [],
-      h('a', { class: 'btn sm ghost', href: withQuery('rule', { metric: spec.ruleMetric, node: nodeName }), 'data-needs': 'configure',
+      h('a', { class: 'btn sm ghost', href: withQuery('rule', { metric: spec.rule_metric, node: nodeName }), 'data-needs': 'configure',
         'data-unscoped': true, 'aria-label': `Create rule for ${fullTitle}` }, 'Create rule'),
       ...addedAs ? [h('button', { class: 'btn sm ghost', 'aria-label': `Remove ${title}`, onclick: () => onRemove?.(addedAs) }, 'Remove')]
         : [],
     ];
-    const chart = createChart({ title, subtitle, unit: '', stacked, max, actions });
+    const chart = createChart({ title, subtitle, unit: '', stacked, max: max ?? undefined, actions });
     chart.element.dataset.added = addedAs ?? '';
     panels.set(chart.element, { spec, chart, rangeKey: '', requestedAt: 0, sampleTime: 0, isLoading: false, isIncomplete: false });
     observer.observe(chart.element);
@@ -119,7 +134,7 @@ export function createChartGrid(parent, nodeName, onRemove) {
     const { spec, history } = panel;
     const { node, index } = latest;
     const isCurrent = range.isLive && isReporting(node.state);
-    const samples = spec.series.map(({ selector }) => isCurrent ? getValue(index, selector) : null);
+    const samples = spec.series.map(series => isCurrent ? getLiveValue(index, series) : null);
     if (history && range.isLive) {
       slide(history, range);
       const time = getSampleTime();
@@ -134,7 +149,7 @@ export function createChartGrid(parent, nodeName, onRemove) {
       ...history ?? range,
       unit: history?.series.find(series => !series.error)?.unit,
       series: spec.series.map(({ name }, position) => ({ values: [], ...history?.series[position], name, current: samples[position] })),
-      thresholds: spec.thresholds,
+      thresholds: spec.reference_line ? [{ ...spec.reference_line, tone: 'off' }] : undefined,
       bands: node.outages.map(({ from, to }) => ({ from: Date.parse(from), to: Date.parse(to), tone: 'crit', label: 'Outage' })),
       message: panel.error ?? history?.series.find(series => series.warning)?.warning ?? staleNote,
     });
@@ -175,7 +190,7 @@ export function createChartGrid(parent, nodeName, onRemove) {
   // Retry on a timer, because a pinned page receives no live updates to trigger a retry.
   setInterval(() => document.hidden || ![...visible].some(panel => panel.isIncomplete) || refresh(), RETRY_INTERVAL_MS);
 
-  const updateList = createList(parent, spec => `${spec.addedAs} ${spec.ruleMetric} ${spec.subtitle}`, createPanel);
+  const updateList = createList(parent, spec => `${spec.added_as} ${spec.rule_metric} ${spec.subtitle}`, createPanel);
   return {
     /** @param {ChartSpec[]} specs */
     setCharts(specs) {

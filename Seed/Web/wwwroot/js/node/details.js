@@ -8,8 +8,8 @@ import { SECOND, formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl, getPinnedTime, setPinnedTime } from '../lib/url.js';
 import { renderPort } from './device.js';
 import { initFilesystems } from './filesystems.js';
-import { describeUpdates, formatComponent, getPorts } from './hardware.js';
-import { formatAttributes, getCores, getCustomMetrics, getDisplayUnit, getFilesystems, getSelector, indexMetrics } from './metrics.js';
+import { formatComponent } from './hardware.js';
+import { formatAttributes, getCustomMetrics, getDisplayUnit, getSelector } from './metrics.js';
 
 const MAX_SAMPLE_AGE_MS = 15 * SECOND;
 
@@ -87,7 +87,7 @@ function renderFacts(node) {
     OS: node.os,
     Kernel: node.kernel,
     Booted: node.booted && formatDateTime(node.booted),
-    Updates: describeUpdates(node.metrics),
+    Updates: node.updates,
     Agent: node.agent_version,
     'First seen': node.first_seen && formatDateTime(node.first_seen),
   };
@@ -115,7 +115,7 @@ export function initDetails(nodeName, addChart) {
     (/** @type {ReturnType<typeof formatComponent>} */ { name, status, readings }) => h('tr', {},
       h('td', { class: 'wrap' }, name), h('td', {}, status && renderStatus(status)), h('td', { class: 'wrap' }, readings)));
   const updatePorts = createList(find('#ports tbody'), port => port.name,
-    (/** @type {ReturnType<typeof getPorts>[number]} */ port) => renderPort(nodeName, port));
+    (/** @type {NodeDetail['ports'][number]} */ port) => renderPort(nodeName, port));
   const updateCustom = createList(find('#custom tbody'), row => row.label,
     (/** @type {{ selector: string, label: string, value: string }} */ { selector, label, value }) => h('tr', {},
       h('td', { class: 'wrap' }, h('button', { class: 'link', title: 'Add chart', onclick: () => addChart(selector) }, label)),
@@ -133,24 +133,22 @@ export function initDetails(nodeName, addChart) {
      */
     renderSample(node) {
       const isPinned = getPinnedTime() !== null;
-      const index = indexMetrics(node.metrics);
       const { text, isStale } = describeSampleTime(node, isPinned);
       for (const label of findAll('[data-sample-time]')) {
         setText(label, text);
         label.closest('.card')?.classList.toggle('stale', isStale);
       }
-      updateFilesystems(getFilesystems(index), !isPinned && !isStale);
+      updateFilesystems(node.filesystems, !isPinned && !isStale);
       updateProcesses(node.processes);
       find('#processes table').hidden = node.processes.length === 0;
       find('#processes .empty').hidden = node.processes.length > 0;
 
-      const cores = getCores(index);
-      find('#cores').hidden = cores.length === 0;
-      updateCores(cores.map(({ name, value }) => ({ name, percent: value === null ? null : Math.round(value * 100) })));
+      find('#cores').hidden = node.core_usage.length === 0;
+      updateCores(node.core_usage.map(({ name, utilization }) =>
+        ({ name, percent: utilization === null ? null : Math.round(utilization * 100) })));
 
-      const ports = getPorts(node.metrics);
-      find('#ports').hidden = ports.length === 0;
-      updatePorts(ports);
+      find('#ports').hidden = node.ports.length === 0;
+      updatePorts(node.ports);
 
       find('#hardware').hidden = node.hardware.length === 0;
       updateHardware(node.hardware.map(formatComponent));

@@ -19,12 +19,12 @@ export function isDevice(node) {
 
 /**
  * @param {string} nodeName
- * @param {ReturnType<typeof import('./hardware.js').getPorts>[number]} port
+ * @param {import('./metrics.js').Port} port
  */
-export function renderPort(nodeName, { name, link, speed, received, sent, errors }) {
+export function renderPort(nodeName, { name, up, speed, received, sent, errors }) {
   return h('tr', {},
     h('td', {}, h('a', { href: `${getPageUrl('node', { name: nodeName, q: name }, null)}#network` }, name)),
-    h('td', {}, link === null ? formatNumber(null) : renderStatus(link ? { label: 'Up', tone: 'ok' } : { label: 'Down', tone: 'crit' })),
+    h('td', {}, up === null ? formatNumber(null) : renderStatus(up ? { label: 'Up', tone: 'ok' } : { label: 'Down', tone: 'crit' })),
     h('td', { class: 'num p2' }, formatBitRate(speed ? speed * 8 : null)),
     h('td', { class: 'num' }, formatRate(received)),
     h('td', { class: 'num' }, formatRate(sent)),

@@ -15,7 +15,7 @@ const FORECAST_HORIZON = 365 * DAY;
 /** Limits the history query to the fullest filesystems. */
 const MAX_FORECASTS = 20;
 
-/** @typedef {ReturnType<typeof import('./metrics.js').getFilesystems>[number]} Filesystem */
+/** @typedef {import('./metrics.js').Filesystem} Filesystem */
 
 /** @param {number | null | undefined} timeToFull */
 function describeForecast(timeToFull) {
@@ -31,10 +31,19 @@ function describeForecast(timeToFull) {
  * @param {Filesystem} filesystem
  * @param {number | null | undefined} timeToFull
  */
-function toRow({ attributes: { mountpoint, device = '', type = '' }, used, limitedBy, fault, free, size }, timeToFull) {
-  const percent = used === null ? null : Math.round(used * 100);
-  const forecast = describeForecast(timeToFull);
-  return { mountpoint, device, type, percent, limitedBy, fault, free: formatSize(free), size: formatSize(size), forecast };
+function toRow(filesystem, timeToFull) {
+  const { attributes: { mountpoint, device = '', type = '' }, utilization, fault } = filesystem;
+  return {
+    mountpoint,
+    device,
+    type,
+    percent: utilization === null ? null : Math.round(utilization * 100),
+    limitedBy: filesystem.limited_by,
+    fault: fault && fault[0].toUpperCase() + fault.slice(1),
+    free: formatSize(filesystem.free_bytes),
+    size: formatSize(filesystem.size_bytes),
+    forecast: describeForecast(timeToFull),
+  };
 }
 
 /**

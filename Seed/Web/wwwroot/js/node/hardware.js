@@ -1,29 +1,7 @@
-import { getFormatter, pluralize } from '../lib/format.js';
-import { compareNames, getValue, groupBy, indexMetrics } from './metrics.js';
-
-/** @typedef {import('./metrics.js').Metric} Metric */
+import { getFormatter } from '../lib/format.js';
 
 /** Indexed by severity. */
 const TONES = ['off', 'warn', 'warn', 'crit'];
-
-/**
- * Returns the ports of an SNMP device. Ports that are down come first. `link` is null for a disabled or unused port.
- * @param {Metric[]} metrics
- */
-export function getPorts(metrics) {
-  const devices = groupBy(metrics, metric => metric.attributes.device);
-  return metrics.filter(metric => metric.name === 'hw.network.up').map(({ attributes: { device: name }, value: link }) => {
-    const index = indexMetrics(devices.get(name) ?? []);
-    return {
-      name,
-      link,
-      speed: getValue(index, 'hw.network.bandwidth.limit'),
-      received: getValue(index, 'system.network.io{direction=receive}'),
-      sent: getValue(index, 'system.network.io{direction=transmit}'),
-      errors: getValue(index, 'system.network.errors'),
-    };
-  }).sort((first, second) => Number(second.link === 0) - Number(first.link === 0) || compareNames(first.name, second.name));
-}
 
 /**
  * @param {string} state
@@ -43,19 +21,4 @@ export function formatComponent({ name, state, severity, readings }) {
     status: state === null ? null : formatStatus(state, severity),
     readings: readings.map(({ value, unit, label }) => `${getFormatter(unit)(value)} ${label}`.trimEnd()).join(', '),
   };
-}
-
-/**
- * Describes pending updates and a required reboot. Returns an empty string if there are none.
- * @param {Metric[]} metrics
- */
-export function describeUpdates(metrics) {
-  const index = indexMetrics(metrics);
-  const pending = getValue(index, 'system.updates.waiting');
-  const security = getValue(index, 'system.updates.security');
-  return [
-    pending && `${pluralize(pending, 'update')} pending`,
-    pending && security && `${security} security-related`,
-    getValue(index, 'system.reboot.required') && 'reboot required',
-  ].filter(Boolean).join(', ');
 }

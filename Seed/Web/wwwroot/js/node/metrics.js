@@ -1,8 +1,6 @@
 // Helpers for querying the latest metric values of a node.
-import { formatSelector, parseSelector } from '../charts/history.js';
+import { formatSelector } from '../charts/history.js';
 import { getFormatUnit } from '../lib/format.js';
-
-export const CPU = 'system.cpu.utilization';
 
 /**
  * @typedef {object} Metric
@@ -22,6 +20,26 @@ export const CPU = 'system.cpu.utilization';
  * @property {string | null} state
  * @property {number} severity From 0 (healthy) to 3 (failed).
  * @property {{ value: number, unit: string, label: string }[]} readings
+ */
+
+/**
+ * @typedef {object} Filesystem
+ * @property {Record<string, string>} attributes
+ * @property {number | null} utilization The utilization of the `limited_by` resource, or else of the disk space.
+ * @property {string | null} limited_by
+ * @property {string | null} fault
+ * @property {number | null} free_bytes
+ * @property {number | null} size_bytes
+ */
+
+/**
+ * @typedef {object} Port
+ * @property {string} name
+ * @property {boolean | null} up Null for a disabled or unused port.
+ * @property {number | null} speed
+ * @property {number | null} received
+ * @property {number | null} sent
+ * @property {number | null} errors
  */
 
 /**
@@ -53,6 +71,10 @@ export const CPU = 'system.cpu.utilization';
  * @property {{ pid: number, name: string, script?: string, count?: number, cpu: number, memory_bytes: number }[]} processes
  * @property {Metric[]} metrics
  * @property {HardwareComponent[]} hardware Faulty components come first.
+ * @property {Filesystem[]} filesystems Faulty and fullest first.
+ * @property {Port[]} ports
+ * @property {{ name: string, utilization: number | null }[]} core_usage
+ * @property {string | null} updates
  */
 
 /** @typedef {{ detail: NodeDetail, values: (number | null)[], totals: (number | null)[] }} NodeValues */
@@ -72,7 +94,7 @@ export function mergeValues(metrics, { detail, values, totals }) {
  * @param {T[]} items
  * @param {(item: T) => string} getKey
  */
-export function groupBy(items, getKey) {
+function groupBy(items, getKey) {
   /** @type {Map<string, T[]>} */
   const groups = new Map();
   for (const item of items) {
@@ -104,29 +126,14 @@ export function findSeries(index, name, attributes = {}) {
 }
 
 /**
- * Returns the current value of a selector. Omitted attributes have the same defaults as in the seed's SelectorResolver, so that live
- * values are consistent with the history.
+ * Returns the live value of a chart series, which is the sum of its sources.
  * @param {MetricIndex} index
- * @param {string} selector
+ * @param {import('./chart-grid.js').SeriesSpec} series
  */
-export function getValue(index, selector) {
-  const { name, attributes } = parseSelector(selector);
-  let matches = findSeries(index, name, attributes);
-
-  /** @param {string} key @param {(metric: Metric) => boolean} isDefault */
-  const applyDefault = (key, isDefault) => {
-    const defaults = key in attributes ? [] : matches.filter(isDefault);
-    matches = defaults.length ? defaults : matches;
-  };
-  applyDefault('cpu', metric => metric.attributes.cpu === undefined);
-  applyDefault('state', metric => !metric.requires_state);
-  applyDefault('device', metric => metric.attributes.device !== 'lo');
-  return sum(matches);
-}
-
-/** @param {Metric[]} metrics */
-function sum(metrics) {
-  return metrics.some(metric => metric.value !== null) ? metrics.reduce((total, metric) => total + (metric.value ?? 0), 0) : null;
+export function getLiveValue(index, { metric, sources }) {
+  const keys = new Set(sources.map(formatAttributes));
+  const values = findSeries(index, metric).filter(({ attributes }) => keys.has(formatAttributes(attributes))).flatMap(m => m.value ?? []);
+  return values.length > 0 ? values.reduce((total, value) => total + value) : null;
 }
 
 /**
@@ -155,57 +162,6 @@ export function formatAttributes(attributes) {
 export function compareNames(first, second) {
   const pad = (/** @type {string} */ text) => text.replace(/\d+/g, digits => digits.padStart(10, '0'));
   return first === second ? 0 : pad(first) < pad(second) ? -1 : 1;
-}
-
-/**
- * Returns the utilization of each core, from 0 to 1.
- * @param {MetricIndex} index
- */
-export function getCores(index) {
-  const busy = findSeries(index, CPU).filter(metric => metric.attributes.cpu && !metric.requires_state);
-  return [...groupBy(busy, metric => metric.attributes.cpu)].map(([name, series]) => ({ name, value: sum(series) }));
-}
-
-/** Pairs of metric name and label, worst first. */
-const FILESYSTEM_FAULTS = [
-  ['system.filesystem.missing', 'Not mounted'],
-  ['system.filesystem.error', 'Failing'],
-  ['system.filesystem.forced_read_only', 'Read-only after an error'],
-  ['system.filesystem.recorded_errors', 'Has errors'],
-  ['system.filesystem.denied', 'No access'],
-];
-
-/** The metadata usage of btrfs includes a reserve, so it is higher than the space usage of any new file system. */
-const FILESYSTEM_RESOURCES = [{ name: 'inodes', minPercent: 0 }, { name: 'metadata', minPercent: 50 }];
-
-/**
- * Returns the filesystems, faulty and fullest first. `used` is the utilization of the `limitedBy` resource, or else of the disk space.
- * @param {MetricIndex} index
- */
-export function getFilesystems(index) {
-  /** @param {string} name @param {Record<string, string>} [attributes] */
-  const getValues = (name, attributes) =>
-    new Map(findSeries(index, name, attributes).map(metric => [metric.attributes.mountpoint, metric.value]));
-  const free = getValues('system.filesystem.usage', { state: 'free' });
-  const limits = getValues('system.filesystem.limit');
-  const resources = FILESYSTEM_RESOURCES.map(resource =>
-    ({ ...resource, values: getValues(`system.filesystem.${resource.name}.utilization`) }));
-  const faults = FILESYSTEM_FAULTS.map(([name, label]) => ({ label, values: getValues(name) }));
-  const missing = findSeries(index, 'system.filesystem.missing').filter(metric => metric.value).map(metric => ({ ...metric, value: null }));
-  return [...findSeries(index, 'system.filesystem.utilization'), ...missing].map(({ attributes, value: space }) => {
-    const fuller = resources.map(resource => ({ ...resource, share: resource.values.get(attributes.mountpoint) ?? 0 }))
-      .find(({ share, minPercent }) => space !== null && Math.round(share * 100) > Math.max(minPercent, Math.round(space * 100)));
-    return {
-      attributes,
-      used: fuller?.share ?? space,
-      limitedBy: fuller?.name ?? '',
-      fault: faults.find(({ values }) => values.get(attributes.mountpoint))?.label ?? '',
-      free: free.get(attributes.mountpoint) ?? null,
-      size: limits.get(attributes.mountpoint) ?? null,
-    };
-  }).sort((first, second) => Number(second.fault !== '') - Number(first.fault !== '')
-    || Math.round((second.used ?? -1) * 100) - Math.round((first.used ?? -1) * 100)
-    || compareNames(first.attributes.mountpoint, second.attributes.mountpoint));
 }
 
 /** @param {Metric[]} metrics */

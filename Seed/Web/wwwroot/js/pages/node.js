@@ -12,7 +12,6 @@ import { initAlerts } from '../node/alerts.js';
 import { initAvailability } from '../node/availability.js';
 import { initBoard } from '../node/board.js';
 import { createChartGrid } from '../node/chart-grid.js';
-import { getAddedChart, getNetworkCharts, getOverviewCharts, getStorageCharts } from '../node/chart-specs.js';
 import { initDetails, renderHeader } from '../node/details.js';
 import { initDevice, isDevice } from '../node/device.js';
 import { findSeries, indexMetrics, mergeValues } from '../node/metrics.js';
@@ -20,12 +19,9 @@ import { getTab, initTabs, setTabCount } from '../node/tabs.js';
 
 /** @typedef {import('../node/metrics.js').NodeDetail} NodeDetail */
 /** @typedef {{ error: string, status_code: number }} LiveError */
+/** @typedef {import('../node/chart-grid.js').ChartSpec} ChartSpec */
 
-/** @type {Record<string, { noun: string, getCharts: typeof getStorageCharts }>} */
-const CHART_TABS = {
-  storage: { noun: 'storage devices', getCharts: getStorageCharts },
-  network: { noun: 'network devices', getCharts: getNetworkCharts },
-};
+const DEVICE_TABS = ['storage', 'network'];
 
 /** The name or ID of the node. */
 const requestedName = getParam('name');
@@ -36,6 +32,10 @@ let view;
 
 /** @type {NodeDetail['metrics']} The metrics in the last full WebSocket response. */
 let knownMetrics = [];
+let knownMetricsVersion = 0;
+
+/** The chart that the user has just added, which gets the focus once it is loaded. */
+let selectorToFocus = '';
 
 function getAddedSelectors() {
   return [...new Set(new URLSearchParams(location.search).getAll('chart'))].filter(Boolean);
@@ -43,8 +43,17 @@ function getAddedSelectors() {
 
 /** @param {string} selector */
 function addChart(selector) {
+  selectorToFocus = selector;
   setParams({ chart: [...new Set([selector, ...getAddedSelectors()])] }, { push: true });
-  findAll('#charts > *').find(chart => chart.dataset.added === selector)?.querySelector('div')?.focus();
+  focusAddedChart();
+}
+
+function focusAddedChart() {
+  const chart = findAll('#charts > *').find(element => selectorToFocus !== '' && element.dataset.added === selectorToFocus);
+  if (chart) {
+    selectorToFocus = '';
+    chart.querySelector('div')?.focus();
+  }
 }
 
 /** @param {string} selector */
@@ -63,6 +72,10 @@ function createView(initialNode) {
   let index = indexMetrics(node.metrics);
   const hasHostMetrics = () => !isDevice(node) && (node.cores > 0 || findSeries(index, 'system.memory.limit').length > 0);
   let chartsKey = '';
+  /** @type {Promise<ChartSpec[]>} */
+  let chartsRequest = Promise.resolve([]);
+  /** @type {{ request: Promise<ChartSpec[]>, filter: string } | undefined} */
+  let shown;
   let scrollsToProcesses = location.hash === '#processes';
   const overview = createChartGrid(find('#charts'), name, removeChart);
   const devices = createChartGrid(find('#device-charts'), name);
@@ -70,31 +83,54 @@ function createView(initialNode) {
   const updateAvailability = initAvailability(find('#availability'), node);
 
   /**
-   * Rebuilds the charts only when the series or the view change. Otherwise, the "fullest" and "hottest" charts could switch devices every
+   * Reloads the charts only when the series or the view change. Otherwise, the "fullest" and "hottest" charts could switch devices every
    * second.
    */
-  function renderCharts() {
+  async function renderCharts() {
     const tab = getTab();
-    const filter = getParam('q');
-    const added = getAddedSelectors();
-    const key = JSON.stringify([tab, filter, added, node.metrics.length, node.since, node.metrics.some(metric => metric.value !== null)]);
-    if (key === chartsKey) {
+    const added = tab === 'metrics' ? getAddedSelectors() : [];
+    const hasValues = node.metrics.some(metric => metric.value !== null);
+    const key = JSON.stringify([tab, added, knownMetricsVersion, node.metrics.length, node.since, hasValues]);
+    if (tab !== 'metrics' && !DEVICE_TABS.includes(tab)) {
       return;
     }
-    chartsKey = key;
-    if (tab === 'metrics') {
-      const standard = hasHostMetrics() ? getOverviewCharts(index, node) : [];
-      overview.setCharts([...added.map(selector => getAddedChart(index, selector)), ...standard]);
-      find('#charts').hidden = added.length + standard.length === 0;
-    } else if (tab in CHART_TABS) {
-      const { noun, getCharts } = CHART_TABS[tab];
-      const all = getCharts(index);
-      const matches = createTextFilter(filter);
-      const charts = all.filter(chart => matches(chart.title, chart.subtitle));
-      devices.setCharts(charts);
-      find('#no-devices').hidden = charts.length > 0;
-      setText(find('#no-devices'), all.length ? 'No charts match the filter.' : `This node is not reporting any ${noun}.`);
+    if (key !== chartsKey) {
+      chartsKey = key;
+      const set = tab !== 'metrics' ? tab : hasHostMetrics() ? 'overview' : null;
+      chartsRequest = get(`${nodePath}/charts`, { set, metric: added });
     }
+    const request = chartsRequest;
+    try {
+      const charts = await request;
+      if (request === chartsRequest && (shown?.request !== request || shown.filter !== getParam('q'))) {
+        shown = { request, filter: getParam('q') };
+        showPageNotice('charts', null);
+        showCharts(tab, charts);
+      }
+    } catch (error) {
+      if (request === chartsRequest) {
+        chartsKey = '';
+        showPageNotice('charts', `Failed to load the charts. ${getErrorMessage(error)}`);
+      }
+    }
+  }
+
+  /**
+   * @param {string} tab
+   * @param {ChartSpec[]} all
+   */
+  function showCharts(tab, all) {
+    if (tab === 'metrics') {
+      overview.setCharts(all);
+      find('#charts').hidden = all.length === 0;
+      focusAddedChart();
+      return;
+    }
+    const matches = createTextFilter(getParam('q'));
+    const charts = all.filter(chart => matches(chart.title, chart.subtitle));
+    devices.setCharts(charts);
+    find('#no-devices').hidden = charts.length > 0;
+    setText(find('#no-devices'), all.length ? 'No charts match the filter.' : `This node is not reporting any ${tab} devices.`);
   }
 
   /** @type {Record<string, () => Promise<unknown>>} */
@@ -259,7 +295,8 @@ async function handleMessage(message) {
   if ('error' in message) {
     showPageNotice('pinned', `No data for ${formatDateTime(pinnedTime, true)}: ${message.error}.`, 'warn');
     const time = new Date(pinnedTime).toISOString();
-    view?.renderSample({ .../** @type {NodeDetail} */ (latest), time, metrics: [], processes: [], hardware: [] });
+    const tables = { metrics: [], processes: [], hardware: [], filesystems: [], ports: [], core_usage: [] };
+    view?.renderSample({ .../** @type {NodeDetail} */ (latest), time, ...tables });
   } else {
     showPageNotice('pinned', null);
     view?.renderSample(message);
@@ -273,6 +310,7 @@ function expandResponse(response) {
   }
   if ('metrics' in response) {
     knownMetrics = response.metrics;
+    knownMetricsVersion++;
   }
   return response;
 }

@@ -84,7 +84,7 @@ function getSummaryHint(template, series) {
 /**
  * Validates and backtests the form while it is edited.
  * @param {RuleForm} fields
- * @param {() => Draft} read
+ * @param {() => Promise<Draft>} read
  * @param {Rule | null} builtIn
  * @param {boolean} isEditable
  * @returns {() => void} A function that prevents a pending validation from overwriting the messages in the form.
@@ -100,7 +100,7 @@ function startPreview(fields, read, builtIn, isEditable) {
   async function run(signal) {
     let draft;
     try {
-      draft = read();
+      draft = await read();
       const warnings = isEditable ? await validate(fields, draft, signal) : [];
       if (!isMuted) {
         clearFormErrors(form);
@@ -157,7 +157,7 @@ function startPreview(fields, read, builtIn, isEditable) {
 
 /**
  * @param {RuleForm} fields
- * @param {() => Draft} read
+ * @param {() => Promise<Draft>} read
  * @param {ConfigEntry | undefined} entry
  * @param {() => void} mutePreview
  */
@@ -167,7 +167,7 @@ function bindSave(fields, read, entry, mutePreview) {
   let savedName = '';
   bindForm(form, async () => {
     mutePreview();
-    const draft = read();
+    const draft = await read();
     const warnings = await validate(fields, draft);
     if (warnings.length > 0 && reviewedDraft !== JSON.stringify(draft)) {
       reviewedDraft = JSON.stringify(draft);
@@ -267,15 +267,17 @@ async function init() {
 
   const catalog = { ...suggestions, rules: entries.map(getEffectiveRule) };
   const fromChart = getParam('query') ? { query: getParam('query') } : {};
-  const { builtIn, changes } = entry ? splitEntry(entry)
-    : { builtIn: null, changes: metricSelector ? createRuleForMetric(catalog, metricSelector, nodeName) : { ...fromChart, for: '5m' } };
+  const { builtIn, changes } = entry ? splitEntry(entry) : {
+    builtIn: null,
+    changes: metricSelector ? await createRuleForMetric(catalog, metricSelector, nodeName) : { ...fromChart, for: '5m' },
+  };
   if (!entry && getParam('above')) {
     changes.above = getParam('above');
   }
   const existingNames = entries.map(({ name }) => name);
   const fields = new RuleForm(form, { name: ruleName, builtIn, changes, catalog, existingNames });
-  const read = () => {
-    const draft = fields.read();
+  const read = async () => {
+    const draft = await fields.read();
     if (!entry && existingNames.includes(draft.name)) {
       throw new FieldError(NAME_FIELD, `"${draft.name}" already exists. Choose another name.`);
     }

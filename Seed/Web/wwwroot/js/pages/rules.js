@@ -5,7 +5,6 @@ import { find, findAll, h, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createList, createOrderLock, createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
-import { getShortName, loadShorthands } from '../lib/metric-names.js';
 import { showErrorToast, showPageNotice, showToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
@@ -15,7 +14,7 @@ import { bindParam, getParam, onUrlChange } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { showReceiverNotice } from '../receivers/notice.js';
 import { KIND, checkAccess, renderRuleSource, showResultMessage } from '../rules/entries.js';
-import { appliesToChecks, describeCondition, getEffectiveRule, groupBy, isEnabled, splitEntry } from '../rules/model.js';
+import { appliesToChecks, getEffectiveRule, groupBy, isEnabled, splitEntry } from '../rules/model.js';
 
 /**
  * @typedef {object} RuleStatus
@@ -26,7 +25,10 @@ import { appliesToChecks, describeCondition, getEffectiveRule, groupBy, isEnable
  * @property {string | null} last_evaluated
  * @property {string | null} error
  */
-/** @typedef {import('../lib/config.js').ConfigEntry & { status?: RuleStatus, sentence?: string, topic?: string }} ConfigEntry */
+/**
+ * @typedef {import('../lib/config.js').ConfigEntry & { status?: RuleStatus, sentence?: string, expression?: string, topic?: string }}
+ *   ConfigEntry
+ */
 /** @typedef {import('../alerts/model.js').Alert} Alert */
 /** @typedef {{ firing: number, silenced: number, pending: number, unknown: number }} AlertCounts */
 /** @typedef {{ entry: ConfigEntry, rule: import('../rules/model.js').Rule, condition: string }} ListedRule */
@@ -228,11 +230,9 @@ if (await checkAccess()) {
   showResultMessage();
   showReceiverNotice();
   reloadRules = poll(15 * SECOND, async () => {
-    const shorthands = await loadShorthands();
-    rules = (await listEntries(KIND)).map(entry => {
-      const rule = getEffectiveRule(entry);
-      return { entry, rule, condition: describeCondition({ ...rule, metric: rule.metric && getShortName(shorthands, rule.metric) }) };
-    });
+    /** @type {ConfigEntry[]} */
+    const entries = await listEntries(KIND);
+    rules = entries.map(entry => ({ entry, rule: getEffectiveRule(entry), condition: entry.expression ?? '' }));
     render();
   });
   poll(5 * MINUTE, async signal => {

@@ -5,7 +5,8 @@ import { getFormatUnit } from '../lib/format.js';
 import { FLAG_METRICS } from '../lib/metric-catalog.js';
 import { findShorthand, loadMetricNames, loadShorthands } from '../lib/metric-names.js';
 import { isReporting } from '../lib/states.js';
-import { formatQuantity, getThresholdKey, groupBy } from './model.js';
+import { getThresholdKey, groupBy } from './model.js';
+import { suggestThreshold } from './suggestions.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
 /** @typedef {import('../lib/catalog.js').EntryType} EntryType */
@@ -67,23 +68,6 @@ export function expandMetric({ shorthands }, text) {
 }
 
 /**
- * Builds the query of the error ratio template. BrowserParityTests compares it with the dashboard.
- * @param {string} requests The counter of all requests.
- * @param {string} errors The counter of failed requests, or a label of `requests` such as `status=5*`.
- */
-export function createErrorRatioQuery(requests, errors) {
-  const total = requests || 'requests_total';
-  let failed = errors || 'errors_total';
-  const label = /^(\w+) *= *([\w*., /-]+)$/.exec(errors);
-  if (label) {
-    const pattern = label[2].split(',').map(value => value.trim()).join('|').replaceAll('.', '[.]').replaceAll('*', '.*');
-    const prefix = total.endsWith('}') ? `${total.slice(0, -1)},` : `${total}{`;
-    failed = `${prefix}${label[1]}=~"${pattern}"}`;
-  }
-  return `sum by (node) (rate(${failed}[5m])) / sum by (node) (rate(${total}[5m]))`;
-}
-
-/**
  * Returns the UCUM unit of a metric, or an empty string if it is unknown or the metric is a flag.
  * @param {Catalog} catalog
  * @param {string} name
@@ -105,30 +89,13 @@ export function getAttributeValues({ metrics }, name) {
 }
 
 /**
- * Suggests about twice the current value, like MetricRule.SuggestThreshold in the dashboard.
- * @param {number} value The current value, or NaN if it is unknown.
- * @param {string} unit
- */
-export function suggestThreshold(value, unit) {
-  if (unit === '1') {
-    return value < 0.85 ? '90%' : '95%';
-  }
-  const threshold = 2 * Math.max(0, value || 0);
-  if (unit.startsWith('By')) {
-    const [suffix, factor] = threshold < 2 ** 30 ? ['MiB', 2 ** 20] : ['GiB', 2 ** 30];
-    return `${Number(Math.max(1, threshold / factor).toPrecision(2))}${suffix}`;
-  }
-  return Number.isNaN(value) ? '' : formatQuantity(Number(threshold.toPrecision(2)), unit === 's' ? 's' : '');
-}
-
-/**
  * Returns the initial values for a rule that is created from a chart.
  * @param {Catalog} catalog
  * @param {string} selector
  * @param {string} node
- * @returns {Rule}
+ * @returns {Promise<Rule>}
  */
-export function createRuleForMetric(catalog, selector, node) {
+export async function createRuleForMetric(catalog, selector, node) {
   const { name, attributes } = parseSelector(selector);
   const rule = { metric: name, attributes, nodes: node || undefined };
   const series = catalog.metrics.filter(metric => metric.name === name && ('state' in attributes || !metric.requires_state)
@@ -137,7 +104,7 @@ export function createRuleForMetric(catalog, selector, node) {
   const highest = values.length > 0 ? Math.max(...values) : NaN;
   return FLAG_METRICS.has(name)
     ? { ...rule, above: '0', for: '5m' }
-    : { ...rule, above: suggestThreshold(highest, getMetricUnit(catalog, name)) || undefined, average: '5m' };
+    : { ...rule, above: await suggestThreshold(highest, getMetricUnit(catalog, name)) || undefined, average: '5m' };
 }
 
 /**

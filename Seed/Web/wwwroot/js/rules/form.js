@@ -1,14 +1,15 @@
 // The fields of the rule page.
+import { getErrorMessage } from '../lib/api.js';
 import { toFieldSpec } from '../lib/catalog.js';
 import { find, findAll, h, icon, setText } from '../lib/dom.js';
 import { NAME_FIELD, toEntryName } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
+import { showPageNotice } from '../lib/notices.js';
 import { SEVERITIES } from '../lib/states.js';
-import {
-  createErrorRatioQuery, expandMetric, getAttributeValues, getField, getMetricNames, getMetricUnit, suggestName,
-} from './catalog.js';
+import { expandMetric, getAttributeValues, getField, getMetricNames, getMetricUnit, suggestName } from './catalog.js';
 import { DraftError, addPercentSign, getBaseline, getFieldName, getSelectedThresholdKey, toChanges, toFormValues } from './draft.js';
-import { deriveClear, getThresholdKey, mergeRule } from './model.js';
+import { getThresholdKey, mergeRule } from './model.js';
+import { createErrorRatioQuery, deriveClear } from './suggestions.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
 /** @typedef {import('./catalog.js').Catalog} Catalog */
@@ -130,12 +131,20 @@ function renderNotification(values, catalog) {
   ];
 }
 
+/** @param {unknown} error */
+function showSuggestionError(error) {
+  showPageNotice('suggestions', `Failed to update the form. ${getErrorMessage(error)}`);
+}
+
 export class RuleForm {
   /** The target of the override that was edited last. */
   lastEditedTarget = '';
 
   /** @type {Map<HTMLInputElement, { threshold: string, clear: string }>} Prefilled `clear` fields that track their threshold. */
   #followers = new Map();
+  /** @type {Map<HTMLInputElement, () => Promise<string>>} The fields whose value has been requested from the seed, but is not set yet. */
+  #derivations = new Map();
+  #placeholderVersion = 0;
   #isNameEdited = false;
   #isDurationEdited = false;
   #form;
@@ -203,10 +212,14 @@ export class RuleForm {
   }
 
   /**
-   * @returns {{ name: string, body: Rule }}
+   * Waits for the values that are derived from other fields, so that an outdated value is never saved.
+   * @returns {Promise<{ name: string, body: Rule }>}
    * @throws {FieldError}
    */
-  read() {
+  async read() {
+    while (this.#derivations.size > 0) {
+      await Promise.all([...this.#derivations].map(([control, derive]) => this.#applyDerivation(control, derive)));
+    }
     const values = this.#readValues();
     const key = getSelectedThresholdKey(values);
     if (values.$threshold === undefined && key !== '' && key !== 'fewer-than' && values.$type !== 'log') {
@@ -327,6 +340,7 @@ export class RuleForm {
     if (control.name === '$template') {
       const presets = getField(this.#options.catalog, 'query', '$template').choices.find(({ value }) => value === control.value)?.presets;
       if (presets) {
+        this.#derivations.delete(this.#getControl('query'));
         this.#getControl('$requests').value = this.#getControl('$errors').value = '';
         this.#getControl('query').value = presets.query;
         this.#getControl('$queryComparison').value = presets.$comparison;
@@ -335,23 +349,48 @@ export class RuleForm {
     }
     if (control.name === '$requests' || control.name === '$errors') {
       const [requests, errors] = ['$requests', '$errors'].map(name => this.#getControl(name).value.trim());
-      this.#getControl('query').value = createErrorRatioQuery(requests, errors);
+      this.#derive(this.#getControl('query'), () => createErrorRatioQuery(requests, errors));
     }
     this.#followers.delete(control);
+    this.#derivations.delete(control);
     for (const [clear, reference] of this.#followers) {
       if (control.name === '$comparison') {
         // Reset `clear` when the comparison changes. Otherwise, it would be on the wrong side of the threshold.
+        this.#derivations.delete(clear);
         clear.value = control.value === getThresholdKey(this.#original) ? reference.clear : '';
       }
       const thresholdName = clear.name.replace(/clear$/, '$$threshold');
       const isSameComparison = getSelectedThresholdKey(this.#getSelection()) === getThresholdKey(this.#original);
       if (clear.isConnected && isSameComparison && [thresholdName, '$comparison'].includes(control.name)) {
         const threshold = this.#getThreshold(thresholdName);
-        clear.value = threshold === reference.threshold ? reference.clear : deriveClear(reference, threshold);
+        this.#derive(clear, async () => threshold === reference.threshold ? reference.clear : deriveClear(reference, threshold));
       }
     }
     this.#updateSuggestedDuration(control.name);
     this.#update();
+  }
+
+  /**
+   * Sets a field to a value from the seed, unless the field is changed again first. After a failure, {@link read} retries the request.
+   * @param {HTMLInputElement} control
+   * @param {() => Promise<string>} derive
+   */
+  #derive(control, derive) {
+    this.#derivations.set(control, derive);
+    this.#applyDerivation(control, derive).catch(showSuggestionError);
+  }
+
+  /**
+   * @param {HTMLInputElement} control
+   * @param {() => Promise<string>} derive
+   */
+  async #applyDerivation(control, derive) {
+    const value = await derive();
+    if (this.#derivations.get(control) === derive) {
+      this.#derivations.delete(control);
+      control.value = value;
+      this.#update();
+    }
   }
 
   /**
@@ -400,6 +439,7 @@ export class RuleForm {
       `One per line. * matches anything and ! excludes.${examples.length ? ` Values: ${examples.join('; ')}` : ''}`);
 
     this.#updatePlaceholders(key);
+    this.#updateClearPlaceholders(key).catch(showSuggestionError);
     if (!this.#options.name && !this.#isNameEdited) {
       const subject = selection.$type === 'query'
         ? this.#getControl('$template').value.toLowerCase() || /\w+_\w+\b(?!\()/.exec(this.#getControl('query').value)?.[0] || 'query'
@@ -414,23 +454,35 @@ export class RuleForm {
    * @param {string} key
    */
   #updatePlaceholders(key) {
-    const { builtIn, changes } = this.#options;
     const threshold = this.#getThreshold('$threshold');
-    const inherited = builtIn?.[key] != null && builtIn.clear != null && changes.clear !== null
-      ? deriveClear({ threshold: builtIn[key], clear: builtIn.clear }, threshold)
-      : threshold;
     const isLogRule = this.#getSelection().$type === 'log';
     this.#getControl('within').placeholder = isLogRule ? '5m' : this.#isRecurring() ? '10m' : '24h';
     this.#getControl('$threshold').placeholder = key === 'fewer-than' ? '1' : isLogRule ? '0' : '';
-    this.#getControl('clear').placeholder = inherited;
-    const reference = { threshold, clear: this.#getThreshold('clear') || inherited };
     for (const id of Object.keys(this.#values.$overrides)) {
       const prefix = `$overrides.${id}.`;
       this.#getControl(`${prefix}$threshold`).placeholder = threshold;
-      this.#getControl(`${prefix}clear`).placeholder = deriveClear(reference, this.#getThreshold(`${prefix}$threshold`) || threshold);
       for (const name of ['average', 'for', 'clear-for']) {
         this.#getControl(prefix + name).placeholder = this.#getControl(name).value || this.#getControl(name).placeholder;
       }
+    }
+  }
+
+  /** @param {string} key */
+  async #updateClearPlaceholders(key) {
+    const version = ++this.#placeholderVersion;
+    const { builtIn, changes } = this.#options;
+    const threshold = this.#getThreshold('$threshold');
+    const inherited = builtIn?.[key] != null && builtIn.clear != null && changes.clear !== null
+      ? await deriveClear({ threshold: builtIn[key], clear: builtIn.clear }, threshold)
+      : threshold;
+    const reference = { threshold, clear: this.#getThreshold('clear') || inherited };
+    const prefixes = Object.keys(this.#values.$overrides).map(id => `$overrides.${id}.`);
+    const controls = prefixes.map(prefix => this.#getControl(`${prefix}clear`));
+    const values = await Promise.all(prefixes.map(prefix => deriveClear(reference, this.#getThreshold(`${prefix}$threshold`) || threshold)));
+    if (version === this.#placeholderVersion) {
+      showPageNotice('suggestions', null);
+      this.#getControl('clear').placeholder = inherited;
+      controls.forEach((control, index) => control.placeholder = values[index]);
     }
   }
 }

@@ -1,15 +1,10 @@
-// Merges, compares and describes alert rules; see docs/reference/rules.md for the keys. This module does not use the DOM.
+// Merges and compares alert rules; see docs/reference/rules.md for the keys. This module does not use the DOM.
 
 /** @typedef {Record<string, any>} Rule */
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 
 /** The keys that select the condition of a rule. */
 export const RULE_TYPES = ['metric', 'state', 'service', 'service-warning', 'process', 'unit', 'log', 'query'];
-
-const MAX_LISTED_PATTERNS = 3;
-
-/** @type {Record<string, string>} */
-const OPERATORS = { above: '>', below: '<', 'more-than': '>', 'fewer-than': '<' };
 
 /** @type {Record<string, number>} Conversion factors to the base units: ratios, bytes and seconds. */
 const UNIT_FACTORS = {
@@ -131,25 +126,6 @@ export function formatQuantity(value, unit) {
 }
 
 /**
- * Derives the clear threshold from a new threshold. Returns an empty string if a value cannot be parsed.
- * Keep in sync with ThresholdCondition.GetClearThreshold on the seed.
- * @param {{ threshold: unknown, clear: unknown }} reference
- * @param {unknown} threshold
- */
-export function deriveClear(reference, threshold) {
-  const [before, clear, after] = [reference.threshold, reference.clear, threshold].map(parseQuantity);
-  if (!before || !clear || !after) {
-    return '';
-  }
-  const scale = Math.abs(after.value) < Math.abs(before.value) ? Math.abs(after.value / before.value) : 1;
-  const margin = (clear.value - before.value) * scale;
-
-  // Rounding only the margin keeps the result on the correct side of the threshold.
-  const factor = UNIT_FACTORS[after.unit];
-  return formatQuantity(after.value + Number((margin / factor).toPrecision(2)) * factor, after.unit);
-}
-
-/**
  * Returns one line per attribute, such as `type = !tmpfs, !nfs*`.
  * @param {Rule} [attributes]
  */
@@ -175,43 +151,4 @@ export function parseAttributes(text) {
     attributes.set(key, [...attributes.get(key) ?? [], ...patterns.map(pattern => pattern === '""' ? '' : pattern)]);
   }
   return Object.fromEntries([...attributes].map(([key, patterns]) => [key, patterns.length === 1 ? patterns[0] : patterns]));
-}
-
-/** @param {string | string[]} value */
-function formatPatterns(value) {
-  const patterns = [value].flat().map(pattern => pattern === '' ? '""' : pattern);
-  return patterns.length > MAX_LISTED_PATTERNS ? `${patterns[0]}|…` : patterns.join('|');
-}
-
-/** @param {Rule} rule */
-function describeMetricCondition(rule) {
-  const filters = Object.entries(rule.attributes ?? {}).map(([name, value]) => `${name}=${formatPatterns(value)}`);
-  const selected = `${rule.metric}${filters.length ? ` {${filters.join(', ')}}` : ''}`;
-  const isAveraged = !['undefined', 'off', 'false', 'no', '0', '0s'].includes(String(rule.average));
-  const series = isAveraged ? `${rule.average} average of ${selected}` : selected;
-  const key = getThresholdKey(rule);
-  return key === '' ? `${series} is missing`
-    : key === 'reaches' ? `${series} reaches ${rule.reaches} within ${rule.within ?? '24h'}`
-      : `${series} ${OPERATORS[key]} ${rule[key]}`;
-}
-
-/**
- * Returns a description such as "system.filesystem.utilization > 90% for 30s".
- * @param {Rule} rule
- */
-export function describeCondition(rule) {
-  const type = getRuleType(rule);
-  const key = getThresholdKey(rule);
-  const value = [rule[type]].flat().join(' or ');
-  const condition = {
-    state: value === 'left' ? 'Node has left' : `Node is ${value}`,
-    service: `Check is ${value}`,
-    'service-warning': { unassigned: 'No agent can run the check', slow: 'Check is slow' }[value] ?? `Check has a ${value} warning`,
-    process: `Processes matching "${value}" ${OPERATORS[key]} ${rule[key] ?? 1}`,
-    unit: `${value} is not running`,
-    query: key === '' ? value : `${value} ${OPERATORS[key]} ${rule[key]}`,
-    log: `Lines matching "${value}" in ${rule.in} > ${rule[key] ?? 0} within ${rule.within ?? '5m'}`,
-  }[type] ?? (rule.metric == null ? 'No condition' : describeMetricCondition(rule));
-  const recurrence = rule.times ? ` ${rule.times} times within ${rule.within ?? '10m'}` : '';
-  return `${condition}${recurrence}${rule.for && parseQuantity(rule.for)?.value !== 0 ? ` for ${rule.for}` : ''}`;
 }

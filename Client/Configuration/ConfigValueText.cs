@@ -1,6 +1,6 @@
 using Hocon;
 
-namespace ClusterMonitor.Tui.Forms.Config;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>Converts between configuration values and the single-line text of a form field.</summary>
 internal static class ConfigValueText

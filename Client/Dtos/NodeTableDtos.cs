@@ -1,0 +1,34 @@
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <param name="Utilization">The utilization of the <paramref name="LimitedBy"/> resource, or else of the disk space.</param>
+internal sealed record FilesystemDto(
+    IReadOnlyDictionary<string, string> Attributes, double? Utilization, string? LimitedBy, string? Fault, double? FreeBytes, double? SizeBytes)
+{
+    public static FilesystemDto From(FilesystemUsage usage) => new(
+        MetricDto.GetAttributes(usage.Series),
+        Json.FiniteOrNull(usage.Utilization),
+        Json.NullIfEmpty(usage.LimitedBy),
+        Json.NullIfEmpty(usage.Fault),
+        Json.FiniteOrNull(usage.FreeBytes),
+        Json.FiniteOrNull(usage.LimitBytes));
+}
+
+/// <summary>A port of an SNMP device. The speed and the traffic are in bytes per second.</summary>
+/// <param name="Up">Null if the port is disabled or unused.</param>
+internal sealed record PortDto(string Name, bool? Up, double? Speed, double? Received, double? Sent, double? Errors)
+{
+    public static PortDto From(DevicePort port) => new(
+        port.Activity.Device,
+        double.IsNaN(port.Link) ? null : port.Link > 0,
+        Json.FiniteOrNull(port.Speed),
+        Json.FiniteOrNull(port.Activity.ReceiveRate),
+        Json.FiniteOrNull(port.Activity.TransmitRate),
+        Json.FiniteOrNull(port.Activity.ErrorRate));
+}
+
+internal sealed record CoreDto(string Name, double? Utilization)
+{
+    public static CoreDto From(CoreUsage core) => new(core.Name, Json.FiniteOrNull(core.Utilization));
+}

@@ -1,0 +1,44 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.ControlPlane.Auth;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps the endpoints that derive the values of the rule form from other values. They access no data.</summary>
+internal static class RuleFormEndpoints
+{
+    public static void Map(ApiRoutes routes)
+    {
+        routes.Get(
+            Permission.Read,
+            "/rule-form/threshold",
+            "Suggest a threshold for the current value of a metric",
+            request => Task.FromResult(new SuggestionDto(ThresholdSuggester.Suggest(GetValue(request), request.GetQueryValue("unit")))),
+            ("value", "The current value. Omit it if it is unknown"),
+            ("unit", "The unit of the metric"));
+        routes.Get(
+            Permission.Read,
+            "/rule-form/clear",
+            "Get the clear threshold that a rule inherits when its threshold changes",
+            request => Task.FromResult(new SuggestionDto(ClearThresholdText.Derive(
+                request.GetQueryValue("threshold"), request.GetQueryValue("clear"), request.GetQueryValue("new-threshold")))),
+            ("threshold", "The inherited threshold, such as 90%"),
+            ("clear", "The inherited clear threshold, such as 87%"),
+            ("new-threshold", "The threshold that replaces the inherited one"));
+        routes.Get(
+            Permission.Read,
+            "/rule-form/error-ratio",
+            "Build the query of an error ratio",
+            request => Task.FromResult(
+                new SuggestionDto(ErrorRatio.CreateQuery(request.GetQueryValue("requests"), request.GetQueryValue("errors")))),
+            ("requests", "The counter of all requests"),
+            ("errors", "The counter of failed requests, or a label such as status=5*"));
+    }
+
+    private static double GetValue(ApiRequest request) => request.GetQueryValue("value") switch
+    {
+        "" => double.NaN,
+        var text when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
+            && double.IsFinite(2 * value) => value,
+        _ => throw new UsageError("\"value\" must be a number"),
+    };
+}

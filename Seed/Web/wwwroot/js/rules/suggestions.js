@@ -1,0 +1,40 @@
+// Asks the seed for the values that the rule form derives from other values.
+import { get, withQuery } from '../lib/api.js';
+
+/** @type {Map<string, Promise<string>>} The form asks again after each key, mostly with the same values. */
+const clearThresholds = new Map();
+
+/**
+ * @param {number} value The current value, or NaN if it is unknown.
+ * @param {string} unit
+ * @returns {Promise<string>}
+ */
+export async function suggestThreshold(value, unit) {
+  return (await get('rule-form/threshold', { value: Number.isNaN(value) ? null : value, unit })).text;
+}
+
+/**
+ * @param {string} requests The counter of all requests.
+ * @param {string} errors The counter of failed requests, or a label of `requests` such as `status=5*`.
+ * @returns {Promise<string>}
+ */
+export async function createErrorRatioQuery(requests, errors) {
+  return (await get('rule-form/error-ratio', { requests, errors })).text;
+}
+
+/**
+ * Derives the clear threshold from a new threshold. The result is empty if a value cannot be parsed.
+ * @param {{ threshold: unknown, clear: unknown }} reference
+ * @param {string} threshold
+ * @returns {Promise<string>}
+ */
+export function deriveClear(reference, threshold) {
+  const path = withQuery('rule-form/clear',
+    { threshold: String(reference.threshold), clear: String(reference.clear), 'new-threshold': threshold });
+  const result = clearThresholds.get(path) ?? get(path).then(({ text }) => text, error => {
+    clearThresholds.delete(path);
+    throw error;
+  });
+  clearThresholds.set(path, result);
+  return result;
+}
