@@ -10,17 +10,19 @@ internal sealed partial record JoinCommand(string Program, HostPort Seed, string
     public const string InvalidMessage =
         "the seed returned an invalid join command; correct its address with `clustermonitor node add --address HOST`";
 
-    /// <summary>Parses "PROGRAM join HOST:PORT --token TOKEN [--wait]", and returns null for any other text.</summary>
-    public static JoinCommand? TryParse(string text)
-    {
-        var match = CommandRegex().Match(text);
-        if (!match.Success || !HostPort.TryParseSeed(match.Groups["seed"].Value, null, out var seed, out _))
-        {
-            return null;
-        }
+    /// <summary>Returns null if a part is invalid.</summary>
+    public static JoinCommand? TryCreate(string program, string seed, string token, bool shouldWait) =>
+        program is "NodeAgent" or "Seed" or "Tui" && TokenRegex().IsMatch(token) && HostPort.TryParseSeed(seed, null, out var address, out _)
+            ? new JoinCommand(program, address, token, shouldWait)
+            : null;
 
-        return new JoinCommand(match.Groups["program"].Value, seed, match.Groups["token"].Value, match.Groups["wait"].Success);
-    }
+    /// <summary>Parses "PROGRAM join HOST:PORT --token TOKEN [--wait]", and returns null for any other text.</summary>
+    public static JoinCommand? TryParse(string text) => text.Split(' ') switch
+    {
+        [var program, "join", var seed, "--token", var token] => TryCreate(program, seed, token, shouldWait: false),
+        [var program, "join", var seed, "--token", var token, "--wait"] => TryCreate(program, seed, token, shouldWait: true),
+        _ => null,
+    };
 
     /// <summary>
     /// Quotes a word with an IPv6 address, whose brackets a shell treats as a file name pattern. Addresses have no other special
@@ -34,9 +36,13 @@ internal sealed partial record JoinCommand(string Program, HostPort Seed, string
     /// <summary>Returns the <c>clustermonitor</c> command without quotes, for scripts that split it at spaces.</summary>
     public string FormatAsWords() => Format(Seed.ToString());
 
-    private string Format(string seed) =>
-        UnifiedCli.ConvertJoinCommand($"{Program} join {seed} --token {Token}{(ShouldWait ? " --wait" : "")}");
+    /// <summary>Returns the command as the seed sends it.</summary>
+    public string FormatForProgram() => FormatForProgram(Seed.ToString());
 
-    [GeneratedRegex(@"\A(?<program>NodeAgent|Seed|Tui) join (?<seed>\S+) --token (?<token>cm1\.[A-Za-z0-9_-]+)(?<wait> --wait)?\z")]
-    private static partial Regex CommandRegex();
+    private string FormatForProgram(string seed) => $"{Program} join {seed} --token {Token}{(ShouldWait ? " --wait" : "")}";
+
+    private string Format(string seed) => UnifiedCli.ConvertJoinCommand(FormatForProgram(seed));
+
+    [GeneratedRegex(@"\Acm1\.[A-Za-z0-9_-]+\z")]
+    private static partial Regex TokenRegex();
 }

@@ -1,24 +1,24 @@
+using System.Net.Sockets;
+
 namespace ClusterMonitor.Client.Connection;
 
 /// <summary>Tracks the last connection error that Akka remoting reported for the link to the seed.</summary>
 internal sealed class ConnectionErrorTracker : ReceiveActor
 {
-    private string _lastError = "";
+    private ConnectionError _lastError = ConnectionError.None;
 
     /// <param name="listener">The actor to notify of each error. Can be <c>ActorRefs.Nobody</c>.</param>
     public ConnectionErrorTracker(IActorRef listener)
     {
         Receive<AssociationErrorEvent>(e =>
         {
-            _lastError = FormatError(e.Cause);
-            listener.Tell(new ConnectionError(_lastError));
+            _lastError = ConnectionError.From(e.Cause);
+            listener.Tell(_lastError);
         });
-        Receive<GetConnectionError>(_ => Sender.Tell(new ConnectionError(_lastError)));
+        Receive<GetConnectionError>(_ => Sender.Tell(_lastError));
     }
 
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
-
-    private static string FormatError(Exception cause) => cause.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.');
 }
 
 /// <summary>Completes a task with the rejection reason when a seed rejects the client and closes an open link.</summary>
@@ -34,4 +34,23 @@ internal sealed record GetConnectionError
     public static GetConnectionError Instance { get; } = new();
 }
 
-internal sealed record ConnectionError(string Text);
+internal sealed record ConnectionError(string Text)
+{
+    public static ConnectionError None { get; } = new("");
+
+    /// <summary>Gets whether nothing listens on the seed's port.</summary>
+    public bool IsRefused { get; init; }
+
+    /// <summary>Gets whether the seed rejected this client.</summary>
+    public bool IsRejected { get; init; }
+
+    public static ConnectionError From(Exception error)
+    {
+        var cause = error.GetBaseException();
+        return new ConnectionError(cause.Message.ReplaceLineEndings(" ").TrimEnd('.'))
+        {
+            IsRefused = cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused },
+            IsRejected = cause is Hosting.Links.LinkRejectedException,
+        };
+    }
+}

@@ -223,7 +223,7 @@ internal sealed class SeedLink : IAsyncDisposable
         catch (AskTimeoutException)
         {
             var error = await GetConnectionErrorAsync().ConfigureAwait(false);
-            throw CreateTimeoutError(seed, activeTimeout, error.Text);
+            throw CreateTimeoutError(seed, activeTimeout, error);
         }
 
         return response switch
@@ -235,12 +235,11 @@ internal sealed class SeedLink : IAsyncDisposable
         };
     }
 
-    /// <param name="connectionError">The last connection error, or an empty string if there was none.</param>
-    public UserError CreateTimeoutError(HostPort seed, TimeSpan timeout, string connectionError)
+    public UserError CreateTimeoutError(HostPort seed, TimeSpan timeout, ConnectionError connectionError)
     {
-        if (connectionError.StartsWith(Hosting.Links.LinkException.RejectionPrefix, StringComparison.Ordinal))
+        if (connectionError.IsRejected)
         {
-            return new UserError($"cannot connect to {seed}: {connectionError}");
+            return new UserError($"cannot connect to {seed}: {connectionError.Text}");
         }
 
         if (StoppedSeedHints.IsSeedStopped(StartHints, connectionError))
@@ -248,7 +247,7 @@ internal sealed class SeedLink : IAsyncDisposable
             return new UserError($"no response from seed {seed}: {StoppedSeedHints.Title}; {string.Join("; ", StartHints)}");
         }
 
-        var detail = connectionError.Length > 0 ? $": {connectionError}" : "";
+        var detail = connectionError.Text.Length > 0 ? $": {connectionError.Text}" : "";
         return new UserError(
             $"no response from seed {seed} within {timeout.TotalSeconds:0}s{detail}; check that the seed is running, or {_addressHint}");
     }

@@ -41,6 +41,5 @@ internal static class StoppedSeedHints
             + $"`{UnifiedCli.Invocation} login`. No seed service is installed on this host";
 
     /// <summary>Only a refused connection counts. A seed that does not answer may be busy.</summary>
-    public static bool IsSeedStopped(string[] hints, string connectionError) =>
-        hints.Length > 0 && connectionError.Contains("connection refused", StringComparison.OrdinalIgnoreCase);
+    public static bool IsSeedStopped(string[] hints, ConnectionError error) => hints.Length > 0 && error.IsRefused;
 }

@@ -71,8 +71,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
         return frame.Kind switch
         {
             FrameKind.Hello => LinkHello.Read(frame.Body),
-            FrameKind.Goodbye =>
-                throw new InvalidDataException(LinkException.RejectionPrefix + LinkFrame.ReadStrings(frame.Body[1..], 1)[0]),
+            FrameKind.Goodbye => throw new LinkRejectedException(LinkFrame.ReadStrings(frame.Body[1..], 1)[0]),
 
             // A 0.1.0 seed sends either an enrollment greeting or a legacy hello frame.
             _ => throw new InvalidDataException("the seed uses an older protocol version; upgrade the seed first"),
@@ -101,3 +100,6 @@ public sealed class LinkException(string message, Exception? inner = null) : Exc
     /// <summary>Gets a value indicating whether a seed with another actor address now answers at the dialed address.</summary>
     public bool IsSeedReplaced { get; init; }
 }
+
+/// <summary>The exception that is thrown when a seed rejects the client during the handshake.</summary>
+public sealed class LinkRejectedException(string reason) : IOException(LinkException.RejectionPrefix + reason);

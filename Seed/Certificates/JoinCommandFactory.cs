@@ -6,15 +6,15 @@ namespace ClusterMonitor.Seed.Certificates;
 
 internal sealed record TokenRequest(string Role, string NamePattern, int MaxUses, TimeSpan? Lifetime, FleetGrant? Fleet = null);
 
-/// <param name="LoopbackText">The command to run on the seed host if the seed listens only on loopback; otherwise, null.</param>
-internal sealed record JoinCommandLine(string Text, string? LoopbackText);
+/// <param name="Loopback">The command to run on the seed host if the seed listens only on loopback; otherwise, null.</param>
+/// <param name="LoopbackWarning">Set if and only if <paramref name="Loopback"/> is set.</param>
+internal sealed record JoinCommands(JoinCommand Remote, JoinCommand? Loopback, string? LoopbackWarning);
 
 /// <summary>Creates a join token and the command to run on the joining host.</summary>
 internal static class JoinCommandFactory
 {
-    /// <param name="warn">The warning callback. The warning about a loopback-only seed, if any, is reported last.</param>
     /// <exception cref="UserError">This seed does not hold the CA and cannot create tokens.</exception>
-    public static async Task<JoinCommandLine> CreateAsync(
+    public static async Task<JoinCommands> CreateAsync(
         DataFolder folder, MonitorSettings settings, EnrollmentStore store, ClockMonitor time, TokenRequest request, Action<string> warn)
     {
         if (SeedTrustManager.IsJoinedSeed(folder))
@@ -59,19 +59,13 @@ internal static class JoinCommandFactory
             settings,
             isSeed ? advertised : stored ?? JoinAddressResolver.GetListenAddress(settings, advertised),
             isSeed);
-        if (warning is not null)
-        {
-            warn(warning);
-        }
-
         var program = request.Role switch
         {
             PeerRoles.Agent => "NodeAgent",
             PeerRoles.Seed => "Seed",
             _ => "Tui",
         };
-        return new JoinCommandLine(Format(address), loopback is { } local ? Format(local) : null);
-
-        string Format(HostPort seed) => $"{program} join {seed} --token {token.ToSecretString()}{(request.Fleet is null ? "" : " --wait")}";
+        var command = new JoinCommand(program, address, token.ToSecretString(), ShouldWait: request.Fleet is not null);
+        return new JoinCommands(command, loopback is { } local ? command with { Seed = local } : null, warning);
     }
 }

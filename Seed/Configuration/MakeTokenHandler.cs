@@ -48,17 +48,27 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             notes.Add("For an image or launch template, set monitor.agent.token to this token and monitor.agent.seeds to this address.");
         }
 
-        var joinCommand = await JoinCommandFactory.CreateAsync(
+        var (remote, loopback, warning) = await JoinCommandFactory.CreateAsync(
             folder, settings, new EnrollmentStore(folder, time), time, tokenRequest, notes.Add).ConfigureAwait(false);
-        if (role == PeerRoles.Agent && joinCommand.LoopbackText is null && PrepareAgent() is { } note)
+        if (role == PeerRoles.Agent && loopback is null && PrepareAgent() is { } note)
         {
             notes.Add(note);
         }
 
+        var join = new JoinDetails
+        {
+            Program = remote.Program,
+            Seed = (loopback ?? remote).Seed.ToString(),
+            Token = remote.Token,
+            Wait = remote.ShouldWait,
+            Notes = { notes },
+            LoopbackWarning = warning ?? "",
+        };
         return new OperatorDone
         {
-            Text = string.Join('\n', notes.Prepend(joinCommand.Text)),
-            LoopbackCommand = joinCommand.LoopbackText ?? "",
+            Join = join,
+            Text = string.Join('\n', notes.Prepend(remote.FormatForProgram()).Append(warning).OfType<string>()),
+            LoopbackCommand = loopback?.FormatForProgram() ?? "",
             PublicKeyPin = role == PeerRoles.Agent ? LocalCertificateManager.GetPublicKeyPin(folder) : "",
         };
     }

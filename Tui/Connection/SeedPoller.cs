@@ -39,7 +39,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private bool _isConnectionLost;
     private long _postedResponseCount;
     private long _handledResponseCount;
-    private string _linkError = "";
+    private ConnectionError _linkError = ConnectionError.None;
 
     /// <param name="endpoint">The seed's dashboard endpoint, as a local reference or a remote selection.</param>
     /// <param name="postStateUpdate">Queues a state update on the UI thread. Must not block.</param>
@@ -53,7 +53,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         Receive<ResponseReceived>(OnResponseReceived);
         Receive<Action>(callback => callback()); // Timers deliver their callbacks as Action messages.
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
-        Receive<ConnectionError>(error => _linkError = error.Text);
+        Receive<ConnectionError>(error => _linkError = error);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -76,7 +76,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
 
         _isHandshakeComplete = true;
         _isConnectionLost = false;
-        _linkError = "";
+        _linkError = ConnectionError.None;
         _options.Failover?.HandleWelcome(welcome);
         MarkRequestsDue(isRequired: true);
         SendDueRequests();
@@ -203,13 +203,10 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         _isHandshakeComplete = false;
         _isConnectionLost = true;
         _isLive = false;
-        var reason = response is QueryRefused refused ? refused.Text : ((RequestFailed)response).Reason;
-        if (response is RequestFailed && _linkError.Length > 0)
-        {
-            reason = _linkError;
-        }
-
-        _postStateUpdate(state => state.OnDisconnected(reason));
+        var error = response is QueryRefused refused ? new ConnectionError(refused.Text)
+            : _linkError.Text.Length > 0 ? _linkError
+            : new ConnectionError(((RequestFailed)response).Reason);
+        _postStateUpdate(state => state.OnDisconnected(error));
         _options.Failover?.SwitchToNextSeed();
         Timers.StartSingleTimer(nameof(SendHello), (Action)SendHello, ReconnectDelay);
     }

@@ -251,23 +251,21 @@ internal sealed class TokenForm : Form
             return;
         }
 
-        // For a loopback seed, the first line has an address that it does not listen on, and the last line is advice for the CLI.
-        var lines = done.Text.Split('\n');
-        var isLoopback = done.LoopbackCommand.Length > 0;
         var hasAddress = _address.IsApplicable() && _address.Text.Trim().Length > 0;
-        if (JoinCommand.TryParse(isLoopback ? done.LoopbackCommand : lines[0]) is not { } join)
+        if (JoinResponse.Read(done) is not { } result)
         {
             Message = new FormMessage(JoinCommand.InvalidMessage, false);
             return;
         }
 
+        var (join, isLoopback) = (result.Command, result.IsLoopback);
         string[] notes = (isLoopback, hasAddress) switch
         {
-            (true, true) => [.. lines[1..^1], "The seed failed to listen on all interfaces; see its log."],
-            (true, false) => [.. lines[1..^1], FormatLocalOnlyNotice(state)],
+            (true, true) => [.. result.Notes, "The seed failed to listen on all interfaces; see its log."],
+            (true, false) => [.. result.Notes, FormatLocalOnlyNotice(state)],
             (false, true) when !join.Seed.IsTunnel =>
-                [.. lines[1..], "The seed now accepts remote connections. Allow its TCP port in the firewall."],
-            _ => lines[1..],
+                [.. result.Notes, "The seed now accepts remote connections. Allow its TCP port in the firewall."],
+            _ => [.. result.Notes],
         };
         var allowLogs = _allowLogs.IsApplicable() && _allowLogs.IsChecked;
         _joinCommand = allowLogs ? $"sudo {join.FormatForShell()} --allow-logs" : join.FormatForShell();

@@ -114,7 +114,7 @@ internal sealed class AppState
 
     public ConnectionStatus Connection { get; set; } = ConnectionStatus.Connecting;
 
-    public string ConnectionError { get; set; } = "";
+    public ConnectionError ConnectionError { get; set; } = ConnectionError.None;
 
     /// <summary>The local time at which the last frame was received.</summary>
     public DateTimeOffset LastFrameAt { get; set; }
@@ -148,10 +148,10 @@ internal sealed class AppState
     /// <summary>Records keyboard or mouse activity and resets the idle timer.</summary>
     public void RecordUserInput() => _lastInputTimestamp = Clock.Time.GetTimestamp();
 
-    public void OnDisconnected(string reason)
+    public void OnDisconnected(ConnectionError error)
     {
         Connection = LiveFleet.IsLoaded ? ConnectionStatus.Lost : ConnectionStatus.Connecting;
-        ConnectionError = reason;
+        ConnectionError = error;
     }
 
     /// <summary>
@@ -228,7 +228,7 @@ internal sealed class AppState
         Clock.SyncWithSeed(frame.TimeMs);
         LastFrameAt = Clock.Now;
         Connection = ConnectionStatus.Live;
-        ConnectionError = "";
+        ConnectionError = ConnectionError.None;
         Nodes.Refresh(Fleet);
         if (!TimeTravel.IsActive && LiveFleet.Find(Node.Id) is { HasCurrentMetrics: true } openNode)
         {

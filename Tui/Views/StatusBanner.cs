@@ -61,7 +61,7 @@ internal static class StatusBanner
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var age = Durations.Write(state.Clock.Now - state.LastFrameAt, buffer).ToString();
-        var reasonSuffix = state.ConnectionError.Length > 0 ? ": " + state.ConnectionError : "";
+        var reasonSuffix = state.ConnectionError.Text.Length > 0 ? ": " + state.ConnectionError.Text : "";
         return state.TimeTravel.Fleet is not null
             ? $"seed {state.SeedAddress} unreachable for {age}{reasonSuffix}"
             : $"seed {state.SeedAddress} unreachable for {age}, data from "

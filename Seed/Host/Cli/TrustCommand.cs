@@ -51,7 +51,7 @@ internal static class TrustCommand
     private static async Task<int> CreateAsync(CommandInvocation run, string role, TimeSpan ttl, int uses, string pattern)
     {
         var context = run.Context;
-        var joinCommand = await JoinCommandFactory.CreateAsync(
+        var (command, _, warning) = await JoinCommandFactory.CreateAsync(
             run.GetDataFolder(),
             run.Settings,
             OpenEnrollmentStore(run),
@@ -59,7 +59,12 @@ internal static class TrustCommand
             new TokenRequest(role, pattern, uses, ttl),
             context.WriteError)
             .ConfigureAwait(false);
-        await context.Out.WriteLineAsync(joinCommand.Text).ConfigureAwait(false);
+        if (warning is not null)
+        {
+            context.WriteError(warning);
+        }
+
+        await context.Out.WriteLineAsync(command.FormatForProgram()).ConfigureAwait(false);
         run.Audit(
             new AuditEvent("join-token.create", role, $"for {Durations.Say((long)ttl.TotalMilliseconds)}, names {pattern}, uses {uses}"));
         return ExitCodes.Success;

@@ -46,15 +46,17 @@ internal static class EnrollmentEndpoints
             Pool = body.Pool ?? "",
             Who = request.Caller.Name,
         }).ConfigureAwait(false);
-        var lines = response.Text.Split('\n');
-        var loopback = response.LoopbackCommand.Length > 0 ? new LoopbackJoinDto(response.LoopbackCommand, lines[^1]) : null;
-        var join = JoinCommand.TryParse(loopback?.Command ?? lines[0]) ?? throw new UserError(JoinCommand.InvalidMessage);
+        var result = JoinResponse.Read(response) ?? throw new UserError(JoinCommand.InvalidMessage);
+        var join = result.Command;
+        var loopback = result.IsLoopback ? new LoopbackJoinDto(join.FormatForProgram(), result.LoopbackWarning) : null;
         KubernetesSetupDto? setup = null;
         if (body.Kubernetes is { } cluster)
         {
             setup = new KubernetesSetupDto(KubernetesSetup.ImageNotice, KubernetesSetup.FormatCommands(cluster, join));
         }
 
+        // The released fields have the lines of the text.
+        var lines = response.Text.Split('\n');
         return new JoinTokenDto(lines[0], lines[1..], loopback, setup, InstallCommand.Format(response, join), join.FormatForShell());
     }
 

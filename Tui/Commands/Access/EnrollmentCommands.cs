@@ -103,10 +103,8 @@ internal static class EnrollmentCommands
         }
 
         var response = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
-        var lines = response.Text.Split('\n');
-        var isLoopback = response.LoopbackCommand.Length > 0;
-        var join = JoinCommand.TryParse(isLoopback ? response.LoopbackCommand : lines[0])
-            ?? throw new UserError(JoinCommand.InvalidMessage);
+        var result = JoinResponse.Read(response) ?? throw new UserError(JoinCommand.InvalidMessage);
+        var (join, isLoopback) = (result.Command, result.IsLoopback);
         var seed = join.Seed;
         if (address is not null && !isLoopback && HostPort.TryParseSeed(address, seed.Port, out var requested, out _))
         {
@@ -114,7 +112,7 @@ internal static class EnrollmentCommands
         }
 
         string[] commands = [run.Context.Terminals.IsOutputTerminal ? join.FormatForShell() : join.FormatAsWords()];
-        var notes = isLoopback ? lines[1..^1] : lines[1..];
+        string[] notes = [.. result.Notes];
         var installCommand = InstallCommand.Format(response, join);
         if (cluster is not null)
         {

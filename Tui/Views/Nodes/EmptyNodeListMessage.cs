@@ -13,7 +13,7 @@ internal static class EmptyNodeListMessage
         var (title, hint) = state switch
         {
             { TimeTravel.Fleet: not null } => ("no nodes existed at this time", "press n to return to live data"),
-            { Fleet.IsLoaded: false } => ($"connecting to seed {state.SeedAddress} {theme.Ellipsis}", state.ConnectionError),
+            { Fleet.IsLoaded: false } => ($"connecting to seed {state.SeedAddress} {theme.Ellipsis}", state.ConnectionError.Text),
             _ => ("no nodes yet", "press N to add a node, or run `clustermonitor node add`"),
         };
         DrawMessage(screen, inner, theme, title, hint);

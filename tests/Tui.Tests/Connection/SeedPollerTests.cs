@@ -91,14 +91,14 @@ public sealed class SeedPollerTests : AkkaTestKit
     {
         _router.ExpectMsg<DashboardHello>(Timeout);
         _router.ExpectMsg<DashboardHello>(Timeout);
-        Assert.Contains("request timed out", _state.ConnectionError);
+        Assert.Contains("request timed out", _state.ConnectionError.Text);
     }
 
     [Fact]
     public void Shows_the_remoting_error_as_the_connection_error()
     {
         _poller.Tell(new ConnectionError("certificate not signed by this cluster's CA"));
-        AwaitAssert(() => Assert.Contains("certificate", _state.ConnectionError), Timeout);
+        AwaitAssert(() => Assert.Contains("certificate", _state.ConnectionError.Text), Timeout);
     }
 
     [Fact]

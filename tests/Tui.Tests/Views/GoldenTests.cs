@@ -30,7 +30,7 @@ public sealed class GoldenTests
         ("map-groups", [Show<MapView>, Type("g")]),
         ("nodes-connecting", []),
         ("nodes-empty", []),
-        ("nodes-stale", [s => s.OnDisconnected("connection refused")]),
+        ("nodes-stale", [s => s.OnDisconnected(new("connection refused"))]),
         ("nodes-past", [s => SampleFleet.TravelToPast(s, 26)]),
         ("nodes-past-unknown",
         [
@@ -42,7 +42,7 @@ public sealed class GoldenTests
             s => SampleFleet.TravelToPast(s, 26),
             s => s.SeekBy(-60_000),
             s => s.TimeTravel.SetError(s.TimeTravel.SelectedTimeMs!.Value, "no response from the seed"),
-            s => s.OnDisconnected("connection refused"),
+            s => s.OnDisconnected(new("connection refused")),
         ]),
         ("nodes-time", [Type("t20.15\n")]),
         ("node", [s => SampleFleet.OpenNode(s, 2)]),

@@ -159,7 +159,7 @@ public sealed class InputDispatcherTests : ViewTestBase
     public void Data_is_stale_from_a_disconnect_until_the_next_frame()
     {
         Assert.False(_state.IsStale);
-        _state.OnDisconnected("connection refused");
+        _state.OnDisconnected(new("connection refused"));
         Assert.True(_state.IsStale);
         _state.Apply(SampleFleet.CreateDeltaFrame(26, 1));
         Assert.False(_state.IsStale);
