@@ -41,7 +41,7 @@ internal static class CommandSuggester
         ["run"] = ["seed run", "agent run"],
         ["sample"] = ["agent sample"],
         ["server"] = ["seed run"],
-        ["silence"] = ["alert silence"],
+        ["silence"] = ["alert mute"],
         ["snmp"] = ["check add"],
         ["status"] = ["node list"],
         ["top"] = ["metric top"],

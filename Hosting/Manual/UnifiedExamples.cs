@@ -33,7 +33,7 @@ internal static class UnifiedExamples
         Create("metric history 'web-*' 'system.disk.io{device=sda}'", "Show the same time series for multiple nodes"),
         Create("event list --follow", "Follow events as they occur"),
         Create("alert ack a17 --reason 'replacing the disk'", "Stop repeat notifications for an alert"),
-        Create("alert silence --node 'web-*' --for 2h", "Silence all alerts for matching nodes"),
+        Create("alert mute --node 'web-*' --for 2h", "Mute all alerts for matching nodes"),
         Create("rule edit filesystem-nearly-full above=95% --node db-1", "Change a threshold for one node"),
         Create("maintenance start web-1 --for 2h --reason 'new disk'", "Suppress a node's alerts for two hours"),
         Create("join-token create --role operator", "Print the login command for another computer"),

@@ -16,7 +16,7 @@ internal sealed record LogAccessGrant(string Path, string Text)
         if (!OperatingSystem.IsLinux() || settings.GetOptionalString(SettingsLoader.ConfigKey) is not { } path)
         {
             throw new UserError(
-                "--allow-logs requires agent.conf from the Linux agent package; run this command with sudo or specify --config");
+                "--allow-logs requires the agent.conf of the Linux agent service; run this command with sudo or specify --config");
         }
 
         var actions = settings.GetObject(ActionPermissions.ConfigKey);

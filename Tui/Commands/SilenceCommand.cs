@@ -6,10 +6,26 @@ internal static class SilenceCommand
 {
     public static void AddTo(ProgramCommand parent)
     {
-        var command = parent.AddCommand("silence", "Silence alerts that match all specified options");
+        if (!parent.Context.IsUnifiedCli)
+        {
+            AddMute(parent, "silence");
+            return;
+        }
+
+        AddMute(parent, "mute");
+        AddUnmute(parent, "unmute");
+
+        // The names up to version 0.4.
+        AddMute(parent, "silence").Command.Hidden = true;
+        AddUnmute(parent, "unsilence").Command.Hidden = true;
+    }
+
+    private static ProgramCommand AddMute(ProgramCommand parent, string name)
+    {
+        var command = parent.AddCommand(name, "Mute alerts that match all specified options");
         var id = new Argument<string?>("ID")
         {
-            Description = parent.Context.IsUnifiedCli ? "Alert ID" : "Alert ID, or silence ID with --end",
+            Description = parent.Context.IsUnifiedCli ? "Alert ID" : "Alert ID, or mute ID with --end",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rule name pattern, such as filesystem-*" };
@@ -21,18 +37,14 @@ internal static class SilenceCommand
         };
         var durationOption = new Option<string>(
             "--for")
-        { HelpName = "DURATION", Description = "Silence duration, for example 30m, 2h or 1d" };
+        { HelpName = "DURATION", Description = "Duration, for example 30m, 2h or 1d" };
         durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
         var reason = new Option<string>(
             "--reason")
-        { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
-        var end = new Option<bool>("--end") { Description = "Expire the silence with the specified ID" };
+        { HelpName = "TEXT", Description = "Reason to show with the mute", DefaultValueFactory = _ => "" };
+        var end = new Option<bool>("--end") { Description = "End the mute with the specified ID" };
         command.Add(id, rule, node, labels, durationOption, reason);
-        if (parent.Context.IsUnifiedCli)
-        {
-            AddUnsilence(parent);
-        }
-        else
+        if (!parent.Context.IsUnifiedCli)
         {
             command.Add(end);
         }
@@ -73,19 +85,21 @@ internal static class SilenceCommand
                 return silence;
             });
         });
+        return command;
     }
 
-    private static void AddUnsilence(ProgramCommand parent)
+    private static ProgramCommand AddUnmute(ProgramCommand parent, string name)
     {
-        var command = parent.AddCommand("unsilence", "Expire a silence");
-        var id = new Argument<string>("ID") { Description = "Silence ID, as shown by `clustermonitor alert list`" };
+        var command = parent.AddCommand(name, "End a mute");
+        var id = new Argument<string>("ID") { Description = "Mute ID, as shown by `clustermonitor alert list`" };
         command.Add(id);
         command.SetHandler(run => EndAsync(run, run.Arguments.GetRequiredValue(id)));
+        return command;
     }
 
     private static Task<int> EndAsync(CommandInvocation run, string id) => OperatorCommandRunner.RunAsync(run, userName => new EndSilence
     {
-        Id = RequireNonEmpty(id, "a silence ID is required; run `clustermonitor alert list` to list silences"),
+        Id = RequireNonEmpty(id, "a mute ID is required; run `clustermonitor alert list` to list mutes"),
         Who = userName,
     });
 

@@ -14,7 +14,7 @@ public sealed class LogSearchTests : WebUiTestBase
         await Fleet.WaitForStateAsync("web-2", "up");
         var noMatches = await SearchAsync("no such text");
         Assert.Equal("", noMatches.GetOutputOrThrow());
-        Assert.Matches("refused: .*web-2.*install the Linux agent package", noMatches.Error);
+        Assert.Matches("refused: .*web-2.*install the agent as a Linux service", noMatches.Error);
         Assert.Equal(1, (await SearchAsync("no such text", "--nodes", "web-2,web-3")).ExitCode);
         await stopped.StopAsync();
         await machine.RunAsync($"printf '{Error}\\033[2J\\nall is well\\n' >/tmp/out; echo query timed out >/var/log/app.txt");

@@ -150,7 +150,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         catch (IOException e) when (!helper.IsAvailable || e.Message.Contains(HelperServer.RefusedPrefix, StringComparison.Ordinal))
         {
             // The agent's user does not exist in a container, and HAProxy rejects a config that names an unknown user.
-            var fix = helper.IsAvailable ? "enable the helper's haproxy task" : "install the agent package";
+            var fix = helper.IsAvailable ? "enable the helper's haproxy task" : "install the agent as a service";
             var message = $"{accessError.TrimEnd('.')}; {fix}";
             throw new ApplicationStatusException(process.Container is not null
                 ? ApplicationStatus.NeedsSetup(message)

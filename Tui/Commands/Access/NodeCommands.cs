@@ -16,7 +16,7 @@ internal static class NodeCommands
             node.AddCommand("add", "Print the command that installs and enrolls the agent on a host"), _ => AkkaConfig.AgentRole);
 
         NodeRemovalCommands.AddTo(node);
-        ConfigureRename(node.AddCommand("rename", "Rename a node and keep its history, labels, alerts and silences"));
+        ConfigureRename(node.AddCommand("rename", "Rename a node and keep its history, labels, alerts and mutes"));
 
         var label = node.AddCommand("label", "Assign labels to nodes. These labels override those set on the agent");
         var nodeName = new Argument<string>("NAME") { Description = RolloutRunner.NodesDescription };

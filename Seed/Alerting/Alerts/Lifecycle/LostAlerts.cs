@@ -18,7 +18,7 @@ internal static class LostAlerts
             .ToList();
         return lost.Count == 0
             ? ""
-            : $"seed {leaderName} became the leader with an outdated alert history, so these alerts and any recent silences were lost: "
+            : $"seed {leaderName} became the leader with an outdated alert history, so these alerts and any recent mutes were lost: "
                 + SeedProblem.Summarize(lost);
     }
 

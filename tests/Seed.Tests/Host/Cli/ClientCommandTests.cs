@@ -11,14 +11,16 @@ public sealed class ClientCommandTests : UnifiedCliTestBase
 
     private UserStateFolder UserState => UserStateFolder.Locate(UserEnvironment.GetValueOrDefault)!;
 
-    [Fact]
-    public async Task Commands_on_the_seed_host_use_the_operator_certificate()
+    [Theory]
+    [InlineData("mute", "unmute")]
+    [InlineData("silence", "unsilence")]
+    public async Task Commands_on_the_seed_host_use_the_operator_certificate(string mute, string unmute)
     {
-        var output = await RunSuccessfullyAsync("alert", "silence", "--rule", "filesystem-*", "--for", "1h");
+        var output = await RunSuccessfullyAsync("alert", mute, "--rule", "filesystem-*", "--for", "1h");
         var id = Regex.Match(output, @"\bs\d+\b").Value;
 
-        Assert.Equal(ExitCodes.Success, (await RunAsync("alert", "unsilence", id)).Code);
-        Assert.Equal(ExitCodes.Failure, (await RunAsync("alert", "unsilence", "s999")).Code);
+        Assert.Equal(ExitCodes.Success, (await RunAsync("alert", unmute, id)).Code);
+        Assert.Equal(ExitCodes.Failure, (await RunAsync("alert", unmute, "s999")).Code);
     }
 
     [Theory]

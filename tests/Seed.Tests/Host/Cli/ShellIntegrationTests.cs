@@ -85,7 +85,7 @@ public sealed class ShellIntegrationTests : IDisposable
         Assert.Contains("clustermonitor dashboard [options]", lines);
         Assert.Contains("clustermonitor login [options] --token TOKEN HOST:PORT", lines);
         Assert.Contains("clustermonitor rule test [options] NAME [KEY=VALUE...]", lines);
-        Assert.Contains("clustermonitor alert silence --node 'web-*' --for 2h", lines);
+        Assert.Contains("clustermonitor alert mute --node 'web-*' --for 2h", lines);
         Assert.DoesNotContain(lines, line => line.EndsWith('\u2010'));
     }
 
