@@ -36,6 +36,12 @@ public sealed class ServiceAccountScope : IDisposable
             return null;
         }
 
+        // This must precede any switch, because the runtime remembers that a library failed to load.
+        if (!CanAnyoneReadProgram())
+        {
+            LoadProgram();
+        }
+
         // Stay root in two cases. In a container, root can lack the capability to switch users. On a container host, the account that owns
         // a volume may not have access to its parent directories.
         var scope = new ServiceAccountScope(directory.User, directory.Group);
@@ -43,13 +49,6 @@ public sealed class ServiceAccountScope : IDisposable
         {
             scope.Dispose();
             return null;
-        }
-
-        if (!CanReadProgram())
-        {
-            scope.Dispose();
-            LoadProgram();
-            _ = scope.TrySwitch();
         }
 
         return scope;
@@ -106,8 +105,9 @@ public sealed class ServiceAccountScope : IDisposable
 
     private static bool IsReachable(PathEntry entry) => FileOwnership.GetStatus(entry.Path, followLink: false) is not null;
 
-    private static bool CanReadProgram() => Directory.Exists(Path.Combine(AppContext.BaseDirectory, "."))
-        && GetRuntimePaths("NATIVE_DLL_SEARCH_DIRECTORIES").All(Directory.Exists);
+    private static bool CanAnyoneReadProgram() => GetRuntimePaths("NATIVE_DLL_SEARCH_DIRECTORIES").Append(AppContext.BaseDirectory)
+        .SelectMany(path => PathWalker.Walk(path))
+        .All(entry => !entry.IsDirectory || entry.EffectiveMode.HasFlag(UnixFileMode.OtherExecute));
 
     /// <summary>The runtime loads libraries on first use, which would fail for a clone in root's home directory.</summary>
     private static void LoadProgram()
