@@ -12,7 +12,8 @@ internal sealed partial record JoinCommand(string Program, HostPort Seed, string
 
     /// <summary>Returns null if a part is invalid.</summary>
     public static JoinCommand? TryCreate(string program, string seed, string token, bool shouldWait) =>
-        program is "NodeAgent" or "Seed" or "Tui" && TokenRegex().IsMatch(token) && HostPort.TryParseSeed(seed, null, out var address, out _)
+        program is "NodeAgent" or "Seed" or "Tui" && TokenRegex().IsMatch(token)
+        && HostPort.TryParseSeed(seed, null, out var address, out _)
             ? new JoinCommand(program, address, token, shouldWait)
             : null;
 

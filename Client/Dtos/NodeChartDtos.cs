@@ -2,7 +2,8 @@ namespace ClusterMonitor.Client.Dtos;
 
 /// <param name="Selector">The selector for the history.</param>
 /// <param name="Sources">The attributes of the node's current series whose sum is the live value.</param>
-internal sealed record ChartSeriesDto(string Name, string Selector, string Metric, IEnumerable<IReadOnlyDictionary<string, string>> Sources);
+internal sealed record ChartSeriesDto(
+    string Name, string Selector, string Metric, IEnumerable<IReadOnlyDictionary<string, string>> Sources);
 
 internal sealed record ChartLineDto(double Value, string Label);
 

@@ -4,7 +4,12 @@ namespace ClusterMonitor.Client.Dtos;
 
 /// <param name="Utilization">The utilization of the <paramref name="LimitedBy"/> resource, or else of the disk space.</param>
 internal sealed record FilesystemDto(
-    IReadOnlyDictionary<string, string> Attributes, double? Utilization, string? LimitedBy, string? Fault, double? FreeBytes, double? SizeBytes)
+    IReadOnlyDictionary<string, string> Attributes,
+    double? Utilization,
+    string? LimitedBy,
+    string? Fault,
+    double? FreeBytes,
+    double? SizeBytes)
 {
     public static FilesystemDto From(FilesystemUsage usage) => new(
         MetricDto.GetAttributes(usage.Series),

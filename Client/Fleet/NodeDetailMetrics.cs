@@ -57,7 +57,8 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
     /// <summary>Gets the resource usage of the systemd units that are referenced by rules.</summary>
     public IReadOnlyList<WorkloadUsage> Units => field ??= GetWorkloads("systemd.unit", "unit");
 
-    public IReadOnlyList<HardwareComponent> Hardware => field ??= HardwareComponent.FromMetrics(_index.All.Select(s => (s.Metric, s.Value)));
+    public IReadOnlyList<HardwareComponent> Hardware => field ??=
+        HardwareComponent.FromMetrics(_index.All.Select(s => (s.Metric, s.Value)));
 
     /// <summary>Gets the ports of an SNMP device. Ports that are down come first.</summary>
     public IReadOnlyList<DevicePort> Ports => field ??=

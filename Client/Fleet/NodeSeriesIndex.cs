@@ -22,7 +22,8 @@ internal sealed class NodeSeriesIndex(NodeDetail detail)
 {
     private readonly Dictionary<(string Name, string Key), ILookup<string?, NodeSeries>> _seriesByAttribute = [];
 
-    public IReadOnlyList<NodeSeries> All { get; } = [.. detail.Metrics.Zip(detail.Current, (metric, value) => new NodeSeries(metric, value))];
+    public IReadOnlyList<NodeSeries> All { get; } =
+        [.. detail.Metrics.Zip(detail.Current, (metric, value) => new NodeSeries(metric, value))];
 
     private ILookup<string, NodeSeries> SeriesByName => field ??= All.ToLookup(series => series.Metric.Name);
 
@@ -42,7 +43,8 @@ internal sealed class NodeSeriesIndex(NodeDetail detail)
         series.Select(s => s.Value).Where(value => !double.IsNaN(value)).DefaultIfEmpty(double.NaN).Sum();
 
     /// <summary>Returns the distinct values of an attribute, in the order of the series.</summary>
-    public IEnumerable<string> GetAttributeValues(string name, string key) => GroupBy(name, key).Select(group => group.Key).OfType<string>();
+    public IEnumerable<string> GetAttributeValues(string name, string key) =>
+        GroupBy(name, key).Select(group => group.Key).OfType<string>();
 
     private ILookup<string?, NodeSeries> GroupBy(string name, string key) => _seriesByAttribute.TryGetValue((name, key), out var groups)
         ? groups

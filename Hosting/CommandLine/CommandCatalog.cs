@@ -41,7 +41,7 @@ internal static class CommandCatalog
         new(Monitoring, "job", "List scheduled jobs"),
         new(Monitoring, "kubernetes", "List Kubernetes workloads and nodes"),
         new(Monitoring, "report", "Generate an availability and capacity report"),
-        new(Alerting, "alert", "List, acknowledge and silence alerts"),
+        new(Alerting, "alert", "List, acknowledge and mute alerts"),
         new(Alerting, "rule", "Manage alert rules"),
         new(Alerting, "receiver", "Manage notification receivers"),
         new(Alerting, "route", "Route alerts to receivers"),

@@ -48,7 +48,8 @@ internal sealed class RulesKind(AlertingConfigService files) : IConfigKind
             KindHelpers.RequireRunActions(caller, "remediate");
         }
 
-        var unknownNames = RuleLinter.LintRuleNames(RulesDocument.Wrap(Name, name, body), GetRuleNames(files.ReadRulesDocument(), snapshot));
+        var unknownNames = RuleLinter.LintRuleNames(
+            RulesDocument.Wrap(Name, name, body), GetRuleNames(files.ReadRulesDocument(), snapshot));
         return KindHelpers.CreateChange(Name, name, body, [.. warnings, .. unknownNames]);
     }
 }

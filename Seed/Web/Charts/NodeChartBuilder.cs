@@ -1,3 +1,4 @@
+using static ClusterMonitor.Messages.AvailabilityState;
 using static ClusterMonitor.Seed.Web.Charts.ChartSeriesFinder;
 
 namespace ClusterMonitor.Seed.Web.Charts;
@@ -34,13 +35,13 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
     public IEnumerable<NodeChartDto> GetOverviewCharts()
     {
         var node = FleetRow.From(detail.Node);
-        var isSampleExpected =
-            node.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityJoining;
+        var isSampleExpected = node.State is AvailabilityUp or AvailabilitySuspect or AvailabilityJoining;
         var hasSeries = detail.Metrics.Count > 0;
         var finder = hasSeries || isSampleExpected ? _finder : new ChartSeriesFinder(CreateDefaultSeries());
         var (cores, memory) = (node.Identity.Cores, node.Identity.MemoryBytes);
         var hasSwap = finder.Index.FindAll("system.paging.usage").Any(series => series.Value > 0);
         var cpu = finder.SplitBy(MetricStates.CpuMetric, "state", CpuModes.Select(mode => (mode, mode)));
+        var memorySize = Quantity.Say(memory, "By") + (hasSwap || !hasSeries ? "" : " · no swap");
         var memoryUsage = finder.SplitBy(
             "system.memory.usage", "state", [("used", "used"), ("huge_pages", "huge pages"), ("cached", "cache"), ("buffers", "buffers")]);
         var load =
@@ -54,11 +55,7 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
         return WithoutEmpty(
         [
             new("CPU", cores > 0 ? Quantity.FormatCount(cores, "core") : "", cpu, MetricStates.CpuMetric) { Stacked = true, Max = 1 },
-            new("Memory", Quantity.Say(memory, "By") + (hasSwap || !hasSeries ? "" : " · no swap"), memoryUsage, "system.memory.utilization")
-            {
-                Stacked = true,
-                Max = memory,
-            },
+            new("Memory", memorySize, memoryUsage, "system.memory.utilization") { Stacked = true, Max = memory },
             new("Disk I/O", "all disks", finder.SplitBy("system.disk.io", "direction", DiskDirections), "system.disk.io"),
             GetFullest("Disk space", "system.filesystem.utilization", FilesystemRule, "mountpoint"),
             GetFullest("ZFS pools", "hw.pool.utilization", ZfsPoolRule, "device"),
@@ -81,7 +78,8 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
         {
             var all = finder.Index.FindAll(metric).ToList();
             var highest = finder.TakeHighest(all, MaxOverviewSeries, series => string.Join(' ', keys.Select(series.GetAttribute)));
-            return new NodeChartDto(title, all.Count > highest.Count ? $"{highest.Count} {superlative} of {all.Count}" : "", highest, metric);
+            var subtitle = all.Count > highest.Count ? $"{highest.Count} {superlative} of {all.Count}" : "";
+            return new NodeChartDto(title, subtitle, highest, metric);
         }
     }
 
@@ -144,7 +142,8 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
         }
     }
 
-    private static IEnumerable<NodeChartDto> WithoutEmpty(IEnumerable<NodeChartDto> charts) => charts.Where(chart => chart.Series.Count > 0);
+    private static IEnumerable<NodeChartDto> WithoutEmpty(IEnumerable<NodeChartDto> charts) =>
+        charts.Where(chart => chart.Series.Count > 0);
 
     private static NodeDetail CreateDefaultSeries() => new()
     {
@@ -190,7 +189,8 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
         ];
     }
 
-    private NodeChartDto GetDeviceChart(string device, string subtitle, string metric, (string, string)[] names, string key = "direction") =>
+    private NodeChartDto GetDeviceChart(
+        string device, string subtitle, string metric, (string, string)[] names, string key = "direction") =>
         new(device, subtitle, _finder.SplitBy(metric, key, names, ("device", device)), FormatSelector(metric, ("device", device)));
 
     private NodeChartDto GetRatioChart(string subject, string subtitle, string metric, string key, string seriesName, string? rule) =>

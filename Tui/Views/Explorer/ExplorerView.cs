@@ -45,7 +45,7 @@ internal sealed class ExplorerView : IView
             "add the chart to a board",
             new KeyboardShortcut('b', "add to board", 3, AddToBoard) { RequiresOperator = true, ShortLabel = "board" }
         },
-        { "copy or save as CSV", new KeyboardShortcut('c', "export CSV", 4, Export) { ShortLabel = "copy CSV" } },
+        { "copy or save as CSV", new KeyboardShortcut('c', "export CSV", 4, Export) { ShortLabel = "CSV" } },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 5), CommonKeys.TimeNavigation.WithPosition(6) },
         { "", CommonKeys.CreateBackKey(() => _isEnlarged, () => _isEnlarged = false), CommonKeys.Processes },
         {

@@ -133,7 +133,7 @@ internal abstract class WorkloadsView : IView
     {
         var list = _loadedNodeName == NodeName ? _list : null;
         var note = list is null ? "" : Rows.Rows.Count == list.Total ? $"{list.Total}" : $"{Rows.Rows.Count} of {list.Total}";
-        var unresponsiveSuffix = list is { Silent: > 0 } ? $", {list.Silent} not responding" : "";
+        var unresponsiveSuffix = list is { Silent: > 0 } ? $", {Quantity.FormatCount(list.Silent, "node")} not responding" : "";
         var title = $"{ItemsName} on {(NodeName.Length > 0 ? NodeName : "all nodes")}{(Rows.Filter.Length > 0 ? $": {Rows.Filter}" : "")}";
         var staleSuffix = list is not null && _hasRefreshFailed ? ", stale" : "";
         var inner = Panel.Draw(screen, area, theme, title, note + unresponsiveSuffix + staleSuffix);

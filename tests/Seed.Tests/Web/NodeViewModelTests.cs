@@ -98,8 +98,9 @@ public sealed class NodeViewModelTests
     {
         foreach (var (name, mount, value) in new[]
         {
-            ("utilization", "/", 0.5), ("inodes.utilization", "/", 0.1), ("utilization", "/srv", 0.01), ("inodes.utilization", "/srv", 0.99),
-            ("missing", "/srv", 0), ("missing", "/data", 1), ("utilization", "/b", 0.504), ("utilization", "/a", 0.496),
+            ("utilization", "/", 0.5), ("inodes.utilization", "/", 0.1), ("utilization", "/srv", 0.01),
+            ("inodes.utilization", "/srv", 0.99), ("missing", "/srv", 0), ("missing", "/data", 1), ("utilization", "/b", 0.504),
+            ("utilization", "/a", 0.496),
         })
         {
             Add($"system.filesystem.{name}", value, ("mountpoint", mount));

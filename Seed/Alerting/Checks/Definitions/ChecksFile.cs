@@ -112,7 +112,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             var file = filter is null ? Parse(environment) : RemoveInvalidChecks(InvalidEntryFilter.Parse(environment, Parse), filter);
             var checks = CheckReader.Read(file);
             var entries = GetEntries(file);
-            var paused = entries.Keys.Except(checks.Select(check => check.Name)).Select(name => CheckReader.ReadPaused(name, entries[name]));
+            var paused = entries.Keys.Except(checks.Select(check => check.Name))
+                .Select(name => CheckReader.ReadPaused(name, entries[name]));
             return new ChecksFileContent(checks, [.. paused], entries);
         }
         catch (HoconException e)

@@ -132,7 +132,8 @@ export function findSeries(index, name, attributes = {}) {
  */
 export function getLiveValue(index, { metric, sources }) {
   const keys = new Set(sources.map(formatAttributes));
-  const values = findSeries(index, metric).filter(({ attributes }) => keys.has(formatAttributes(attributes))).flatMap(m => m.value ?? []);
+  const values = findSeries(index, metric).filter(({ attributes }) => keys.has(formatAttributes(attributes)))
+    .flatMap(({ value }) => value ?? []);
   return values.length > 0 ? values.reduce((total, value) => total + value) : null;
 }
 

@@ -4,6 +4,7 @@ import { find, findAll, setText } from '../lib/dom.js';
 import { poll } from '../lib/poll.js';
 import { SECOND } from '../lib/time.js';
 import { getParam, onUrlChange, setParams } from '../lib/url.js';
+import { EMPTY_TEXTS } from '../workloads/empty-texts.js';
 import { createWorkloadTable, loadWorkloads } from '../workloads/tables.js';
 
 const POLL_INTERVAL_MS = 3 * SECOND;
@@ -58,7 +59,7 @@ export function initTabs(nodeName, showBoard) {
       // Show only the selected application, so that its board is visible without scrolling.
       const selected = workloads.filter(({ name }) => kind === 'applications' && name === getParam('q'));
       tables.get(kind)?.update(selected.length ? selected : workloads,
-        silent ? 'The node is not responding.' : `No ${kind} found on this node.`);
+        silent ? 'The node is not responding.' : EMPTY_TEXTS[kind]);
       setTabCount(kind, total);
       if (kind === 'applications') {
         showBoard(selected[0] ?? findApplication(workloads, getParam('q')));

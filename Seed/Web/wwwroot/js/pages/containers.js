@@ -5,21 +5,13 @@ import { subscribe } from '../lib/live.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { bindParam, getParam, onUrlChange } from '../lib/url.js';
+import { EMPTY_TEXTS } from '../workloads/empty-texts.js';
 import { createWorkloadTable, getQualifiedName, getStateLabel, loadWorkloads } from '../workloads/tables.js';
 
 /** @typedef {import('../workloads/tables.js').WorkloadKind} WorkloadKind */
 /** @typedef {import('../workloads/tables.js').WorkloadList} WorkloadList */
 
 const POLL_INTERVAL_MS = 2000;
-
-/** @type {Record<WorkloadKind, string>} */
-const EMPTY_TEXTS = {
-  applications: 'No applications found. Agents detect common databases, web servers and Prometheus exporters automatically.',
-  containers: 'No containers found. Agents detect Docker, Podman and Kubernetes containers automatically.',
-  kubernetes: 'No Kubernetes objects found. To monitor a cluster, select Add node on the Nodes page, then More options and Kubernetes.',
-  units: 'No units found. Agents list systemd units and Windows services automatically.',
-  jobs: 'No jobs found. systemd timers are detected automatically. To monitor a cron job, run it with "clustermonitor agent job".',
-};
 
 const namespaceSelect = /** @type {HTMLSelectElement} */ (find('select[name=namespace]'));
 

@@ -78,7 +78,7 @@ function render({ entries, unit, by, lowest, nodes, nodes_without: withoutData, 
   }));
   findAll('th[data-by]').forEach(header => header.classList.toggle('ranked', header.dataset.by === by));
   setText(find('h1'), `${lowest ? 'Bottom' : 'Top'} nodes: ${METRIC_TITLES.get(metric) ?? metric}`);
-  setText(find('#summary'), `${nodes - withoutData} of ${pluralize(nodes, 'node')} reporting`
+  setText(find('#summary'), `${nodes - withoutData} of ${pluralize(nodes, 'node')} with data in this period`
     + (failed ? `. The history of ${pluralize(failed, 'node')} could not be read.` : ''));
   showEmpty(entries.length ? '' : 'No data for this metric in this time range.');
 

@@ -478,7 +478,8 @@ export class RuleForm {
     const reference = { threshold, clear: this.#getThreshold('clear') || inherited };
     const prefixes = Object.keys(this.#values.$overrides).map(id => `$overrides.${id}.`);
     const controls = prefixes.map(prefix => this.#getControl(`${prefix}clear`));
-    const values = await Promise.all(prefixes.map(prefix => deriveClear(reference, this.#getThreshold(`${prefix}$threshold`) || threshold)));
+    const values = await Promise.all(prefixes.map(prefix =>
+      deriveClear(reference, this.#getThreshold(`${prefix}$threshold`) || threshold)));
     if (version === this.#placeholderVersion) {
       showPageNotice('suggestions', null);
       this.#getControl('clear').placeholder = inherited;
