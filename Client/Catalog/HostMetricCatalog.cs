@@ -13,9 +13,21 @@ internal static class HostMetricCatalog
             Label = "CPU {state=usage} [on core {cpu}]",
             Sentence = "CPU {state=usage} [of core {cpu}] is {value}",
         },
-        new("system.cpu.load_average.1m", "Load average over 1 minute", "{thread}") { Label = "load average" },
-        new("system.cpu.load_average.5m", "Load average over 5 minutes", "{thread}") { Label = "5-minute load average" },
-        new("system.cpu.load_average.15m", "Load average over 15 minutes", "{thread}") { Label = "15-minute load average" },
+        new("system.cpu.load_average.1m", "Load average over 1 minute", "{thread}")
+        {
+            Label = "load average",
+            Sentence = "the load average is {value}",
+        },
+        new("system.cpu.load_average.5m", "Load average over 5 minutes", "{thread}")
+        {
+            Label = "5-minute load average",
+            Sentence = "the 5-minute load average is {value}",
+        },
+        new("system.cpu.load_average.15m", "Load average over 15 minutes", "{thread}")
+        {
+            Label = "15-minute load average",
+            Sentence = "the 15-minute load average is {value}",
+        },
         new("system.linux.context_switches", "Context switches", "{switch}/s"),
         new("system.linux.threads", "Threads", "{thread}"),
         new("system.linux.threads.runnable", "Threads that are ready to run", "{thread}") { Label = "runnable threads" },

@@ -315,10 +315,11 @@ internal sealed class AppState
         Node.ZoomTo(ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == preferences.Zoom, (ChartRange.DefaultIndex, default)).Index);
     }
 
-    /// <summary>Moves from the displayed time. In the view of a stopped node, this is the time of its last sample.</summary>
+    /// <summary>Moves from the displayed time. In the views of a stopped node, this is the time of its last sample.</summary>
     public void SeekBy(long offsetMs)
     {
-        var displayedMs = View.Name == "node" ? Node.ChartEndMs : TimeTravel.SelectedTimeMs;
+        var showsNode = View.Name == "node" || (View.Name == "processes" && Fleet.Find(Node.Id) is { HasCurrentMetrics: false });
+        var displayedMs = showsNode ? Node.ChartEndMs : TimeTravel.SelectedTimeMs;
         SeekTo((displayedMs ?? Clock.SeedNowMs) + offsetMs);
     }
 

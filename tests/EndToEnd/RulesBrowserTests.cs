@@ -97,6 +97,29 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForTextAsync("main", "number of nodes up is 1 (threshold 3)");
     }
 
+    [FactRequires("chromium")]
+    public async Task A_save_waits_for_the_query_that_the_seed_builds_from_the_last_key()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        await NavigateAsync("rule");
+        await FillAsync(("$name", "errors"));
+        await Page.SelectAsync("[name='$type']", "query");
+        await Page.SelectAsync("[name='$template']", "Error ratio");
+
+        // Both events occur in one task, so the response cannot arrive between them. The unknown metric causes a warning.
+        await Page.EvaluateExpressionAsync("""
+            const field = document.querySelector('[name="$errors"]');
+            field.value = 'status=5*';
+            field.dispatchEvent(new Event('input', { bubbles: true }));
+            document.querySelector('#save').click();
+            """);
+        await WaitForTextAsync("#warnings", "has not been saved yet");
+        await SaveRuleAsync();
+
+        Assert.Contains("5.*", await GetRuleAsync("errors"), StringComparison.Ordinal);
+    }
+
     private Task WaitForSamplesAsync() => WaitForExpressionAsync("""
         fetch('api/v1/top?metric=system.memory.utilization{state=used}').then(r => r.json()).then(top => top.entries?.length > 0)
         """);

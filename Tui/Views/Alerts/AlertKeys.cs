@@ -74,7 +74,7 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
         if (GetActiveTargets(state, "mute") is [_, ..] alerts)
         {
             var warning = FormatOmittedWarning("skipped");
-            state.ShowPrompt(new Prompt($"mute {Describe(alerts)} for", "duration and reason, such as \"2h rack maintenance\"")
+            state.ShowPrompt(new Prompt($"mute {Describe(alerts)} for", "duration and reason: 2h new disk")
             {
                 OnSubmit = text => Silence(state, alerts, text, warning),
             });
@@ -99,6 +99,12 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     private static string? Silence(AppState state, List<AlertInfo> alerts, string text, string warning)
     {
         var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
+        if (text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries) is [var number, var unit, .. var rest]
+            && Hocon.HoconUnits.TryDuration($"{number} {unit}", out _))
+        {
+            parts = [$"{number} {unit}", .. rest];
+        }
+
         if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
         {
             return "start with a duration, such as 30m or 2h";

@@ -130,7 +130,7 @@ internal sealed class MutedView : IView
         }
         else if (mutes.Count > 0)
         {
-            var subject = mutes is [var only] ? only.Subject : $"{mutes.Count} marked entries";
+            var subject = mutes is [var only] ? $"\"{only.Subject}\"" : $"{mutes.Count} marked entries";
             state.Form = new ConfirmationForm("Unmute", $"Unmute {subject}?", "Unmute", (current, complete) =>
             {
                 complete("", true);

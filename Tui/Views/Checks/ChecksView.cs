@@ -1,6 +1,7 @@
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
 using ClusterMonitor.Tui.Forms.Settings;
+using ClusterMonitor.Tui.Views.Alerts;
 
 namespace ClusterMonitor.Tui.Views.Checks;
 
@@ -42,6 +43,13 @@ internal sealed class ChecksView : IView, IEntryList
         {
             "warn if the check is slow",
             ConfigKeys.Create('w', "warn if slow", 5, () => GetSelectedName(isPush: false), CheckForm.EditSlowWarning)
+        },
+        {
+            "show the full reason or error",
+            AlertTextView.CreateKey(2, state => AlertTextView.Open(state, [], FormatFullText())) with
+            {
+                IsVisible = _ => FormatFullText().Length > 0,
+            }
         },
         { "expand the chart or the list", new KeyboardShortcut('e', "chart", 3, _ => _isChartRequested = !_isChartRequested) },
         {
@@ -198,6 +206,15 @@ internal sealed class ChecksView : IView, IEntryList
         {
             _chart.Draw(screen, chart, selected, state, theme);
         }
+    }
+
+    /// <summary>Returns the error in the checks file, and the reason of a selected check that is not healthy.</summary>
+    private string FormatFullText()
+    {
+        var reason = ActiveCheck is { } check && (check.Standing.State != AvailabilityUp || check.HasWarning)
+            ? $"{check.Name}: {check.Standing.Reason}"
+            : "";
+        return $"{reason}\n{_list.ConfigError}".Trim();
     }
 
     private static void DrawState(TableCell cell, ServiceInfo check)

@@ -68,6 +68,13 @@ internal sealed class RulesView : EntryListView<RuleRow>
                 IsVisible = _ => HasSentences,
             }
         },
+        {
+            "show the full error in the rules file",
+            AlertTextView.CreateKey(2, static state => AlertTextView.Open(state, [], state.Alerts.RulesError)) with
+            {
+                IsVisible = static state => state.Alerts.RulesError.Length > 0,
+            }
+        },
         { "", [.. ListKeys, CommonKeys.NewAlert] },
     };
 
@@ -106,7 +113,12 @@ internal sealed class RulesView : EntryListView<RuleRow>
             .ThenBy(rule => rule.Item.Source == ConfigItemSource.Default)
             .ToList();
         var unused = rules.FindAll(rule => rule.Item.RuleStatus is { Unused: true } && state.Alerts.Alerts.All(a => a.Rule != rule.Name));
-        if (IsFiltered || unused.Count < 2)
+        if (IsFiltered)
+        {
+            return rules.Except(unused).Concat(unused);
+        }
+
+        if (unused.Count < 2)
         {
             return rules;
         }

@@ -216,7 +216,12 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
 
     private void SetFilter(AppState state, string text)
     {
+        var isNewFilter = text.Length > 0 && text != _filter;
         _filter = text;
         Refresh(state);
+        if (isNewFilter)
+        {
+            _list.Select(0);
+        }
     }
 }

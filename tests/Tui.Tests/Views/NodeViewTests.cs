@@ -61,6 +61,18 @@ public sealed class NodeViewTests : ViewTestBase
     }
 
     [Fact]
+    public void The_process_history_of_a_dead_node_starts_at_its_last_sample()
+    {
+        _time.Advance(TimeSpan.FromHours(3));
+        SampleFleet.OpenNode(_state, 5);
+
+        Type("p[");
+
+        Assert.Equal("processes", _state.View.Name);
+        Assert.Equal((_state.LiveFleet.Find("id-5")!.Metrics.TimeMs / 1000) - 10, _state.TimeTravel.SelectedTimeMs / 1000);
+    }
+
+    [Fact]
     public void The_charts_return_to_the_present_when_the_node_reports_again()
     {
         SampleFleet.OpenNode(_state, 5);

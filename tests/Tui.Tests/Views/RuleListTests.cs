@@ -56,6 +56,31 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     }
 
     [Fact]
+    public void A_new_filter_selects_its_first_match_and_lists_unused_rules_last()
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        Type("9");
+        var items = new[] { "disk-a", "disk-b", "disk-c", "other" }.Select(name =>
+            new ConfigItem(SampleConfig.FileRule) { Name = name, RuleStatus = new RuleStatus { Unused = name == "disk-a" } });
+        _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { items } });
+
+        Type("\e[F/disk-\r");
+
+        Assert.Matches("(?s) 1/3 .*disk-b.*disk-c.*disk-a.*─ disk-b ─", ScreenText);
+    }
+
+    [Fact]
+    public void One_key_shows_the_full_error_in_the_rules_file()
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        _state.Alerts.Apply(new AlertsFrame { Full = true, RulesProblem = $"rules.conf:1:63: {new string('x', 200)} did you mean above?" });
+
+        Type("9i");
+
+        Assert.Contains("did you mean above?", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Firing_rules_are_listed_first()
     {
         _state.LiveFleet.Seed.SupportsConfig = true;

@@ -84,11 +84,13 @@ public sealed class AlertsViewTests : ViewTestBase
         Assert.Equal(new AckAlert { Id = "a9", Undo = true }, DequeueRequest());
     }
 
-    [Fact]
-    public void Key_M_prompts_for_a_silence_duration_and_reason()
+    [Theory]
+    [InlineData("2h")]
+    [InlineData("2 hours")]
+    public void Key_M_prompts_for_a_silence_duration_and_reason(string duration)
     {
         Press('m');
-        Type("2h moving the rack\n");
+        Type($"{duration} moving the rack\n");
         Assert.Equal(new SetSilence { AlertId = "a18", ForMs = 7_200_000, Why = "moving the rack" }, DequeueRequest());
 
         Press('m');

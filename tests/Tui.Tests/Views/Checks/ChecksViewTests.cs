@@ -27,6 +27,22 @@ public sealed class ChecksViewTests : ViewTestBase
         _state.View.GetRequests(_state).First().OnResponse(frame);
     }
 
+    [Fact]
+    public void One_key_shows_the_full_reason_and_the_error_in_the_file()
+    {
+        var status = new NodeStanding { State = AvailabilityDown, Reason = $"TLS handshake failed: {new string('x', 100)}; use http://" };
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame
+        {
+            Full = true,
+            Problem = "checks.conf:3:1: missing brace",
+            Services = { new ServiceInfo { Name = "shop", Standing = status } },
+        });
+
+        Type("i");
+
+        Assert.Matches("(?s)shop: TLS handshake failed.*use http://.*checks.conf:3:1: missing brace", ScreenText);
+    }
+
     [Theory]
     [InlineData(80, 24, 12)]
     [InlineData(160, 45, 24)]
