@@ -75,7 +75,7 @@ internal sealed class CheckStateEvaluator(
             return false;
         }
 
-        service.Reason = error;
+        service.ReasonParts = error;
         service.IsUnassigned = true;
         return true;
     }
@@ -103,7 +103,7 @@ internal sealed class CheckStateEvaluator(
             return false;
         }
 
-        service.Reason = result.Reason;
+        service.ReasonParts = result.ReasonParts;
         service.Warning = warning;
         service.FlappingWarning = flapping;
         service.SlowWarning = slow;

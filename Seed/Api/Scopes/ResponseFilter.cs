@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 
@@ -190,7 +191,9 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Name = check.Name,
         Kind = check.Kind,
         Target = check.Target,
-        Standing = Filter(check.Standing),
+        Standing = check.ReasonParts.Count > 0
+            ? new NodeStanding(check.Standing) { Reason = CheckReason.Format(check.ReasonParts, scope) }
+            : Filter(check.Standing),
         Places = { check.Places.Where(p => scope.ContainsNode(p.NodeId)) },
         IntervalMs = check.IntervalMs,
         Agree = check.Agree,

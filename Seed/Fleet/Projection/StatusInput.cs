@@ -46,7 +46,7 @@ internal sealed record StatusInput(IReadOnlyList<NodeStatus> Nodes, IReadOnlyLis
         }
     }
 
-    /// <summary>Removes everything outside a scope. Names within reasons and alert texts must still be redacted.</summary>
+    /// <summary>Removes everything outside a scope. Names within stored reasons and alert texts must still be redacted.</summary>
     public StatusInput Restrict(ResolvedScope? scope)
     {
         if (scope is null)
@@ -60,7 +60,11 @@ internal sealed record StatusInput(IReadOnlyList<NodeStatus> Nodes, IReadOnlyLis
         return this with
         {
             Nodes = [.. Nodes.Where(node => matcher.ContainsNode(node.Id))],
-            Checks = [.. Checks.Where(check => matcher.ContainsCheck(check.Name))],
+            Checks =
+            [
+                .. Checks.Where(check => matcher.ContainsCheck(check.Name)).Select(check =>
+                    check.ReasonParts.IsEmpty ? check : check with { Reason = CheckReason.Format(check.ReasonParts, matcher) }),
+            ],
 
             // As in the alert list, a hidden alert does not inhibit a visible one.
             Alerts = alerts?.ConvertAll(a => a.Cause.Length == 0 || alertIds.Contains(a.Cause) ? a : new AlertInfo(a) { Cause = "" }),

@@ -143,10 +143,11 @@ internal sealed class ProbeLocationRegistry
     public IEnumerable<PlaceSeen> GetRejectedResults(Check check) =>
         GetLocationsWithRejection(check).Select(location => FindRejection(check, location)!.Result);
 
-    public string GetNoLocationReason(Check check) =>
+    public CheckReason GetNoLocationReason(Check check) =>
         !All.Any() ? "no agent has reported yet"
         : GetRejectedResults(check).FirstOrDefault() is { } rejected
-            ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
+            ? CheckReason.Concat(
+                "no agent can run this check: ", CheckReason.FromNodes("", [rejected.Node], ": "), rejected.Last?.Reason ?? "")
         : All.Any(p => p.CanProbe && p.Supports(check.Task) && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents have reached the limit of {CheckAssignmentPlanner.MaxChecksPerAgent} checks or "
                 + $"{CheckAssignmentPlanner.MaxBytesPerAgent >> 20} MiB of check settings; add agents or reduce \"locations\""

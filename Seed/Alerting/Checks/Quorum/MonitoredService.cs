@@ -42,7 +42,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     public ProbeLocation? HostNode { get; set; }
 
     /// <summary>The reason for the current state. The reason can change without a state transition.</summary>
-    public string Reason { get; set; } = "";
+    public CheckReason ReasonParts { get; set; } = "";
+
+    public string Reason => ReasonParts.Text;
 
     /// <summary>The current warning. The value is empty if the check has no warning, and null if the warning status is unknown.</summary>
     public CheckWarning? Warning { get; set; }
@@ -177,13 +179,14 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     public CheckState ToState() => new(
         Check.Name, history.State, history.Transitions.LastOrDefault()?.TimeMs ?? 0, Reason, HostNode?.NodeId ?? "", Check.IsDevice)
     {
+        ReasonParts = ReasonParts.Parts,
         Title = Check.Title,
         Target = Check.Push is null ? Check.DisplayTarget : "",
     };
 
     public CheckState ToStateAt(long timeMs) => history.GetTransitionAt(timeMs) is { } change
-        ? ToState() with { State = change.To, SinceMs = change.TimeMs, Reason = change.Reason }
-        : ToState() with { State = AvailabilityState.AvailabilityUnknown, SinceMs = 0, Reason = "" };
+        ? ToState() with { State = change.To, SinceMs = change.TimeMs, Reason = change.Reason, ReasonParts = [] }
+        : ToState() with { State = AvailabilityState.AvailabilityUnknown, SinceMs = 0, Reason = "", ReasonParts = [] };
 
     /// <summary>Returns the check's state at the given time as a fleet node.</summary>
     public FleetNode ToNode(long timeMs) => new()
@@ -204,6 +207,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             Kind = Check.Task.Kind,
             Target = Check.DisplayTarget,
             Standing = ToStatus(nowMs),
+            ReasonParts = { ReasonParts.DependsOnScope ? ReasonParts.Parts : [] },
             IntervalMs = Check.Task.IntervalMs,
             Agree = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
             SlowerThanMs = Check.MaxResponseTimeMs,

@@ -6,10 +6,10 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 
-/// <param name="Reason">
-/// The reason for the result. Any text that contains node names or counts must have a matching pattern in <c>ReasonRedactor</c>.
+/// <param name="ReasonParts">
+/// The history stores only the text, so a part that names or counts nodes must also have a pattern in <c>ReasonRedactor</c>.
 /// </param>
-internal readonly record struct QuorumResult(AvailabilityState State, string Reason)
+internal readonly record struct QuorumResult(AvailabilityState State, CheckReason ReasonParts)
 {
     private const int MaxListedItems = 3;
 
@@ -17,6 +17,8 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     private const int MinServerErrors = 20;
 
     private static readonly CheckWarning NoWarning = new();
+
+    public string Reason => ReasonParts.Text;
 
     /// <summary>
     /// Evaluates the state of a check. The check is down if a quorum of locations is failing, and up if the failing and undecided locations
@@ -68,7 +70,7 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         {
             AvailabilityUp => new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting)),
             AvailabilityDown or AvailabilityExpectedOff when failing.Count > 0 => CreateDownResult(service, failing, nowMs),
-            AvailabilityDown or AvailabilityExpectedOff => new(service.History.State, service.Reason),
+            AvailabilityDown or AvailabilityExpectedOff => new(service.History.State, service.ReasonParts),
             AvailabilityUnknown => new(AvailabilityUnknown, "waiting for first result"),
             _ => new(AvailabilityJoining, "waiting for first result"),
         };
@@ -137,7 +139,7 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
 
     /// <summary>Replaces the reason of a check that is up with a warning, unless the warning is empty.</summary>
     public QuorumResult WithWarning(string? warning) =>
-        State == AvailabilityUp && warning is { Length: > 0 } ? this with { Reason = warning } : this;
+        State == AvailabilityUp && warning is { Length: > 0 } ? this with { ReasonParts = warning } : this;
 
     private static CheckWarning? FindFirstWarning(List<LocationState> states) =>
         states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
@@ -145,53 +147,57 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     private static QuorumResult CreateDownResult(MonitoredService service, List<LocationState> failing, long nowMs) =>
         CreateDownResult(service, FormatFailureReasons(service.Check, failing), nowMs);
 
-    private static QuorumResult CreateDownResult(MonitoredService service, string reason, long nowMs)
+    private static QuorumResult CreateDownResult(MonitoredService service, CheckReason reason, long nowMs)
     {
         if (service.History.GetMaintenanceAt(nowMs) is { } maintenance)
         {
-            return new(AvailabilityExpectedOff, $"maintenance{(maintenance.Why.Length == 0 ? "" : $" ({maintenance.Why})")}; {reason}");
+            var prefix = $"maintenance{(maintenance.Why.Length == 0 ? "" : $" ({maintenance.Why})")}; ";
+            return new(AvailabilityExpectedOff, CheckReason.Concat(prefix, reason));
         }
 
         return service.HostNode switch
         {
             { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance =>
-                new(AvailabilityExpectedOff, $"node {nodeInMaintenance.Name} is in maintenance; {reason}"),
+                new(AvailabilityExpectedOff, Explain(nodeInMaintenance, "in maintenance")),
             { IsUnavailable: true } unavailableNode when unavailableNode.NodeId != DeviceNode.GetId(service.Check.Name) =>
-                new(AvailabilityDown, $"node {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
+                new(AvailabilityDown, Explain(unavailableNode, unavailableNode.Status.State.Word())),
             _ => new(AvailabilityDown, reason),
         };
+
+        CheckReason Explain(ProbeLocation node, string state) =>
+            CheckReason.Concat(CheckReason.FromNodes("node ", [node.Name], $" is {state}; "), reason);
     }
 
     /// <summary>Describes a check that is up, including any failures below the quorum.</summary>
-    private static string FormatUpReason(Check check, List<LocationState> failing, List<LocationState> reporting)
+    private static CheckReason FormatUpReason(Check check, List<LocationState> failing, List<LocationState> reporting)
     {
         var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
         if (failing.Count == 0)
         {
-            return healthyCount == 0
-                ? ""
-                : $"OK from {FormatLocationCount(healthyCount)}{(FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "")}";
+            return healthyCount == 0 ? "" : CheckReason.Concat(
+                "OK",
+                CheckReason.FromCount($" from {Quantity.FormatCount(healthyCount, "location")}"),
+                FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "");
         }
 
         var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"
             : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "unreachable"
             : "failing";
-        var healthySuffix = healthyCount == 0 ? "" : $"; OK from {healthyCount} other{(healthyCount == 1 ? "" : "s")}";
-        return $"{summary} from {FormatLocationNames(failing)}: {failing[0].GetFailureReason(check)}{healthySuffix}";
+        return CheckReason.Concat(
+            summary,
+            ListLocations(" from ", failing, ""),
+            $": {failing[0].GetFailureReason(check)}",
+            healthyCount == 0 ? "" : CheckReason.FromCount($"; OK from {healthyCount} other{(healthyCount == 1 ? "" : "s")}"));
     }
 
     /// <summary>Lists each distinct failure reason with the locations that reported it.</summary>
-    private static string FormatFailureReasons(Check check, List<LocationState> failing)
+    private static CheckReason FormatFailureReasons(Check check, List<LocationState> failing)
     {
         var reasons = failing.GroupBy(v => v.GetFailureReason(check), StringComparer.Ordinal).OrderByDescending(g => g.Count()).ToList();
-        return string.Join("; ", reasons.Take(MaxListedItems).Select(g => $"{g.Key} (from {FormatLocationNames([.. g])})"));
+        return CheckReason.Concat(reasons.Take(MaxListedItems).Select((group, index) =>
+            CheckReason.Concat(index == 0 ? group.Key : $"; {group.Key}", ListLocations(" (from ", [.. group], ")"))));
     }
 
-    private static string FormatLocationNames(List<LocationState> states)
-    {
-        var names = string.Join(", ", states.Take(MaxListedItems).Select(v => v.Location.Name));
-        return states.Count > MaxListedItems ? $"{names} and {states.Count - MaxListedItems} more" : names;
-    }
-
-    private static string FormatLocationCount(int count) => count == 1 ? "1 location" : $"{count} locations";
+    private static CheckReason ListLocations(string prefix, List<LocationState> states, string suffix) => CheckReason.FromNodes(
+        prefix, states.Take(MaxListedItems).Select(v => v.Location.Name), suffix, Math.Max(0, states.Count - MaxListedItems));
 }
