@@ -20,6 +20,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private readonly IsolationReviewer _isolation = new(localNodeName);
     private readonly HashSet<MonitoredService> _changedServices = [];
     private long _lastRemovalVersion = 1;
+    private bool _isSeedBehind;
 
     public IReadOnlyDictionary<string, MonitoredService> Services => _services;
 
@@ -28,8 +29,6 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
     public ulong ConfigHash { get; private set; } = ComputeHash([]);
-
-    public bool IsSeedBehind { get; private set; }
 
     public CheckAssigner Assigner => field ??= new(_services, _locations, mesh);
 
@@ -49,7 +48,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     public void Apply(SeedCondition condition, ClockReading now)
     {
-        IsSeedBehind = condition.IsBehind;
+        _isSeedBehind = condition.IsBehind;
         _isolation.Apply(condition, now.WallMs);
     }
 
@@ -215,7 +214,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         {
             foreach (var locationState in service.LocationStates.Where(v => v.IsStale(service.Check, now)).ToList())
             {
-                if (IsSeedBehind)
+                if (_isSeedBehind)
                 {
                     locationState.MarkOverdue(now);
                     Refresh(service, now);

@@ -1,6 +1,4 @@
 using ClusterMonitor.Seed.Alerting;
-using ClusterMonitor.Seed.Alerting.Alerts.Rules;
-using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Import;

@@ -1,6 +1,4 @@
 using ClusterMonitor.Seed.Alerting;
-using ClusterMonitor.Seed.Alerting.Alerts.Rules;
-using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Mirroring;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using Microsoft.Extensions.DependencyInjection;

@@ -2,7 +2,6 @@ using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
-using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Logging;
 

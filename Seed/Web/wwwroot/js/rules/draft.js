@@ -1,9 +1,7 @@
 // Converts between rules and the values of the rule form. Form values that are not rule keys start with `$`. This module does not use
 // the DOM.
 import { getNodeTerms } from '../lib/config.js';
-import {
-  diffRule, formatAttributes, formatQuantity, getRuleType, getThresholdKey, isEnabled, isObject, mergeRule, parseAttributes, parseQuantity,
-} from './model.js';
+import { diffRule, formatAttributes, getRuleType, getThresholdKey, isEnabled, isObject, mergeRule, parseAttributes } from './model.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
 /** @typedef {Record<string, any>} FormValues */
@@ -46,6 +44,11 @@ export function getBaseline(builtIn, changes) {
   return filterKeys(builtIn ?? {}, key => key !== 'clear' || changes.clear === null);
 }
 
+/** @param {unknown} value */
+function isPlainNumber(value) {
+  return /^-?\d*\.?\d+$/.test(String(value).trim());
+}
+
 /**
  * Formats a threshold for the form. Ratios are always shown with `%`, so a plain number entered by the user can safely be treated as a
  * percentage.
@@ -53,8 +56,7 @@ export function getBaseline(builtIn, changes) {
  * @param {boolean} isRatio
  */
 export function toThresholdText(value, isRatio) {
-  const quantity = parseQuantity(value);
-  return value == null ? undefined : isRatio && quantity?.unit === '' ? formatQuantity(quantity.value, '%') : String(value);
+  return value == null ? undefined : isRatio && isPlainNumber(value) ? `${Number((Number(value) * 100).toPrecision(12))}%` : String(value);
 }
 
 /**
@@ -62,7 +64,7 @@ export function toThresholdText(value, isRatio) {
  * @param {boolean} isRatio
  */
 export function addPercentSign(text, isRatio) {
-  return isRatio && parseQuantity(text)?.unit === '' ? `${text}%` : text;
+  return isRatio && isPlainNumber(text) ? `${text}%` : text;
 }
 
 /**

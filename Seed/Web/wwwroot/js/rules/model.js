@@ -6,12 +6,6 @@
 /** The keys that select the condition of a rule. */
 export const RULE_TYPES = ['metric', 'state', 'service', 'service-warning', 'process', 'unit', 'log', 'query'];
 
-/** @type {Record<string, number>} Conversion factors to the base units: ratios, bytes and seconds. */
-const UNIT_FACTORS = {
-  '': 1, '%': 0.01, B: 1, kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40,
-  us: 1e-6, ms: 1e-3, s: 1, m: 60, h: 3600, d: 86_400,
-};
-
 /**
  * @param {unknown} value
  * @returns {value is Rule}
@@ -106,23 +100,6 @@ export function getThresholdKey(rule) {
     : type === 'log' ? 'more-than'
       : type === 'query' ? ['above', 'below'].find(key => rule[key] != null) ?? ''
         : type === 'metric' && rule.absent == null ? ['below', 'reaches'].find(key => rule[key] != null) ?? 'above' : '';
-}
-
-/**
- * Parses a threshold such as `90%` or `10GiB`. Returns null if it is incomplete or has an unsupported unit.
- * @param {unknown} text
- */
-export function parseQuantity(text) {
-  const [, number, unit] = /^(-?\d*\.?\d+)\s*([a-z%]*)$/i.exec(String(text).trim()) ?? [];
-  return Object.hasOwn(UNIT_FACTORS, unit) ? { value: Number(number) * UNIT_FACTORS[unit], unit } : null;
-}
-
-/**
- * @param {number} value
- * @param {string} unit
- */
-export function formatQuantity(value, unit) {
-  return `${Number((value / UNIT_FACTORS[unit]).toPrecision(12))}${unit}`;
 }
 
 /**
