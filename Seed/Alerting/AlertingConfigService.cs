@@ -2,7 +2,6 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.ControlPlane.Store;
-using Microsoft.Extensions.Hosting;
 
 namespace ClusterMonitor.Seed.Alerting;
 
@@ -16,27 +15,22 @@ internal interface IAlertingConfigSource
 }
 
 /// <summary>
-/// Reads <c>rules.conf</c>, <c>checks.conf</c> and the stored entries into one <see cref="AlertingConfig"/>. Files are read in the
-/// background, so that a slow disk cannot delay an actor. This type is thread-safe.
+/// Reads <c>rules.conf</c>, <c>checks.conf</c> and the stored entries into one <see cref="AlertingConfig"/>. This type is thread-safe.
 /// </summary>
-internal sealed class AlertingConfigService : BackgroundService, IAlertingConfigSource
+internal sealed class AlertingConfigService : IAlertingConfigSource
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
-
     private readonly Lock _mergeLock = new();
     private readonly RulesFile _rulesFile;
     private readonly ChecksFile _checksFile;
     private readonly IConfigSource _store;
-    private readonly TimeProvider _time;
     private ConfigSnapshot _mergedStore = ConfigSnapshot.Empty;
-    private AlertingConfig? _current;
+    private volatile AlertingConfig? _current;
 
     public AlertingConfigService(string rulesPath, string checksPath, ChannelDependencies channels, IConfigSource store)
     {
         _rulesFile = new RulesFile(rulesPath, channels.GetEnvironmentVariable, channels, store);
         _checksFile = new ChecksFile(checksPath, channels.GetEnvironmentVariable, store);
         _store = store;
-        _time = channels.Clock;
         Rules = new WatchedFile<RulesFileContent>(_rulesFile, store);
         Checks = new WatchedFile<ChecksFileContent>(_checksFile, store);
     }
@@ -46,6 +40,9 @@ internal sealed class AlertingConfigService : BackgroundService, IAlertingConfig
     public WatchedFile<ChecksFileContent> Checks { get; }
 
     public AlertingConfig Current => Merge();
+
+    /// <summary>Gets the most recent snapshot, or null before the first poll. Never blocks or throws.</summary>
+    public AlertingConfig? LastLoaded => _current;
 
     /// <summary>Reads the files if they have changed. Must be called once before <see cref="Current"/> is used.</summary>
     public void Poll()
@@ -63,15 +60,6 @@ internal sealed class AlertingConfigService : BackgroundService, IAlertingConfig
 
     /// <inheritdoc cref="RulesFile.ReadReceiver"/>
     public Receiver ReadReceiver(string name) => _rulesFile.ReadReceiver(name);
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = PollTimer.Create(PollInterval, _time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            Poll();
-        }
-    }
 
     private AlertingConfig Merge()
     {

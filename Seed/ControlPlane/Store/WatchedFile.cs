@@ -119,9 +119,12 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
             state = _settled with { Error = e, Fallback = fallback };
         }
 
-        foreach (var secretFile in state.Content is null ? [] : reader.LoadSecrets(state.Content))
+        if (state.Content is { } content)
         {
-            Watch(secretFile);
+            foreach (var secretFile in reader.LoadSecrets(content))
+            {
+                Watch(secretFile);
+            }
         }
 
         return new Reading(state, stamps, store);

@@ -124,7 +124,7 @@ internal static class HostServiceCollectionExtensions
         return services.AddSingleton(health).AddSingleton(provider =>
         {
             var logger = provider.GetLogger<MonitoringWatchdog>();
-            var notifier = new OutageNotifier(OutageKind.Failure, options, provider.GetRequiredService<IAlertingConfigSource>(), logger);
+            var notifier = new OutageNotifier(OutageKind.Failure, options, provider.GetRequiredService<AlertingConfigService>(), logger);
             var problems = provider.GetRequiredService<SeedProblemRegistry>();
             var log = provider.GetRequiredService<ProgramLog>();
             return new MonitoringWatchdog(health, problems, notifier, log, reportsSlowLoading: !isShared, options.Time, logger);

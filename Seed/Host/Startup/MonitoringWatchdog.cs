@@ -109,7 +109,7 @@ internal sealed class MonitoringWatchdog(
         return isDue ? NotifyAsync(() => notifier.ReportAsync(cause: problem)) : Task.CompletedTask;
     }
 
-    // Runs on the thread pool, because the notifier reads the rules file, which may be what has blocked or crashed the actors.
+    // Runs on the thread pool, because the notifier accesses files and receivers, which can block.
     private Task NotifyAsync(Func<Task> notify) => Task.Run(async () =>
     {
         await _notifierLock.WaitAsync().ConfigureAwait(false);

@@ -20,7 +20,7 @@ internal static class OutageMonitor
     {
         if (error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile))
         {
-            using var config = options.CreateAlertingConfig(LoadCachedConfig(options.Folder, logger));
+            var config = options.CreateAlertingConfig(LoadCachedConfig(options.Folder, logger));
             config.Poll();
             await new OutageNotifier(OutageKind.Database, options, config, logger).ReportAsync().ConfigureAwait(false);
         }
@@ -30,7 +30,7 @@ internal static class OutageMonitor
     public static async Task RunAsync(
         ActorSystem system,
         SeedOptions options,
-        IAlertingConfigSource config,
+        AlertingConfigService config,
         SeedHealthTracker health,
         HistoryDatabase database,
         ILogger logger)

@@ -27,7 +27,7 @@ internal sealed record OutageKind(string RuleName, string FileName, Severity? Se
 /// Notifies receivers that alerts are not being evaluated. Does not depend on the journal or on actors. State is stored in a file, so that
 /// a seed in a restart loop notifies only once. This type is not thread-safe.
 /// </summary>
-internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options, IAlertingConfigSource config, ILogger logger)
+internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options, AlertingConfigService config, ILogger logger)
 {
     private const long RetryIntervalMs = 30_000;
 
@@ -106,7 +106,12 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
 
     private RuleSet? ReadRules(OutageState outage)
     {
-        var loaded = config.Current.Rules;
+        // Avoid loading the configuration here, because that may be what has blocked or crashed the actors.
+        if (config.LastLoaded?.Rules is not { } loaded)
+        {
+            return null;
+        }
+
         if (loaded.File is { Error: { } error, Fallback: null })
         {
             logger.LogWarning("Cannot send notifications about the seed outage: {Error}", error.Message);

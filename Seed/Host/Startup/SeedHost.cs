@@ -84,7 +84,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddActorSystem()
             .AddConfigRefresh(options)
             .AddFileMirroring(options)
-            .AddHostedService(provider => provider.GetRequiredService<AlertingConfigService>())
+            .AddHostedService(provider => ActivatorUtilities.CreateInstance<AlertingConfigPoller>(provider, options.Time))
             .AddSettingsPublisher(options)
             .AddNodeSettings(options)
             .AddStartupCallback(events.OnListening)

@@ -117,7 +117,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             Leadership = new SeedLeadership(services.GetRequiredService<MonitoringHealth>()),
         };
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
-        var alertingConfig = services.GetRequiredService<IAlertingConfigSource>();
+        var alertingConfig = services.GetRequiredService<AlertingConfigService>();
         _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, alertingConfig, health, database.Database, logger));
         return pipeline;
     }

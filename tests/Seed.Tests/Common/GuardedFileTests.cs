@@ -27,7 +27,7 @@ public sealed class GuardedFileTests : IDisposable
     {
         var secret = Write("url", "https://hooks.example/token");
         var path = Write("rules.conf", $"rules.mine {{ state = down }}, receivers.ops {{ type = webhook, url = \"file:{secret}\" }}");
-        using var config = CreateConfig();
+        var config = CreateConfig();
         config.Poll();
 
         await HangAsync(path);
@@ -44,7 +44,7 @@ public sealed class GuardedFileTests : IDisposable
     public async Task Checks_stay_in_effect_while_their_mount_hangs()
     {
         var path = Write("checks.conf", "shop { tcp = \"shop.example:443\" }");
-        using var config = CreateConfig();
+        var config = CreateConfig();
         config.Poll();
 
         await HangAsync(path);

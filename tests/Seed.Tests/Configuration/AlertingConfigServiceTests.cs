@@ -1,5 +1,8 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Tests.Alerting;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
@@ -96,6 +99,31 @@ public sealed class AlertingConfigServiceTests : ConfigTestBase
 
         Assert.NotEqual(before.RuleSet.Channels.ByName["push"].Definition, after.RuleSet.Channels.ByName["push"].Definition);
         Assert.Same(after, Files.Reload().Rules);
+    }
+
+    [Fact]
+    public void An_unexpected_exception_is_reported_and_keeps_the_previous_rules()
+    {
+        var channels = new ChannelDependencies(TimeProvider.System, _ => throw new NotSupportedException());
+        var config = new AlertingConfigService(Folder.RulesFile, Folder.ChecksFile, channels, Store);
+        var problems = TestProblems.Create();
+        using var poller = new AlertingConfigPoller(config, problems, TimeProvider.System, NullLogger<AlertingConfigPoller>.Instance);
+        WriteAndPoll("rules.first.state = down");
+
+        WriteAndPoll("rules.second.state = ${STATE}");
+        Assert.Contains("cannot reload rules and checks: NotSupportedException", problems.GetWarning(), StringComparison.Ordinal);
+        Assert.NotNull(config.LastLoaded!.Rules.RuleSet.Find("first"));
+
+        WriteAndPoll("rules.corrected.state = down");
+        Assert.Empty(problems.GetAll());
+        Assert.NotNull(config.Current.Rules.RuleSet.Find("corrected"));
+
+        void WriteAndPoll(string text)
+        {
+            File.WriteAllText(Folder.RulesFile, text);
+            poller.Poll();
+            poller.Poll();
+        }
     }
 
     [Fact]

@@ -79,7 +79,11 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     public IEnumerable<string> LoadSecrets(RulesFileContent content)
     {
         var files = content.Rules.Channels.ByName.Values.SelectMany(r => r.SecretFiles).Distinct(StringComparer.Ordinal).ToList();
-        files.ForEach(SecretFileCache.Preload);
+        foreach (var file in files)
+        {
+            SecretFileCache.Preload(file);
+        }
+
         return files;
     }
 
