@@ -93,7 +93,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
 
 run_lanes build
 if ! has_failed build; then
-  # The fleet test waits for most of its time, so it can share the processors.
+  # The fleet test is mostly idle, so it can run in parallel with other tests.
   run_lanes 'packages upgrade' 'fleet install windows'
   check 'the tests did not change the files' verify_checksums
 fi

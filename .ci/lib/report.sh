@@ -39,13 +39,13 @@ time_stage() {
     tee -a "$scratch/times" | print_atomically
 }
 
-# run_lanes LANE…: passes each list of stages to the caller's run_stages, concurrently. Each lane is a process group, so that it can be
-# ended as a whole.
+# run_lanes LANE…: runs the lanes concurrently, passing each list of stages to the caller's run_stages. Each lane has its own process
+# group so that it can be terminated with its child processes.
 run_lanes() {
   local lane process
   set -m
   for lane; do
-    # shellcheck disable=SC2086 # A lane is a list of words.
+    # shellcheck disable=SC2086 # Word splitting is intended.
     run_stages $lane </dev/null &
     lanes+=($!)
   done

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Client.Configuration;
 
-/// <summary>Builds the query of the error ratio template.</summary>
+/// <summary>Builds the query for the error ratio template.</summary>
 internal static partial class ErrorRatio
 {
     public const string TemplateName = "Error ratio";

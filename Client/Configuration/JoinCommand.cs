@@ -10,7 +10,7 @@ internal sealed partial record JoinCommand(string Program, HostPort Seed, string
     public const string InvalidMessage =
         "the seed returned an invalid join command; correct its address with `clustermonitor node add --address HOST`";
 
-    /// <summary>Returns null if a part is invalid.</summary>
+    /// <summary>Returns null if the program, seed address or token is invalid.</summary>
     public static JoinCommand? TryCreate(string program, string seed, string token, bool shouldWait) =>
         program is "NodeAgent" or "Seed" or "Tui" && TokenRegex().IsMatch(token)
         && HostPort.TryParseSeed(seed, null, out var address, out _)
@@ -37,7 +37,7 @@ internal sealed partial record JoinCommand(string Program, HostPort Seed, string
     /// <summary>Returns the <c>clustermonitor</c> command without quotes, for scripts that split it at spaces.</summary>
     public string FormatAsWords() => Format(Seed.ToString());
 
-    /// <summary>Returns the command as the seed sends it.</summary>
+    /// <summary>Formats the command as the seed sends it, starting with the program name.</summary>
     public string FormatForProgram() => FormatForProgram(Seed.ToString());
 
     private string FormatForProgram(string seed) => $"{Program} join {seed} --token {Token}{(ShouldWait ? " --wait" : "")}";

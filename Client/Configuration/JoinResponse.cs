@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Client.Configuration;
 
-/// <summary>The response to a request for a join token.</summary>
+/// <summary>The response to a join token request.</summary>
 /// <param name="Command">The command for other hosts, or for the seed host if <see cref="IsLoopback"/> is true.</param>
-/// <param name="LoopbackWarning">The warning that the seed listens only on loopback, or an empty string.</param>
+/// <param name="LoopbackWarning">The warning to show if the seed listens only on loopback; otherwise, an empty string.</param>
 internal sealed record JoinResponse(JoinCommand Command, IReadOnlyList<string> Notes, string LoopbackWarning)
 {
     public bool IsLoopback => LoopbackWarning.Length > 0;
@@ -17,7 +17,7 @@ internal sealed record JoinResponse(JoinCommand Command, IReadOnlyList<string> N
                 : null;
         }
 
-        // Seeds up to version 0.4 send only text: the command, the notes and the warning about loopback, each on its own line.
+        // Seeds up to version 0.4 send only text: the command, the notes and the loopback warning, each on its own line.
         var lines = response.Text.Split('\n');
         var isLoopback = response.LoopbackCommand.Length > 0;
         return JoinCommand.TryParse(isLoopback ? response.LoopbackCommand : lines[0]) is { } parsed

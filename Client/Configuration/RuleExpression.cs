@@ -2,7 +2,7 @@ using Hocon;
 
 namespace ClusterMonitor.Client.Configuration;
 
-/// <summary>Describes the condition of a rule with its keys, such as <c>disk &gt; 90% for 30s</c>. The rule may be invalid.</summary>
+/// <summary>Formats a rule condition as an expression, such as <c>disk &gt; 90% for 30s</c>. Accepts invalid rules.</summary>
 /// <param name="settings">The effective settings of the rule.</param>
 internal sealed class RuleExpression(HoconObject settings)
 {

@@ -1,9 +1,8 @@
 namespace ClusterMonitor.Client.Configuration;
 
-/// <summary>Suggests the threshold of a new rule.</summary>
 internal static class ThresholdSuggester
 {
-    /// <summary>Suggests about twice the current value.</summary>
+    /// <summary>Returns 90% or 95% for a ratio, and about twice the current value for other units.</summary>
     /// <param name="value">The current value, or NaN if it is unknown.</param>
     public static string Suggest(double value, string unit)
     {

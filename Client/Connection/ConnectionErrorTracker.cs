@@ -38,10 +38,10 @@ internal sealed record ConnectionError(string Text)
 {
     public static ConnectionError None { get; } = new("");
 
-    /// <summary>Gets whether nothing listens on the seed's port.</summary>
+    /// <summary>Gets whether the TCP connection was refused.</summary>
     public bool IsRefused { get; init; }
 
-    /// <summary>Gets whether the seed rejected this client.</summary>
+    /// <summary>Gets whether the seed rejected the client during the handshake.</summary>
     public bool IsRejected { get; init; }
 
     public static ConnectionError From(Exception error)

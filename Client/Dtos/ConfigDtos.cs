@@ -49,7 +49,7 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sentence { get; init; }
 
-    /// <summary>Gets the condition of a rule with its keys. Only present in the list of rules.</summary>
+    /// <summary>Gets the rule condition formatted as an expression. Set only when listing rules.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Expression { get; init; }
 

@@ -74,5 +74,5 @@ internal sealed record FieldChoiceDto(string Value, string Label)
 
 internal sealed record FieldConditionDto(string Key, IEnumerable<string> Values);
 
-/// <param name="Text">The text for a form field. Empty if there is nothing to suggest.</param>
+/// <param name="Text">The suggested field value, or an empty string if there is no suggestion.</param>
 internal sealed record SuggestionDto(string Text);

@@ -2,7 +2,9 @@ using ClusterMonitor.Client.Fleet;
 
 namespace ClusterMonitor.Client.Dtos;
 
-/// <param name="Utilization">The utilization of the <paramref name="LimitedBy"/> resource, or else of the disk space.</param>
+/// <param name="Utilization">
+/// The utilization of the <paramref name="LimitedBy"/> resource if set; otherwise, disk space utilization.
+/// </param>
 internal sealed record FilesystemDto(
     IReadOnlyDictionary<string, string> Attributes,
     double? Utilization,
@@ -20,7 +22,7 @@ internal sealed record FilesystemDto(
         Json.FiniteOrNull(usage.LimitBytes));
 }
 
-/// <summary>A port of an SNMP device. The speed and the traffic are in bytes per second.</summary>
+/// <summary>An SNMP device port. Speed and throughput are in bytes per second.</summary>
 /// <param name="Up">Null if the port is disabled or unused.</param>
 internal sealed record PortDto(string Name, bool? Up, double? Speed, double? Received, double? Sent, double? Errors)
 {

@@ -2,7 +2,7 @@ using ClusterMonitor.Messages.Metrics;
 
 namespace ClusterMonitor.Client.Fleet;
 
-/// <summary>Derives the tables of a node from its current values, each on first use. Unknown metrics are ignored.</summary>
+/// <summary>Lazily builds the node detail tables from current metric values. Unknown metrics are ignored.</summary>
 internal sealed class NodeDetailMetrics(NodeDetail detail)
 {
     private static readonly (string Metric, string Label)[] FilesystemFaults =
@@ -25,7 +25,9 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
             .Select(cpu => new CoreUsage(cpu, GetCoreUtilization(cpu))),
     ];
 
-    /// <summary>Gets the file systems, faulty and fullest first. Whole percentages are compared, so that the order is stable.</summary>
+    /// <summary>
+    /// Gets the file systems, sorted by fault status and then by descending utilization in whole percent for a stable order.
+    /// </summary>
     public IReadOnlyList<FilesystemUsage> Filesystems => field ??=
     [
         .. _index.FindAll("system.filesystem.utilization")
@@ -200,12 +202,12 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
 
 internal sealed record FilesystemUsage(string Mount, double SpaceUtilization, double UsedBytes, double LimitBytes)
 {
-    /// <summary>A series of the file system, which has its attributes.</summary>
+    /// <summary>The series that provides the file system's attributes.</summary>
     public required MetricDescriptorProto Series { get; init; }
 
     public required double FreeBytes { get; init; }
 
-    /// <summary>The utilization of the fullest resource.</summary>
+    /// <summary>The highest utilization among the file system's resources.</summary>
     public double Utilization { get; init; } = SpaceUtilization;
 
     /// <summary>The resource that <see cref="Utilization"/> measures, such as "inodes", or an empty string for disk space.</summary>

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client.Fleet;
 
-/// <summary>A series of a node and its current value, which is NaN if it is unknown.</summary>
+/// <summary>A series and its current value, which is NaN if unknown.</summary>
 internal readonly record struct NodeSeries(MetricDescriptorProto Metric, double Value)
 {
     public string? GetAttribute(string key)
@@ -17,7 +17,7 @@ internal readonly record struct NodeSeries(MetricDescriptorProto Metric, double 
     }
 }
 
-/// <summary>Finds the series of a node by name and attributes, without a search through hundreds of devices. Not thread-safe.</summary>
+/// <summary>Indexes a node's series by name and attribute to avoid linear scans over hundreds of devices. Not thread-safe.</summary>
 internal sealed class NodeSeriesIndex(NodeDetail detail)
 {
     private readonly Dictionary<(string Name, string Key), ILookup<string?, NodeSeries>> _seriesByAttribute = [];
@@ -27,7 +27,7 @@ internal sealed class NodeSeriesIndex(NodeDetail detail)
 
     private ILookup<string, NodeSeries> SeriesByName => field ??= All.ToLookup(series => series.Metric.Name);
 
-    /// <summary>Returns the series that have at least the given attributes.</summary>
+    /// <summary>Returns the series that match all of the specified attributes.</summary>
     public IEnumerable<NodeSeries> FindAll(string name, params (string Key, string Value)[] attributes) => attributes is [var first, ..]
         ? GroupBy(name, first.Key)[first.Value].Where(series => attributes.All(a => series.GetAttribute(a.Key) == a.Value))
         : SeriesByName[name];
@@ -42,7 +42,7 @@ internal sealed class NodeSeriesIndex(NodeDetail detail)
     public static double Sum(IEnumerable<NodeSeries> series) =>
         series.Select(s => s.Value).Where(value => !double.IsNaN(value)).DefaultIfEmpty(double.NaN).Sum();
 
-    /// <summary>Returns the distinct values of an attribute, in the order of the series.</summary>
+    /// <summary>Returns the distinct values of an attribute, in order of first occurrence.</summary>
     public IEnumerable<string> GetAttributeValues(string name, string key) =>
         GroupBy(name, key).Select(group => group.Key).OfType<string>();
 

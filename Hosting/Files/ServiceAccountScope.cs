@@ -36,7 +36,7 @@ public sealed class ServiceAccountScope : IDisposable
             return null;
         }
 
-        // This must precede any switch, because the runtime remembers that a library failed to load.
+        // Load libraries before switching users, because the runtime caches load failures.
         if (!CanAnyoneReadProgram())
         {
             LoadProgram();

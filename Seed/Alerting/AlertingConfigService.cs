@@ -5,12 +5,12 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Alerting;
 
-/// <summary>The validated rules and checks that are in effect. Each part keeps its instance until it changes.</summary>
+/// <summary>The validated rules and checks that are in effect. Unchanged parts reuse the same instance.</summary>
 internal sealed record AlertingConfig(LoadedRules Rules, LoadedChecks Checks);
 
 internal interface IAlertingConfigSource
 {
-    /// <summary>Gets the configuration, including every change that has been stored. Does not access files or the database.</summary>
+    /// <summary>Gets the configuration, including all stored changes. Does not access files or the database.</summary>
     AlertingConfig Current { get; }
 }
 
@@ -52,10 +52,10 @@ internal sealed class AlertingConfigService : IAlertingConfigSource
         Merge();
     }
 
-    /// <summary>Returns the syntax tree of the rules file on disk, or of the version that is used in its place.</summary>
+    /// <summary>Returns the syntax tree of the rules file on disk, or of its fallback if the file is invalid.</summary>
     public RulesDocument ReadRulesDocument() => Rules.ReadLatest().Content?.Document ?? RulesDocument.Default;
 
-    /// <summary>Returns the entries of the checks file on disk, or of the version that is used in its place.</summary>
+    /// <summary>Returns the entries of the checks file on disk, or of its fallback if the file is invalid.</summary>
     public IReadOnlyDictionary<string, HoconObject> ReadCheckEntries() => (Checks.ReadLatest().Content ?? ChecksFileContent.Empty).Entries;
 
     /// <inheritdoc cref="RulesFile.ReadReceiver"/>

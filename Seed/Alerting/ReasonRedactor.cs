@@ -5,8 +5,8 @@ namespace ClusterMonitor.Seed.Alerting;
 
 /// <summary>Redacts out-of-scope node names and node counts from stored reasons and alert texts.</summary>
 /// <remarks>
-/// The current reason of a check has fields instead; see <see cref="Fleet.CheckReason"/>. The journal has only text, which seeds of earlier
-/// releases also write, so the patterns must match their wording too. Any name that is not currently in scope is redacted, including the
+/// Current check reasons are structured; see <see cref="Fleet.CheckReason"/>. The journal stores plain text, including text from earlier
+/// releases, so the patterns must also match the older wording. Any name that is not currently in scope is redacted, including the
 /// names of renamed and removed nodes.
 /// </remarks>
 internal static partial class ReasonRedactor

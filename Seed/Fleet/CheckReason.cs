@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Fleet;
 
-/// <summary>The reason for the state of a check. Node names and counts are separate parts, so that a scope can hide them.</summary>
+/// <summary>The reason for the state of a check. Node names and counts are separate parts so that they can be redacted.</summary>
 internal sealed class CheckReason
 {
     private CheckReason(ImmutableArray<ReasonPart> parts)
@@ -21,11 +21,11 @@ internal sealed class CheckReason
 
     public static CheckReason Concat(params IEnumerable<CheckReason> reasons) => new([.. reasons.SelectMany(reason => reason.Parts)]);
 
-    /// <summary>Creates a part that lists nodes. A scope that contains none of them also hides the prefix and the suffix.</summary>
+    /// <summary>Creates a part that lists nodes. The entire part is hidden if none of the nodes is in scope.</summary>
     public static CheckReason FromNodes(string prefix, IEnumerable<string> nodes, string suffix, int omittedCount = 0) =>
         new([new ReasonPart { Text = prefix, Nodes = { nodes }, OmittedNodes = omittedCount, Suffix = suffix }]);
 
-    /// <summary>Creates a part that counts nodes, and is therefore hidden from every scope.</summary>
+    /// <summary>Creates a part that contains a node count, which is hidden from scoped callers.</summary>
     public static CheckReason FromCount(string text) => new([new ReasonPart { Text = text, FleetWide = true }]);
 
     public static string Format(IEnumerable<ReasonPart> parts, ScopeMatcher scope) => string.Concat(

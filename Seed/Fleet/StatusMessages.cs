@@ -13,7 +13,7 @@ internal sealed record CheckStatesQuery(long TimeMs);
 /// <param name="HostNodeId">The ID of the node that hosts the target, or empty if unknown.</param>
 internal sealed record CheckState(string Name, AvailabilityState State, long SinceMs, string Reason, string HostNodeId, bool IsDevice)
 {
-    /// <summary>Gets the parts of the current reason. Empty for a reason from the history.</summary>
+    /// <summary>Gets the parts of the current reason. Empty for historical reasons.</summary>
     public ImmutableArray<ReasonPart> ReasonParts { get; init; } = [];
 
     public string Title { get; init; } = "";

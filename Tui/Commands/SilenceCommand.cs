@@ -15,7 +15,7 @@ internal static class SilenceCommand
         AddMute(parent, "mute");
         AddUnmute(parent, "unmute");
 
-        // The names up to version 0.4.
+        // Hidden aliases for the command names used in version 0.4 and earlier.
         AddMute(parent, "silence").Command.Hidden = true;
         AddUnmute(parent, "unsilence").Command.Hidden = true;
     }

@@ -315,7 +315,7 @@ internal sealed class AppState
         Node.ZoomTo(ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == preferences.Zoom, (ChartRange.DefaultIndex, default)).Index);
     }
 
-    /// <summary>Moves from the displayed time. In the views of a stopped node, this is the time of its last sample.</summary>
+    /// <summary>Seeks relative to the displayed time, which for a stopped node is the time of its last sample.</summary>
     public void SeekBy(long offsetMs)
     {
         var showsNode = View.Name == "node" || (View.Name == "processes" && Fleet.Find(Node.Id) is { HasCurrentMetrics: false });

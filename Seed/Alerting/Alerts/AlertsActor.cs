@@ -256,7 +256,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Receive<TimerKind>(timer => timer == TimerKind.Refresh, _ => RefreshLeader());
         Receive<NodeStatusChanged>(change => change.Identity is not null, change =>
         {
-            ApplyConfigChanges(); // A renamed node must not be evaluated before its overrides have moved.
+            ApplyConfigChanges(); // Apply a renamed node's migrated overrides before evaluating it.
             _leader.Handle(change, Sender, canWrite: JournalError is null);
         });
         ReceiveAny(message => _leader.Handle(message, Sender, canWrite: JournalError is null));

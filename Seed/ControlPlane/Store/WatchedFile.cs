@@ -3,12 +3,12 @@ namespace ClusterMonitor.Seed.ControlPlane.Store;
 /// <summary>Reads and validates one config file. Implementations must be thread-safe.</summary>
 internal interface IConfigFileReader<T>
 {
-    /// <summary>Gets the name under which the store has the last valid version.</summary>
+    /// <summary>Gets the name under which the last valid version is stored.</summary>
     string Name { get; }
 
     string FilePath { get; }
 
-    /// <summary>Gets the kinds of stored entries that can make an invalid file valid, such as a receiver that a route names.</summary>
+    /// <summary>Gets the kinds of stored entries that can make an invalid file valid, such as a receiver referenced by a route.</summary>
     IEnumerable<string> StoredDependencies => [];
 
     /// <param name="getOverride">See <see cref="HoconFile.ReadWithOverrides"/>.</param>
@@ -37,7 +37,7 @@ internal sealed record FileState<T>(T? LastValid, HoconException? Error = null, 
 
     public string ErrorMessage => Error?.Message ?? "";
 
-    /// <summary>Gets a description of what is used in place of the file while it is invalid.</summary>
+    /// <summary>Gets a description of the fallback that applies while the file is invalid.</summary>
     public string Effect => Fallback?.Effect ?? FileFallback.NoEffect;
 }
 
@@ -53,10 +53,10 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
     private Reading? _latest;
     private volatile FileState<T> _settled = new(LastValid: null) { HasBeenValid = false };
 
-    /// <summary>Gets the last version that had stopped changing. Does not access the file.</summary>
+    /// <summary>Gets the latest debounced version. Does not access the file.</summary>
     public FileState<T> Settled => _settled;
 
-    /// <summary>Returns the version on disk, so that a request sees an edit that its sender has just saved.</summary>
+    /// <summary>Returns the version on disk, bypassing the debounce so that callers can read their own writes.</summary>
     public FileState<T> ReadLatest()
     {
         lock (_lock)
@@ -104,7 +104,7 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
     private bool ShouldRetry(ConfigSnapshot previous, ConfigSnapshot store) =>
         reader.StoredDependencies.Append(SharedFile.Kind).Any(kind => !ReferenceEquals(previous.GetAll(kind), store.GetAll(kind)));
 
-    /// <param name="knownStamps">Stamps from before the read, so that a change during the read causes another one.</param>
+    /// <param name="knownStamps">File stamps captured before the read, so that a concurrent change triggers a reload.</param>
     private Reading Read(Dictionary<string, FileStamp> knownStamps, ConfigSnapshot store)
     {
         var stamps = new Dictionary<string, FileStamp> { [reader.FilePath] = knownStamps[reader.FilePath] };

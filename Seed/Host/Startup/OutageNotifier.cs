@@ -106,7 +106,7 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
 
     private RuleSet? ReadRules(OutageState outage)
     {
-        // Avoid loading the configuration here, because that may be what has blocked or crashed the actors.
+        // Avoid loading the configuration here, because loading it may have caused the actors to hang or crash.
         if (config.LastLoaded?.Rules is not { } loaded)
         {
             return null;

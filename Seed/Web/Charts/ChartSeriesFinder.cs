@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.History.Query;
 
 namespace ClusterMonitor.Seed.Web.Charts;
 
-/// <summary>Selects the series of a chart from those that a node reports.</summary>
+/// <summary>Selects chart series from the series that a node reports.</summary>
 internal sealed class ChartSeriesFinder(NodeDetail detail)
 {
     private readonly MetricSchema _schema = new(detail.Metrics.Select(MetricSchema.FromProto));
@@ -19,7 +19,7 @@ internal sealed class ChartSeriesFinder(NodeDetail detail)
     public static (string Key, string Value)[] GetAttributes(NodeSeries series) =>
         [.. series.Metric.Attributes.Select(a => (a.Key, a.Value))];
 
-    /// <summary>Returns one chart series for each value of an attribute, except for those that the node does not report.</summary>
+    /// <summary>Returns one chart series per attribute value, skipping values that the node does not report.</summary>
     public List<ChartSeriesDto> SplitBy(
         string metric, string key, IEnumerable<(string Value, string Name)> names, params (string Key, string Value)[] attributes) =>
     [
@@ -35,7 +35,7 @@ internal sealed class ChartSeriesFinder(NodeDetail detail)
             .OrderBy(series => series.Name, NaturalOrder.Comparer),
     ];
 
-    /// <summary>The sources of the live value follow the same defaults as the history.</summary>
+    /// <summary>Applies the same attribute defaults as history queries, so that live and historical values match.</summary>
     public ChartSeriesDto Create(string name, string metric, params (string Key, string Value)[] attributes)
     {
         var columns = Index.FindAll(metric, attributes).Select(series => _schema.IndexOf(MetricSchema.FromProto(series.Metric))).ToList();

@@ -3,10 +3,10 @@ using static ClusterMonitor.Seed.Web.Charts.ChartSeriesFinder;
 
 namespace ClusterMonitor.Seed.Web.Charts;
 
-/// <summary>Selects the charts of the node page, based on the series that the node reports.</summary>
+/// <summary>Builds the charts for the node page from the series that the node reports.</summary>
 internal sealed class NodeChartBuilder(NodeDetail detail)
 {
-    /// <summary>The number of series colors.</summary>
+    /// <summary>Limited by the size of the color palette.</summary>
     private const int MaxSeries = 8;
 
     private const int MaxOverviewSeries = 4;
@@ -21,7 +21,7 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
     private static readonly (string, string)[] NetworkDirections = [("receive", "received"), ("transmit", "sent")];
     private static readonly (string, string)[] UsedAndFree = [("used", "used"), ("free", "free")];
 
-    /// <summary>After a seed restart, the history of a node is available, but it has no current series until it reports again.</summary>
+    /// <summary>Used after a seed restart, when a node has history but no current series until its next report.</summary>
     private static readonly (string Metric, string Key, string Value)[] DefaultSeries =
     [
         (MetricStates.CpuMetric, "state", "user"), (MetricStates.CpuMetric, "state", "system"), ("system.memory.usage", "state", "used"),
@@ -118,7 +118,7 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
             AddedAs = selector,
         };
 
-        // Several series are named by the attributes in which they differ.
+        // If multiple series match, name them by the attribute values that differ.
         string GetName(NodeSeries series)
         {
             var values = matches.Count == 1
@@ -137,7 +137,7 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
         }
         catch (UsageError)
         {
-            // The chart shows the error when it queries its history, and the user can then remove it.
+            // The history query reports the error in the chart, which the user can then remove.
             return (text, []);
         }
     }

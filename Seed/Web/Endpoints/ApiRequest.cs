@@ -64,7 +64,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
     public string GetQueryValue(string name) => context.Request.Query[name].ToString();
 
-    /// <summary>Returns the values of a repeated query parameter, except for empty ones.</summary>
+    /// <summary>Returns the non-empty values of a repeated query parameter.</summary>
     public IEnumerable<string> GetQueryValues(string name) => context.Request.Query[name].OfType<string>().Where(value => value.Length > 0);
 
     /// <summary>

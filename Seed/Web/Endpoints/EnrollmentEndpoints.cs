@@ -55,7 +55,7 @@ internal static class EnrollmentEndpoints
             setup = new KubernetesSetupDto(KubernetesSetup.ImageNotice, KubernetesSetup.FormatCommands(cluster, join));
         }
 
-        // The released fields have the lines of the text.
+        // Populate the existing fields from the response text for backward compatibility.
         var lines = response.Text.Split('\n');
         return new JoinTokenDto(lines[0], lines[1..], loopback, setup, InstallCommand.Format(response, join), join.FormatForShell());
     }

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Web.Charts;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
-/// <summary>Maps the endpoint that selects the charts of the node page.</summary>
+/// <summary>Maps the endpoint that lists the charts for the node page.</summary>
 internal static class NodeChartEndpoints
 {
     public static void Map(ApiRoutes routes) => routes.Get(

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
-/// <summary>Maps the endpoints that derive the values of the rule form from other values. They access no data.</summary>
+/// <summary>Maps the endpoints that compute derived values for the rule form. Results depend only on the query parameters.</summary>
 internal static class RuleFormEndpoints
 {
     public static void Map(ApiRoutes routes)
@@ -13,7 +13,7 @@ internal static class RuleFormEndpoints
             "/rule-form/threshold",
             "Suggest a threshold for the current value of a metric",
             request => Task.FromResult(new SuggestionDto(ThresholdSuggester.Suggest(GetValue(request), request.GetQueryValue("unit")))),
-            ("value", "The current value. Omit it if it is unknown"),
+            ("value", "The current metric value. Omit if unknown"),
             ("unit", "The unit of the metric"));
         routes.Get(
             Permission.Read,
@@ -23,15 +23,15 @@ internal static class RuleFormEndpoints
                 request.GetQueryValue("threshold"), request.GetQueryValue("clear"), request.GetQueryValue("new-threshold")))),
             ("threshold", "The inherited threshold, such as 90%"),
             ("clear", "The inherited clear threshold, such as 87%"),
-            ("new-threshold", "The threshold that replaces the inherited one"));
+            ("new-threshold", "The threshold that overrides the inherited threshold"));
         routes.Get(
             Permission.Read,
             "/rule-form/error-ratio",
             "Build the query of an error ratio",
             request => Task.FromResult(
                 new SuggestionDto(ErrorRatio.CreateQuery(request.GetQueryValue("requests"), request.GetQueryValue("errors")))),
-            ("requests", "The counter of all requests"),
-            ("errors", "The counter of failed requests, or a label such as status=5*"));
+            ("requests", "The total request counter"),
+            ("errors", "The failed request counter, or a label matcher such as status=5*"));
     }
 
     private static double GetValue(ApiRequest request) => request.GetQueryValue("value") switch

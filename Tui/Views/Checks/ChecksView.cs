@@ -208,7 +208,7 @@ internal sealed class ChecksView : IView, IEntryList
         }
     }
 
-    /// <summary>Returns the error in the checks file, and the reason of a selected check that is not healthy.</summary>
+    /// <summary>Returns the selected check's reason if it is unhealthy, followed by any error in the checks file.</summary>
     private string FormatFullText()
     {
         var reason = ActiveCheck is { } check && (check.Standing.State != AvailabilityUp || check.HasWarning)

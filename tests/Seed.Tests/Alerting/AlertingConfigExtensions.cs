@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting;
 
 internal static class AlertingConfigExtensions
 {
-    /// <summary>Polls twice, because a change applies only after the file has stopped changing.</summary>
+    /// <summary>Polls twice because file changes are debounced.</summary>
     public static AlertingConfig Reload(this AlertingConfigService service)
     {
         service.Poll();

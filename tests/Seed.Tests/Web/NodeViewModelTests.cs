@@ -89,7 +89,7 @@ public sealed class NodeViewModelTests
             export const result = charts.flatMap(chart => chart.series).map(series => getLiveValue(index, series)).join();
             """));
 
-        // Each series has its own bit, so a sum identifies its series.
+        // Each series has a distinct power of two as its value, so a sum identifies the series it includes.
         int NextBit() => 1 << _detail.Metrics.Count;
     }
 

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-/// <summary>Tests the values that the rule forms and lists derive from other values.</summary>
+/// <summary>Tests the derived values shown in rule forms and lists.</summary>
 public sealed class RuleFormValueTests
 {
     [Theory]

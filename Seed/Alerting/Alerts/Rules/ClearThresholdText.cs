@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
-/// <summary>Formats the clear threshold that a rule inherits, for the rule form.</summary>
+/// <summary>Formats the inherited clear threshold for the rule form.</summary>
 internal static class ClearThresholdText
 {
     /// <summary>Returns the result in the unit of the new threshold, or an empty string if a value cannot be parsed.</summary>

@@ -10,7 +10,7 @@ internal sealed record RulesFileContent(RuleSet Rules, RulesDocument Document);
 /// <param name="Problems">The errors that disable configured rules, receivers, routes or maintenance schedules.</param>
 internal sealed record LoadedRules(RuleSet RuleSet, FileState<RulesFileContent> File, IReadOnlyList<ConfigProblem> Problems);
 
-/// <summary>Reads the user's rules file, and combines it with the default rules and the stored entries.</summary>
+/// <summary>Reads the user's rules file and merges it with the default rules and the stored entries.</summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels, IConfigSource config)
     : IConfigFileReader<RulesFileContent>
@@ -34,7 +34,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>
     public RuleSet ReadOrDefault() => File.Exists(path) ? Read() : Merge(new(LastValid: null), config.Current).RuleSet;
 
-    /// <summary>Adds the stored entries, and parses only those that have changed since the last call. Not thread-safe.</summary>
+    /// <summary>Merges the stored entries, parsing only those that have changed since the last call. Not thread-safe.</summary>
     public LoadedRules Merge(FileState<RulesFileContent> file, ConfigSnapshot store)
     {
         var (rules, document) = file.Content ?? new RulesFileContent(DefaultRules.RuleSet, RulesDocument.Default);

@@ -2,14 +2,14 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Definitions;
 
-/// <param name="Entries">The blocks of the checks, including the paused ones.</param>
+/// <param name="Entries">The HOCON block of each check, including paused checks.</param>
 internal sealed record ChecksFileContent(
     IReadOnlyList<Check> Checks, IReadOnlyList<PausedCheck> Paused, IReadOnlyDictionary<string, HoconObject> Entries)
 {
     public static ChecksFileContent Empty { get; } = new([], [], ImmutableDictionary<string, HoconObject>.Empty);
 }
 
-/// <summary>The checks of the file, combined with the stored checks.</summary>
+/// <summary>The checks defined in the file, merged with the stored checks.</summary>
 /// <param name="Warnings">A warning for each stored check that is skipped.</param>
 /// <param name="Problems">The errors that prevent configured checks from running.</param>
 internal sealed record LoadedChecks(
@@ -23,11 +23,11 @@ internal sealed record LoadedChecks(
 
     public IReadOnlyCollection<string> PausedNames { get; } = Paused.Select(check => check.Name).ToHashSet(StringComparer.Ordinal);
 
-    /// <summary>Gets whether all checks of a valid version of the file are included.</summary>
+    /// <summary>Gets whether all checks from a valid version of the file are included.</summary>
     public bool IsComplete => File.Fallback?.IsComplete ?? File.HasBeenValid;
 }
 
-/// <summary>Reads the user's checks file, and combines it with the stored checks.</summary>
+/// <summary>Reads the user's checks file and merges it with the stored checks.</summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class ChecksFile(string path, Func<string, string?> environment, IConfigSource config)
     : IConfigFileReader<ChecksFileContent>
@@ -122,7 +122,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         }
     }
 
-    /// <summary>Returns the last valid version unchanged if the result would exceed the limit.</summary>
+    /// <summary>Returns the last valid version unchanged if the result would exceed the maximum number of checks.</summary>
     public ChecksFileContent AddNewEntries(ChecksFileContent lastValid, ChecksFileContent current)
     {
         var entries = lastValid.Entries.UnionBy(current.Entries, entry => entry.Key).ToDictionary();
@@ -132,7 +132,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             entries);
     }
 
-    /// <summary>Adds the stored checks, and parses only those that have changed since the last call. Not thread-safe.</summary>
+    /// <summary>Merges the stored checks, parsing only those that have changed since the last call. Not thread-safe.</summary>
     public LoadedChecks Merge(FileState<ChecksFileContent> state, ConfigSnapshot store)
     {
         var file = state.Content ?? ChecksFileContent.Empty;

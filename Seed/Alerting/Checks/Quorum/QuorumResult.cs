@@ -7,7 +7,7 @@ using static ClusterMonitor.Messages.AvailabilityState;
 namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 
 /// <param name="ReasonParts">
-/// The history stores only the text, so a part that names or counts nodes must also have a pattern in <c>ReasonRedactor</c>.
+/// The history stores only the text, so a part with node names or counts also needs a pattern in <c>ReasonRedactor</c>.
 /// </param>
 internal readonly record struct QuorumResult(AvailabilityState State, CheckReason ReasonParts)
 {

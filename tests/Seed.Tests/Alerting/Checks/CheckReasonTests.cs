@@ -26,7 +26,7 @@ public sealed class CheckReasonTests
         Assert.Empty(filtered.ReasonParts);
     }
 
-    /// <summary>Fails if a reason is reworded, but the patterns for its stored text are not.</summary>
+    /// <summary>Fails if a reason is reworded without updating the redaction patterns.</summary>
     [Fact]
     public void The_stored_text_of_a_reason_is_redacted_in_the_same_way_as_its_fields()
     {

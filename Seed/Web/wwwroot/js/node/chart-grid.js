@@ -18,7 +18,7 @@ const RETRY_INTERVAL_MS = 5 * SECOND;
 /** @typedef {{ name: string, selector: string, metric: string, sources: Record<string, string>[] }} SeriesSpec */
 
 /**
- * An item of /api/v1/nodes/NAME/charts.
+ * A chart returned by /api/v1/nodes/NAME/charts.
  * @typedef {object} ChartSpec
  * @property {string} title
  * @property {string} subtitle

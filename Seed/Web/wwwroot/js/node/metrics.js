@@ -25,7 +25,7 @@ import { getFormatUnit } from '../lib/format.js';
 /**
  * @typedef {object} Filesystem
  * @property {Record<string, string>} attributes
- * @property {number | null} utilization The utilization of the `limited_by` resource, or else of the disk space.
+ * @property {number | null} utilization The utilization of the `limited_by` resource if set; otherwise, disk space utilization.
  * @property {string | null} limited_by
  * @property {string | null} fault
  * @property {number | null} free_bytes
@@ -71,7 +71,7 @@ import { getFormatUnit } from '../lib/format.js';
  * @property {{ pid: number, name: string, script?: string, count?: number, cpu: number, memory_bytes: number }[]} processes
  * @property {Metric[]} metrics
  * @property {HardwareComponent[]} hardware Faulty components come first.
- * @property {Filesystem[]} filesystems Faulty and fullest first.
+ * @property {Filesystem[]} filesystems Sorted by fault status, then by descending utilization.
  * @property {Port[]} ports
  * @property {{ name: string, utilization: number | null }[]} core_usage
  * @property {string | null} updates

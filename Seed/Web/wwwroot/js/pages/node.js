@@ -34,7 +34,7 @@ let view;
 let knownMetrics = [];
 let knownMetricsVersion = 0;
 
-/** The chart that the user has just added, which gets the focus once it is loaded. */
+/** The newly added chart, which receives focus after it loads. */
 let selectorToFocus = '';
 
 function getAddedSelectors() {

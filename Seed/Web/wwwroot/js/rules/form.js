@@ -142,7 +142,7 @@ export class RuleForm {
 
   /** @type {Map<HTMLInputElement, { threshold: string, clear: string }>} Prefilled `clear` fields that track their threshold. */
   #followers = new Map();
-  /** @type {Map<HTMLInputElement, () => Promise<string>>} The fields whose value has been requested from the seed, but is not set yet. */
+  /** @type {Map<HTMLInputElement, () => Promise<string>>} Fields whose derived value is still pending. */
   #derivations = new Map();
   #placeholderVersion = 0;
   #isNameEdited = false;
@@ -212,7 +212,7 @@ export class RuleForm {
   }
 
   /**
-   * Waits for the values that are derived from other fields, so that an outdated value is never saved.
+   * Waits for pending derived values so that a stale value is never saved.
    * @returns {Promise<{ name: string, body: Rule }>}
    * @throws {FieldError}
    */

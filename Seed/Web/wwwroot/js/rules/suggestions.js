@@ -1,7 +1,7 @@
-// Asks the seed for the values that the rule form derives from other values.
+// Fetches derived values for the rule form from the seed.
 import { get, withQuery } from '../lib/api.js';
 
-/** @type {Map<string, Promise<string>>} The form asks again after each key, mostly with the same values. */
+/** @type {Map<string, Promise<string>>} Cached because the form repeats the request on every keystroke. */
 const clearThresholds = new Map();
 
 /**
@@ -14,8 +14,8 @@ export async function suggestThreshold(value, unit) {
 }
 
 /**
- * @param {string} requests The counter of all requests.
- * @param {string} errors The counter of failed requests, or a label of `requests` such as `status=5*`.
+ * @param {string} requests The total request counter.
+ * @param {string} errors The failed request counter, or a label matcher for `requests`, such as `status=5*`.
  * @returns {Promise<string>}
  */
 export async function createErrorRatioQuery(requests, errors) {

@@ -1,4 +1,4 @@
-// Says how each list of workloads is filled.
+// Empty-state messages for the workload lists.
 
 /** @type {Record<import('./tables.js').WorkloadKind, string>} */
 export const EMPTY_TEXTS = {
