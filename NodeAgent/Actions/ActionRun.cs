@@ -68,11 +68,11 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
         }
     }
 
-    public void Complete(int exitCode, string text, bool isRejected = false)
+    public void Complete(int exitCode, string text, bool isRejected = false, ActionEndKind kind = ActionEndKind.Aborted)
     {
         lock (_lock)
         {
-            _result ??= new ActionEnd { ExitCode = exitCode, Text = text, Rejected = isRejected };
+            _result ??= new ActionEnd { ExitCode = exitCode, Text = text, Rejected = isRejected, Kind = kind };
             _completed.TrySetResult();
             NotifyReaders();
         }

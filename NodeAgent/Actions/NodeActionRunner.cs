@@ -218,7 +218,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
 
             if (statusLine.Split(' ', 2) is [var code, var text] && int.TryParse(code, CultureInfo.InvariantCulture, out var exitCode))
             {
-                run.Complete(exitCode, text);
+                run.Complete(exitCode, text, kind: ActionEndKind.Exited);
             }
             else
             {

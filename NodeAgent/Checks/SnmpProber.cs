@@ -57,7 +57,8 @@ internal sealed class SnmpProber(ProbeDialer dialer, TimeProvider timeProvider) 
         var startedMs = NowMs;
         var poll = await device.Poller.PollAsync(address, context.TimeoutToken).ConfigureAwait(false);
         context.Result.Device = device.Readings.Build(poll, startedMs);
-        context.Result.Reason = string.Join("; ", [$"polled {poll.Series.Count} series", .. poll.Errors, .. poll.Warnings]);
+        context.Result.Reason = string.Join(
+            "; ", [$"polled {poll.Series.Count} series", .. poll.Errors.Select(error => error.Text), .. poll.Warnings]);
         context.Result.Coverage = poll.Coverage;
     }
 

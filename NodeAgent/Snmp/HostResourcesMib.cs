@@ -48,7 +48,7 @@ internal static class HostResourcesMib
         StorageType, StorageDescr, AllocationUnits, StorageSize, StorageUsed, ProcessorLoad, FsMountPoint, FsType, FsAccess, FsStorageIndex,
     ];
 
-    public static void AddReadings(SnmpTable table, ReadingsBuilder readings, ICollection<string> warnings)
+    public static void AddReadings(SnmpTable table, ReadingsBuilder readings, SnmpWarnings warnings)
     {
         AddCpu(table, readings);
         var rows = table.GetRows(StorageType).Select(index => ReadStorage(table, index)).OfType<Storage>().ToList();
@@ -69,7 +69,7 @@ internal static class HostResourcesMib
         }
 
         var filesystems = JoinFsTable(table, rows).Where(IsFilesystem).DistinctBy(row => row.Name).ToList();
-        SnmpWarnings.ApplyLimit(filesystems, MaxFilesystems, "file systems", row => row.Name, warnings);
+        warnings.ApplyLimit(filesystems, MaxFilesystems, "file systems", row => row.Name);
         foreach (var row in filesystems)
         {
             AddFilesystem(readings, row.Name, row.Type == FixedDiskType ? "disk" : "flash", row.Used, row.Size);

@@ -55,14 +55,14 @@ internal sealed class InterfaceMib(TimeProvider timeProvider, SnmpVersion versio
 
     /// <param name="restartCount">See <see cref="SnmpUptimeTracker.RestartCount"/>.</param>
     /// <param name="uptimeTicks">The device's uptime in hundredths of a second, or null if it is unknown.</param>
-    public PortStates AddSeries(SnmpTable table, int restartCount, long? uptimeTicks, List<SnmpSeries> series, ICollection<string> warnings)
+    public PortStates AddSeries(SnmpTable table, int restartCount, long? uptimeTicks, List<SnmpSeries> series, SnmpWarnings warnings)
     {
         var interfaces = ReadRows(table, uptimeTicks);
         _staleFilter.RemoveStaleRows(interfaces, restartCount);
         var namedRows = GetNamedRows(table, interfaces, warnings);
         var rowsByUse = namedRows.ToLookup(row => _ports.ContainsKey(row.Name) || HasBeenUp(table, row.Index));
         var rows = rowsByUse[true].ToList();
-        SnmpWarnings.ApplyLimit(rows, MaxPorts, "ports", row => row.Name, warnings);
+        warnings.ApplyLimit(rows, MaxPorts, "ports", row => row.Name);
 
         var timestamp = timeProvider.GetTimestamp();
         var ambiguousPorts = new List<string>();
@@ -214,7 +214,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider, SnmpVersion versio
     ];
 
     // Names are assigned before unused ports are removed, so that a suffix does not change when a port comes up.
-    private static List<(SnmpOid Index, string Name)> GetNamedRows(SnmpTable table, List<InterfaceRow> rows, ICollection<string> warnings)
+    private static List<(SnmpOid Index, string Name)> GetNamedRows(SnmpTable table, List<InterfaceRow> rows, SnmpWarnings warnings)
     {
         var nameCounts = rows.CountBy(row => row.IfName).ToDictionary();
         var names = new SnmpNameSet();

@@ -6,10 +6,10 @@ namespace ClusterMonitor.NodeAgent.Snmp;
 internal sealed class MibSource(
     string name,
     MibTracker tracker,
-    Func<SnmpClient, ICollection<string>, Task<SnmpTable>> readTable,
-    Action<SnmpTable, ReadingsBuilder, ICollection<string>> addReadings)
+    Func<SnmpClient, SnmpWarnings, Task<SnmpTable>> readTable,
+    Action<SnmpTable, ReadingsBuilder, SnmpWarnings> addReadings)
 {
-    public MibSource(string name, IReadOnlyList<SnmpOid> columns, Action<SnmpTable, ReadingsBuilder, ICollection<string>> addReadings)
+    public MibSource(string name, IReadOnlyList<SnmpOid> columns, Action<SnmpTable, ReadingsBuilder, SnmpWarnings> addReadings)
         : this(name, new MibTracker(name), (client, warnings) => client.WalkAsync(columns, warnings), addReadings)
     {
     }
@@ -57,7 +57,7 @@ internal sealed class MibSource(
             });
     }
 
-    public async Task<List<SnmpSeries>> ReadAsync(SnmpClient client, ICollection<string> warnings)
+    public async Task<List<SnmpSeries>> ReadAsync(SnmpClient client, SnmpWarnings warnings)
     {
         try
         {

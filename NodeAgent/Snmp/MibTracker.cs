@@ -14,10 +14,10 @@ internal sealed class MibTracker(string name, string remedy = "to stop polling t
     private int _consecutiveFailures;
 
     /// <summary>Gets the error if the MIB could not be read in consecutive polls, or null otherwise.</summary>
-    public string? Error { get; private set; }
+    public CollectorError? Error { get; private set; }
 
     /// <summary>Returns the series to report for a walk that produced <paramref name="series"/>.</summary>
-    public List<SnmpSeries> RecordWalk(SnmpTable table, List<SnmpSeries> series, ICollection<string> warnings)
+    public List<SnmpSeries> RecordWalk(SnmpTable table, List<SnmpSeries> series, SnmpWarnings warnings)
     {
         // Some devices always fail on certain columns, so compare with the last successful walk.
         if (_lastSeries.Count > 0 && (table.IsEmpty || table.IncompleteColumnCount > _lastIncompleteColumnCount))
@@ -33,11 +33,11 @@ internal sealed class MibTracker(string name, string remedy = "to stop polling t
     }
 
     /// <summary>Returns the series of the last successful walk without their values.</summary>
-    public List<SnmpSeries> RecordFailure(string reason, ICollection<string> warnings)
+    public List<SnmpSeries> RecordFailure(string reason, SnmpWarnings warnings)
     {
         if (++_consecutiveFailures >= FailureThreshold)
         {
-            Error = $"{name} ({reason}; {remedy})";
+            Error = new CollectorError(name, $"{reason}; {remedy}");
         }
         else
         {

@@ -25,11 +25,11 @@ internal static class PrinterMib
 
     public static IReadOnlyList<SnmpOid> Columns { get; } = [Description, SupplyUnit, MaxCapacity, Level, DetectedErrorState];
 
-    public static void AddReadings(SnmpTable table, ReadingsBuilder readings, ICollection<string> warnings)
+    public static void AddReadings(SnmpTable table, ReadingsBuilder readings, SnmpWarnings warnings)
     {
         var names = new SnmpNameSet();
         var supplies = table.GetRows(Level).Select(index => (Index: index, Name: names.AddUnique(GetName(table, index)))).ToList();
-        SnmpWarnings.ApplyLimit(supplies, MaxSupplies, "printer supplies", supply => supply.Name, warnings);
+        warnings.ApplyLimit(supplies, MaxSupplies, "printer supplies", supply => supply.Name);
         foreach (var (index, name) in supplies)
         {
             readings.AddGauge(SupplyLevelMetric, "1", -4, GetLevel(table, index), ("device", name));

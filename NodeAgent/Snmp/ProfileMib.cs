@@ -24,7 +24,7 @@ internal sealed class ProfileMib(IReadOnlyList<OidMapping> mappings)
 
     /// <summary>Reads the columns.</summary>
     /// <param name="readInstances">Whether to request an OID directly if it has no descendants, because it may be a table cell.</param>
-    public async Task<SnmpTable> ReadAsync(SnmpClient client, bool readInstances, ICollection<string> warnings)
+    public async Task<SnmpTable> ReadAsync(SnmpClient client, bool readInstances, SnmpWarnings warnings)
     {
         var table = await client.WalkAsync(Columns, warnings).ConfigureAwait(false);
         foreach (var column in Columns.Where(column => readInstances && table.GetColumn(column).Count == 0))
@@ -47,7 +47,7 @@ internal sealed class ProfileMib(IReadOnlyList<OidMapping> mappings)
     ];
 
     /// <summary>Adds the series. If several mappings produce the same series, the first one is used, except for states.</summary>
-    public void AddReadings(SnmpTable table, ReadingsBuilder readings, ICollection<string> warnings)
+    public void AddReadings(SnmpTable table, ReadingsBuilder readings, SnmpWarnings warnings)
     {
         var states = new OrderedDictionary<(string Type, string Device, string State), bool?>();
         var hasMemory = false;
@@ -75,7 +75,7 @@ internal sealed class ProfileMib(IReadOnlyList<OidMapping> mappings)
                 case OidMapping.Filesystem or OidMapping.Temperature or OidMapping.Status or null:
                     var names = new SnmpNameSet();
                     var namedRows = rows.ConvertAll(row => (Row: row, Name: names.AddUnique(row.GetName())));
-                    SnmpWarnings.ApplyLimit(namedRows, MaxRows, $"rows for {mapping.Name}", row => row.Name, warnings);
+                    warnings.ApplyLimit(namedRows, MaxRows, $"rows for {mapping.Name}", row => row.Name);
                     foreach (var row in namedRows)
                     {
                         AddRow(row.Row, row.Name, readings, states);

@@ -51,7 +51,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         var name = await client.GetAsync(SysName).ConfigureAwait(false);
         var description = (await client.GetAsync(SysDescr).ConfigureAwait(false)).GetText(MaxTextChars);
 
-        var warnings = new List<string>();
+        var warnings = new SnmpWarnings();
         var interfaces = target.ExcludedMibs.Contains(InterfaceMibName)
             ? new SnmpTable(InterfaceMib.Columns)
             : await client.WalkAsync(InterfaceMib.Columns, warnings).ConfigureAwait(false);
@@ -78,7 +78,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         }
 
         List<SnmpSeries> series = [new(SystemMetrics.Uptime, centiseconds ?? MetricValue.Missing), .. ports, .. optional.Series];
-        List<string> errors = [.. sources.Select(source => source.Tracker.Error).Prepend(_interfaceTracker.Error).OfType<string>()];
+        var errors = sources.Select(source => source.Tracker.Error).Prepend(_interfaceTracker.Error).OfType<CollectorError>().ToList();
         if (interfaces.IsEmpty && series.Count == 1 && warnings.Count == 0 && errors.Count == 0 && target.ExcludedMibs.Count == 0)
         {
             warnings.Add("the device exposes none of the supported MIBs; check that its SNMP view includes 1.3.6.1.2.1");
@@ -92,14 +92,14 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         var isUnmatched = _profile is null && target.Profiles.Name == SnmpProfileOptions.Auto && !_sysObjectId.Parts.IsEmpty;
         return new SnmpPollResult(name.GetText(MaxTextChars), description, _uptime.Uptime, series, warnings)
         {
-            Errors = [.. errors, .. SnmpWarnings.GetLimitErrors(warnings)],
+            Errors = [.. errors, .. warnings.LimitErrors],
             Ports = portStates,
             Coverage = DeviceCoverage.Describe(series, sourceNames) + (isUnmatched ? $"; no profile for sysObjectID {_sysObjectId}" : ""),
         };
     }
 
     // A profile stays selected until sysObjectID changes, so that missing objects are reported as an error instead of resolving alerts.
-    private async Task SelectProfileAsync(SnmpClient client, List<string> warnings)
+    private async Task SelectProfileAsync(SnmpClient client, SnmpWarnings warnings)
     {
         var options = target.Profiles;
         if (options.Name != SnmpProfileOptions.Auto)

@@ -14,7 +14,7 @@ internal sealed record SnmpPollResult(
     string Name, string Description, TimeSpan? Uptime, IReadOnlyList<SnmpSeries> Series, IReadOnlyList<string> Warnings)
 {
     /// <summary>Gets the MIBs that repeatedly could not be read, each with the reason.</summary>
-    public IReadOnlyList<string> Errors { get; init; } = [];
+    public IReadOnlyList<CollectorError> Errors { get; init; } = [];
 
     /// <inheritdoc cref="DeviceReading.Coverage"/>
     public string Coverage { get; init; } = "";

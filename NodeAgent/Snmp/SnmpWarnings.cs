@@ -1,20 +1,23 @@
+using System.Collections.ObjectModel;
+
 namespace ClusterMonitor.NodeAgent.Snmp;
 
-internal static class SnmpWarnings
+/// <summary>Collects the warnings of one poll.</summary>
+internal sealed class SnmpWarnings : Collection<string>
 {
-    private const string LimitPrefix = "exceeded the limit of ";
     private const int MaxListedNames = 5;
 
-    /// <summary>Returns an error for each exceeded limit, because rules cannot fire for the omitted series.</summary>
-    public static IEnumerable<string> GetLimitErrors(IEnumerable<string> warnings) =>
-        warnings.Where(warning => warning.StartsWith(LimitPrefix, StringComparison.Ordinal)).Select(w => $"SNMP ({w.Split(';')[0]})");
+    /// <summary>Gets an error for each exceeded limit, because rules cannot fire for the omitted series.</summary>
+    public List<CollectorError> LimitErrors { get; } = [];
 
     /// <summary>Removes the items that exceed a limit and adds a warning that names them.</summary>
-    public static void ApplyLimit<T>(List<T> items, int limit, string noun, Func<T, string> getName, ICollection<string> warnings)
+    public void ApplyLimit<T>(List<T> items, int limit, string noun, Func<T, string> getName)
     {
         if (items.Count > limit)
         {
-            warnings.Add($"{LimitPrefix}{limit} {noun}; omitted: {FormatNames([.. items.Skip(limit).Select(getName)])}");
+            var reason = $"exceeded the limit of {limit} {noun}";
+            LimitErrors.Add(new CollectorError("SNMP", reason));
+            Add($"{reason}; omitted: {FormatNames([.. items.Skip(limit).Select(getName)])}");
             items.RemoveRange(limit, items.Count - limit);
         }
     }

@@ -24,6 +24,15 @@ internal static class DeviceNode
     public static string[] LimitMessages(IEnumerable<string> messages) =>
         [.. messages.Take(MaxMessages).Select(FreeTextTruncator.Truncate)];
 
+    public static CollectorError[] LimitErrors(IEnumerable<CollectorError> errors) =>
+    [
+        .. errors.Take(MaxMessages).Select(error => new CollectorError
+        {
+            Source = FreeTextTruncator.Truncate(error.Source),
+            Text = FreeTextTruncator.Truncate(error.Text),
+        }),
+    ];
+
     /// <summary>Returns true if the ID is reserved for devices.</summary>
     public static bool IsDeviceId(string nodeId) =>
         nodeId.Length == IdPrefix.Length + (2 * HashBytes) && nodeId.StartsWith(IdPrefix, StringComparison.Ordinal);

@@ -15,9 +15,6 @@ internal sealed record ActionDependencies(IActorRef Nodes, ICanTell Fleet, ICanT
 /// </summary>
 internal sealed class ActionCoordinator : ReceiveActor
 {
-    /// <summary>The prefix of the outcome if the agent never reported a result, for example because the action rebooted the node.</summary>
-    public const string UnknownResult = "result unknown";
-
     /// <summary>Long enough for the agent to start its helper process and enumerate the allowed units.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
@@ -158,10 +155,11 @@ internal sealed class ActionCoordinator : ReceiveActor
         switch (response)
         {
             case QueryRefused rejection:
-                await CompleteAsync(auditEntry, 1, rejection.Text, isRejected: true).ConfigureAwait(false);
+                var result = new ActionEnd { ExitCode = 1, Text = rejection.Text, Rejected = true, Kind = ActionEndKind.Aborted };
+                await CompleteAsync(auditEntry, result).ConfigureAwait(false);
                 break;
             case ActionOutput { End: { } end }:
-                await CompleteAsync(auditEntry, end.ExitCode, end.Text, end.Rejected).ConfigureAwait(false);
+                await CompleteAsync(auditEntry, end).ConfigureAwait(false);
                 break;
             default:
                 _ = WaitForCompletionAsync(auditEntry);
@@ -200,7 +198,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         var output = new ActionOutput { Id = next.Id, Next = next.After };
         if (action.EndedMs > 0)
         {
-            output.End = new ActionEnd { ExitCode = action.ExitCode, Text = action.Outcome };
+            output.End = new ActionEnd { ExitCode = action.ExitCode, Text = action.Outcome, Kind = action.EndKind };
         }
         else
         {
@@ -222,16 +220,16 @@ internal sealed class ActionCoordinator : ReceiveActor
             switch (response)
             {
                 case ActionOutput { End: { } end }:
-                    await CompleteAsync(action, end.ExitCode, end.Text, end.Rejected).ConfigureAwait(false);
+                    await CompleteAsync(action, end).ConfigureAwait(false);
                     return;
                 case ActionOutput:
                     lastResponseTimestamp = _dependencies.Clock.GetTimestamp();
                     continue;
                 case QueryRefused { Reason: not QueryRefusal.NoAgent } when elapsed > 2 * ActionTicketStore.Lifetime:
-                    await CompleteAsync(action, 1, $"{UnknownResult}: the agent restarted").ConfigureAwait(false);
+                    await CompleteAsync(action, ActionResults.CreateLost("the agent restarted")).ConfigureAwait(false);
                     return;
                 case QueryRefused when elapsed > ResultRetention:
-                    await CompleteAsync(action, 1, $"{UnknownResult}: the agent connection was lost").ConfigureAwait(false);
+                    await CompleteAsync(action, ActionResults.CreateLost("the agent connection was lost")).ConfigureAwait(false);
                     return;
             }
 
@@ -239,9 +237,16 @@ internal sealed class ActionCoordinator : ReceiveActor
         }
     }
 
-    private async Task CompleteAsync(MachineAction action, int exitCode, string outcome, bool isRejected = false)
+    private async Task CompleteAsync(MachineAction action, ActionEnd result)
     {
-        var ended = new MachineAction(action) { EndedMs = NowMs, ExitCode = exitCode, Outcome = outcome, Rejected = isRejected };
+        var ended = new MachineAction(action)
+        {
+            EndedMs = NowMs,
+            ExitCode = result.ExitCode,
+            Outcome = result.Text,
+            Rejected = result.Rejected,
+            EndKind = result.Kind,
+        };
         _trackedActions.TryUpdate(action.Id, ended, action);
         await WriteAuditEntryAsync(ended).ConfigureAwait(false);
     }

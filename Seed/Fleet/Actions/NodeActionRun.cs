@@ -133,9 +133,12 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
     /// and the seed records an unknown result for an agent that is disconnected for a minute.
     /// </summary>
     private bool WasInterrupted(ActionEnd result) => result is { ExitCode: not 0, Rejected: false }
-        && (result.Text.StartsWith(ActionCoordinator.UnknownResult, StringComparison.Ordinal)
-            || (command.Verb == "run"
-                && (result.ExitCode == SigtermExitCode || !result.Text.StartsWith("exit code", StringComparison.Ordinal))));
+        && ActionResults.GetKind(result.Kind, result.Text) switch
+        {
+            ActionEndKind.Lost => true,
+            ActionEndKind.Exited => command.Verb == "run" && result.ExitCode == SigtermExitCode,
+            _ => command.Verb == "run",
+        };
 
     /// <summary>
     /// A unit with Restart= is active for most of a crash loop, so only its restart count reveals the crash. A service that exits with

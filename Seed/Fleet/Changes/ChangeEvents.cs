@@ -72,6 +72,6 @@ internal static class ChangeEvents
 
     private static string FormatResult(MachineAction action) => action.ExitCode == 0 ? ""
         : action.Rejected ? " (rejected)"
-        : action.Outcome.StartsWith(ActionCoordinator.UnknownResult, StringComparison.Ordinal) ? $" ({ActionCoordinator.UnknownResult})"
+        : ActionResults.GetKind(action.EndKind, action.Outcome) == ActionEndKind.Lost ? $" ({ActionResults.UnknownText})"
         : " (failed)";
 }

@@ -23,6 +23,7 @@ internal sealed class DeviceSampler(
     private long _intervalMs;
     private long _expiresMs;
     private long _lastSampleMs;
+    private CollectorError[] _collectorErrors = [];
 
     public IReadOnlyList<string> Errors { get; private set; } = [];
 
@@ -55,6 +56,7 @@ internal sealed class DeviceSampler(
         }
 
         Errors = DeviceNode.LimitMessages(reading.Errors);
+        _collectorErrors = DeviceNode.LimitErrors(reading.CollectorErrors);
         Warnings = DeviceNode.LimitMessages(reading.Warnings);
         Coverage = reading.Coverage.Length > 0
             ? FreeTextTruncator.Truncate(reading.Coverage)
@@ -88,7 +90,13 @@ internal sealed class DeviceSampler(
 
         _lastSampleMs = timeMs;
         _unsealed.Add(new LiveSampleEntry(DeviceNode.Incarnation, _schema, new Sample(timeMs, values, [])));
-        var live = new LiveSample { Incarnation = DeviceNode.Incarnation, TimeMs = timeMs, FailedCollectors = { Errors } };
+        var live = new LiveSample
+        {
+            Incarnation = DeviceNode.Incarnation,
+            TimeMs = timeMs,
+            FailedCollectors = { Errors },
+            CollectorErrors = { _collectorErrors },
+        };
         publisher.PublishSample(new DecodedSample(live, _schema.Hash, values), ActorRefs.Nobody);
         if (isExpired)
         {
@@ -106,6 +114,7 @@ internal sealed class DeviceSampler(
         timers.Cancel(nameof(SampleDue));
         _values = null;
         Errors = [];
+        _collectorErrors = [];
         Warnings = [];
         Coverage = "";
 

@@ -239,6 +239,6 @@ public sealed class InterfaceMibTests : SnmpTestBase
         var result = await PollAsync();
         Assert.Equal(InterfaceMib.MaxPorts, GetDevices(result).Length);
         Assert.Equal(["exceeded the limit of 512 ports; omitted: p513, p514, p515, p516, p517 and 1 more"], result.Warnings);
-        Assert.Equal(["SNMP (exceeded the limit of 512 ports)"], result.Errors);
+        Assert.Equal([new CollectorError("SNMP", "exceeded the limit of 512 ports")], result.Errors);
     }
 }

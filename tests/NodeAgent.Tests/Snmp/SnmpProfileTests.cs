@@ -178,7 +178,7 @@ public sealed class SnmpProfileTests : SnmpTestBase
             : response;
         await PollAsync();
         var result = await PollAsync();
-        Assert.StartsWith("profile synology (", Assert.Single(result.Errors), StringComparison.Ordinal);
+        Assert.Equal("profile synology", Assert.Single(result.Errors).Source);
         Assert.Equal(MetricValue.Missing, GetValue(result, "hw.status{device=system,state=failed,type=system}"));
     }
 

@@ -103,6 +103,19 @@ public sealed class RolloutTests
         Assert.Equal(expected, (await RunAsync(plan)).State);
     }
 
+    [Theory]
+    [InlineData(ActionEndKind.Exited, "failed")]
+    [InlineData(ActionEndKind.Aborted, "succeeded")]
+    [InlineData(ActionEndKind.Lost, "succeeded")]
+    public async Task The_kind_of_a_result_decides_whether_a_command_was_interrupted(ActionEndKind kind, string expected)
+    {
+        _faults["web-1"] = "upgrade";
+        _commandResult = new ActionEnd { ExitCode = 1, Text = "any text", Kind = kind };
+        var plan = await SendAsync(new() { Operation = RolloutOperation.Plan, Nodes = { "web-1" }, Verb = "run", Target = "upgrade" });
+
+        Assert.Equal(expected, (await RunAsync(plan)).State);
+    }
+
     [Fact]
     public async Task Ignores_automatic_restarts_from_before_the_action()
     {

@@ -70,6 +70,17 @@ public sealed class DeviceSamplerTests : IDisposable
     }
 
     [Fact]
+    public void Keeps_the_source_of_an_error_that_contains_a_parenthesis()
+    {
+        var error = new CollectorError("profile ups (old)", "timeout");
+        var reading = new DeviceReading { Schema = CompressedSchema.Encode(Schema), Values = { 1, 2 }, Errors = { error.Text } };
+        reading.CollectorErrors.Add(error);
+        Send(reading, 60_000);
+
+        Assert.Equal([error], TakeSamples(1)[0].CollectorErrors);
+    }
+
+    [Fact]
     public async Task Detail_includes_errors_and_warnings_until_sampling_stops()
     {
         Send(new DeviceReading { Schema = CompressedSchema.Encode(Schema), Values = { 1, 2 }, Errors = { "e" }, Warnings = { "w" } }, 9000);
