@@ -44,6 +44,9 @@ internal static class CommonKeys
     })
     { IsVisible = static state => Navigator.GetTargetNodeId(state) is not null && GetProcessesUnavailableReason(state) is null };
 
+    public static KeyboardShortcut CreateExpandKey(string subject, int position, Action toggle) =>
+        new('e', $"expand {subject}", position, _ => toggle()) { ShortLabel = "expand" };
+
     /// <summary>Creates the Esc key for a view that first dismisses something of its own, such as a filter, and then goes back.</summary>
     public static KeyboardShortcut CreateBackKey(Func<bool> canDismiss, Action dismiss) => new(Key.Esc, "back", 20, state =>
     {

@@ -20,7 +20,7 @@ internal sealed class ChangesView : IView
         { "", CommonKeys.Back with { Bindings = [(Key.Esc, GoBack)] } },
         {
             "expand the package changes",
-            new KeyboardShortcut('e', "packages", 1, _ => _showsPackages = !_showsPackages)
+            CommonKeys.CreateExpandKey("packages", 1, () => _showsPackages = !_showsPackages) with
             {
                 IsVisible = state => GetResponse(state) is NodeChanges changes && changes.Events.Count(ChangesFormatter.IsPackage) > 1,
             }

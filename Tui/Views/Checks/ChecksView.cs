@@ -39,7 +39,7 @@ internal sealed class ChecksView : IView, IEntryList
             ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "URL", 2, () => GetSelectedName(isPush: true), ShowPushUrl)
         },
         { "duplicate the check", ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "duplicate", 8, () => _list.Selected?.Name, Duplicate) },
-        { "mute its alerts", ConfigKeys.Create('m', "mute", 5, () => _list.Selected?.Name, Mute) },
+        { "mute its alerts", ConfigKeys.Create('m', "mute", 2, () => _list.Selected?.Name, Mute) },
         {
             "plan downtime",
             ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "start maintenance", 9, () => _list.Selected?.Name, StartMaintenance)
@@ -56,7 +56,7 @@ internal sealed class ChecksView : IView, IEntryList
                 IsVisible = _ => FormatFullText().Length > 0,
             }
         },
-        { "expand the chart or the list", new KeyboardShortcut('e', "chart", 3, _ => _isChartRequested = !_isChartRequested) },
+        { "expand the chart or the list", CommonKeys.CreateExpandKey("chart", 3, () => _isChartRequested = !_isChartRequested) },
         {
             "label or group the selected or marked checks",
             ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "label", 8, () => _list.Selected?.Name, Label)

@@ -38,7 +38,7 @@ internal sealed class LogsView : IView
         },
         { "choose the time range", new KeyboardShortcut(KeyboardShortcut.PaletteOnly, "range", 6, EditRange) },
         { "show older lines", new KeyboardShortcut('[', "older", 7, ShowOlder) },
-        { "expand the warnings", new KeyboardShortcut('e', "warnings", 8, _ => _panel.ToggleWarnings()) },
+        { "expand the warnings", CommonKeys.CreateExpandKey("warnings", 8, () => _panel.ToggleWarnings()) },
         { "", KeyboardShortcut.ForScrolling(_panel.Scroll, () => _panel.Height, 9) },
     };
 

@@ -58,7 +58,7 @@ internal static class NodeAlertLines
     {
         var style = new Style(state.IsStale ? theme.Muted : AlertColors.GetColor(alert, theme));
         screen.Put(line.X, line.Y, AlertColors.GetGlyph(alert.Severity), style.Bold);
-        var x = screen.DrawText(line.X + 2, line.Y, alert.Id, new Style(theme.Muted)) + 2;
+        var x = screen.DrawText(line.X + 2, line.Y, $"alert {alert.Id}", new Style(theme.Muted)) + 2;
         var textWidth = line.Right - x - (note.Length > 0 ? DisplayWidth.GetTextWidth(note) + 2 : 0);
         screen.DrawTextRight(line.Right, line.Y, note, new Style(theme.Muted));
 

@@ -266,7 +266,7 @@ public sealed class NavigationTests : ViewTestBase
         SampleFleet.OpenNode(_state, 2);
 
         var lines = Draw(80, 24);
-        Assert.StartsWith(" ! a17  /var is 93 % full", lines[3], StringComparison.Ordinal);
+        Assert.StartsWith(" ! alert a17  /var is 93 % full", lines[3], StringComparison.Ordinal);
         Assert.EndsWith("+2 more", lines[5], StringComparison.Ordinal);
     }
 }

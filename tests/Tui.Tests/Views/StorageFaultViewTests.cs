@@ -13,7 +13,7 @@ public sealed class StorageFaultViewTests : ViewTestBase
         SampleFleet.OpenNode(_state, 2);
         ApplyAlert(AlertState.Unknown);
 
-        Assert.Contains("! a1 no data: btrfs metadata", DrawWords(), StringComparison.Ordinal);
+        Assert.Contains("! alert a1 no data: btrfs metadata", DrawWords(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -116,7 +116,7 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
     [Theory]
     [InlineData("3jj", "open  W changes  a ack  m mute  L logs")]
     [InlineData("3j", "open  W changes  F disk  a ack  m mute")]
-    [InlineData("\r", "p processes  W changes  w new rule")]
+    [InlineData("\r", "p processes  W changes  m mute  w rule")]
     public void The_footer_fits_the_investigation_keys_in_80_columns(string keys, string expected)
     {
         _state.Alerts.Apply(SampleAlerts.CreateFrame());
