@@ -11,6 +11,13 @@ public class UserError(string message, Exception? innerException = null) : Excep
 
     /// <summary>Gets the path of the invalid value within a request, or an empty string if the error has no specific field.</summary>
     public string Field { get; init; } = "";
+
+    /// <summary>Gets the message without its subject, for display after a field label, or an empty string.</summary>
+    public string Detail { get; init; } = "";
+
+    /// <summary>Creates an error for a value in a request.</summary>
+    /// <param name="detail">The text that follows the name of the field, such as "must be a number".</param>
+    public static UserError ForField(string field, string detail) => new($"\"{field}\" {detail}") { Field = field, Detail = detail };
 }
 
 /// <summary>An error in the command line, which results in exit code 2.</summary>

@@ -46,6 +46,18 @@ public sealed partial class HoconException : Exception
     /// <summary>The key that is missing from the block at <see cref="Origin"/>, or null for other errors.</summary>
     public string? MissingKey { get; init; }
 
+    /// <summary>Whether the error refers to the name of the block at <see cref="Origin"/> instead of its contents.</summary>
+    public bool IsInvalidName { get; init; }
+
+    /// <summary>
+    /// The error without its subject, such as "must be a number", for display after a field label. Null if the error has no such form.
+    /// </summary>
+    public string? Detail
+    {
+        get;
+        init => field = value is null ? null : HiddenLogin.In(Truncate(value));
+    }
+
     // Truncates the message, because keys and values can be megabytes long. A word that may contain credentials is removed entirely, since
     // a partial word might not be redacted.
     private static string Truncate(string problem)

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.RegularExpressions;
 using Hocon;
 
 namespace ClusterMonitor.Client.Configuration;
@@ -44,18 +43,16 @@ internal static class ConfigFields
         };
     }
 
-    /// <summary>Returns the path of the field that an error refers to, or an empty string if it refers to the whole body.</summary>
-    public static string GetFieldPath(HoconObject body, HoconException error)
+    /// <summary>Returns the path of the field at a position, or an empty string if the position is that of the whole body.</summary>
+    /// <param name="missingKey">The key to append if the position is that of a block.</param>
+    public static string GetFieldPath(HoconObject body, HoconOrigin origin, string? missingKey = null)
     {
-        var (path, value) = body.GetDescendants().FirstOrDefault(field => field.Value.Origin == error.Origin, ([], body));
-
-        // A missing key is reported at the position of the enclosing block, so append the key to the block's path.
-        return HoconPath.Render(value is HoconObject && error.MissingKey is { } key ? path.Add(key.Split('.')[^1]) : path);
+        var (path, value) = body.GetDescendants().FirstOrDefault(field => field.Value.Origin == origin, ([], body));
+        return HoconPath.Render(value is HoconObject && missingKey is not null ? path.Add(missingKey.Split('.')[^1]) : path);
     }
 
-    /// <summary>Returns the message without the path at its start, for display next to the field.</summary>
-    public static string GetFieldError(QueryRefused rejection) =>
-        Regex.Replace(rejection.Text, $@"^(\S*\.)?{Regex.Escape(HoconPath.Parse(rejection.Field)[0])}\S* ", "");
+    /// <summary>Returns the message to show next to the field.</summary>
+    public static string GetFieldError(QueryRefused rejection) => rejection.Detail.Length > 0 ? rejection.Detail : rejection.Text;
 
     private static IEnumerable<KeyValuePair<string, HoconValue>> GetChildren(HoconValue? value) => value switch
     {

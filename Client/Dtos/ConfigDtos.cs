@@ -11,14 +11,26 @@ internal sealed record ConfigKindDto(string Name, bool Writable);
 /// <param name="Error">The reason why the rule cannot be evaluated.</param>
 internal sealed record RuleStatusDto(string State, int Series, string? Warning, bool Unused, DateTimeOffset? LastEvaluated, string? Error)
 {
+    /// <summary>Gets <see cref="Warning"/> without the path of the rule.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WarningDetail { get; init; }
+
     public static RuleStatusDto From(RuleStatus status) => new(
         status.State,
         status.Series,
         Json.NullIfEmpty(status.Warning),
         status.Unused,
         Json.ToTimestamp(status.EvaluatedMs),
-        Json.NullIfEmpty(status.Error));
+        Json.NullIfEmpty(status.Error))
+    {
+        WarningDetail = status.FieldWarning?.Detail,
+    };
 }
+
+/// <param name="Text">The complete message.</param>
+/// <param name="Field">The path of the value in the entry, or null if the entry does not set the value.</param>
+/// <param name="Detail">The message without the path.</param>
+internal sealed record FieldWarningDto(string Text, string? Field, string Detail);
 
 /// <param name="Matched">The number of nodes that match the selector.</param>
 /// <param name="Scraping">The number of nodes whose last scrape succeeded.</param>
@@ -61,6 +73,10 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ScrapeStatusDto? Scrape { get; init; }
 
+    /// <summary>Gets where a receiver sends notifications. Only present in the list of receivers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Destination { get; init; }
+
     public static ConfigItemDto From(ConfigItem item) => new(
         item.Name,
         JsonElement.Parse(item.Body),
@@ -79,6 +95,7 @@ internal sealed record ConfigItemDto(
         Status = item.RuleStatus is { } status ? RuleStatusDto.From(status) : null,
         Sentence = Json.NullIfEmpty(item.Sentence),
         Topic = Json.NullIfEmpty(item.Topic),
+        Destination = Json.NullIfEmpty(item.Destination),
     };
 
     public static ConfigItemDto FromRule(ConfigItem item) =>
@@ -102,6 +119,12 @@ internal sealed class ConfigResultDto(ConfigResult result, bool isDryRun)
     public bool DryRun => isDryRun;
 
     public IEnumerable<string> Warnings => result.Warnings;
+
+    /// <summary>Gets the warnings that refer to a value of a rule. Each is also in <see cref="Warnings"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<FieldWarningDto>? FieldWarnings => result.FieldWarnings.Count == 0
+        ? null
+        : result.FieldWarnings.Select(warning => new FieldWarningDto(warning.Text, Json.NullIfEmpty(warning.Field), warning.Detail));
 
     /// <summary>Gets a generated secret, such as a new token. It is returned only once.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

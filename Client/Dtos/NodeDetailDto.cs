@@ -30,6 +30,10 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public string State => _row.State.Word();
     public DateTimeOffset? Since => Json.ToTimestamp(_row.Status.SinceMs);
     public string Reason => _row.Status.Reason;
+
+    /// <summary>Gets the reason without the durations that were measured at the state change.</summary>
+    public string CurrentReason => ReasonFormatter.FormatCurrent(Reason);
+
     public string? MemberStatus => detail.Evidence is { } evidence ? ReasonFormatter.FormatMemberStatus(evidence.MemberStatus) : null;
     public DateTimeOffset? FirstSeen => Json.ToTimestamp(detail.FirstSeenMs);
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Status.MaintenanceUntilMs);

@@ -64,8 +64,11 @@ internal sealed record ComponentPreviewDto(string State, string? Warning);
 internal sealed record CommandResultDto(string Done);
 
 /// <param name="Field">The path of the invalid value in the request body, if the error refers to one.</param>
+/// <param name="Detail">The error without its subject, for display after a field label.</param>
 internal sealed record ErrorDto(
-    string Error, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Field = null);
+    string Error,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Field = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Detail = null);
 
 internal sealed record EmptyRequest;
 

@@ -19,17 +19,18 @@ public readonly partial record struct HostPort(string Host, int Port)
     public bool IsTunnel => TunnelPath is not null;
 
     /// <summary>Parses the address at which an agent reaches a seed, which is <c>HOST[:PORT]</c> or the HTTPS URL of its web UI.</summary>
-    public static bool TryParseSeed(string text, int? defaultPort, out HostPort value, [NotNullWhen(false)] out string? error)
+    public static bool TryParseSeed(
+        string text, int? defaultPort, out HostPort value, [NotNullWhen(false)] out string? error, string expectedFormat = ExpectedFormat)
     {
         if (!text.Contains("://", StringComparison.Ordinal))
         {
-            return TryParse(text, defaultPort, out value, out error);
+            return TryParse(text, defaultPort, out value, out error, expectedFormat);
         }
 
         var match = TunnelUrlRegex().Match(text);
         if (!TryParse(match.Groups["authority"].Value, HttpsPort, out value, out error))
         {
-            error = "must be HOST:PORT or an https:// URL without credentials or a query, such as https://monitor.example/path";
+            error = "must be a host or an https:// URL without credentials or a query, such as https://monitor.example/path";
             return false;
         }
 

@@ -104,11 +104,11 @@ public class ConfigBlock(HoconObject block, string path)
         [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort, expectedFormat))];
 
     /// <summary>Returns a <c>HOST:PORT</c> value or the URL of a tunnel.</summary>
-    public HostPort GetSeedAddress(string key, int defaultPort) =>
-        ParseSeedAddress(key, Find(key) as HoconScalar ?? throw CreateInvalidValueError(key, HostPort.ExpectedFormat), defaultPort);
+    public HostPort GetSeedAddress(string key, int defaultPort, string expectedFormat = HostPort.ExpectedFormat) => ParseSeedAddress(
+        key, Find(key) as HoconScalar ?? throw CreateInvalidValueError(key, expectedFormat), defaultPort, expectedFormat);
 
     public ImmutableArray<HostPort> GetSeedAddresses(string key, int defaultPort) =>
-        [.. GetScalars(key).Select(s => ParseSeedAddress(key, s, defaultPort))];
+        [.. GetScalars(key).Select(s => ParseSeedAddress(key, s, defaultPort, HostPort.ExpectedFormat))];
 
     /// <summary>Returns a nested block, or null if the key is not set.</summary>
     public ConfigBlock? GetSection(string key) => FindObject(key) is { } inner ? new ConfigBlock(inner, GetFullPath(key)) : null;
@@ -162,12 +162,28 @@ public class ConfigBlock(HoconObject block, string path)
     }
 
     public HoconException CreateMissingKeyError(string key, string expected = "set") =>
-        new(block.Origin, $"{DisplayPath}: missing key \"{key}\", which must be {expected}") { MissingKey = key };
+        new(block.Origin, $"{DisplayPath}: missing key \"{key}\", which must be {expected}")
+        {
+            MissingKey = key,
+            Detail = $"must be {expected}",
+        };
 
     public HoconException CreateInvalidValueError(string key, string expected) =>
         Find(key) is { } value
             ? CreateInvalidValueError(key, value, expected)
-            : new(block.Origin, $"missing key \"{GetDisplayPath(key, block)}\", which must be {expected}") { MissingKey = key };
+            : new(block.Origin, $"missing key \"{GetDisplayPath(key, block)}\", which must be {expected}")
+            {
+                MissingKey = key,
+                Detail = $"must be {expected}",
+            };
+
+    /// <summary>Creates an error for the name of this block.</summary>
+    public HoconException CreateInvalidNameError(string expected, string subject = "name") =>
+        CreateInvalidNameError(block.Origin, $"{DisplayPath}: {subject}", expected);
+
+    /// <param name="subject">The text that precedes "must be" in the error message.</param>
+    public static HoconException CreateInvalidNameError(HoconOrigin origin, string subject, string expected) =>
+        new(origin, $"{subject} must be {expected}") { IsInvalidName = true, Detail = $"must be {expected}" };
 
     /// <summary>Creates an error for a key.</summary>
     /// <param name="message">The text that follows the key in the error message.</param>
@@ -177,7 +193,11 @@ public class ConfigBlock(HoconObject block, string path)
 
     /// <summary>Creates an error located at a specific value, such as one item of a list.</summary>
     protected HoconException CreateError(string key, HoconValue value, string message) =>
-        new(value.Origin, $"{GetDisplayPath(key, value)} {message}");
+        new(value.Origin, $"{GetDisplayPath(key, value)} {message}")
+        {
+            // The error of an unset key is located at the block, whose label would be the wrong subject.
+            Detail = ReferenceEquals(value, block) ? null : message,
+        };
 
     /// <summary>Returns a single scalar or the items of a list. The sequence is empty if the key is not set.</summary>
     protected IEnumerable<HoconScalar> GetScalars(string key) => Find(key) switch
@@ -199,8 +219,8 @@ public class ConfigBlock(HoconObject block, string path)
             ? endpoint
             : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
 
-    private HostPort ParseSeedAddress(string key, HoconScalar value, int defaultPort) =>
-        HostPort.TryParseSeed(value.Text, defaultPort, out var address, out var message)
+    private HostPort ParseSeedAddress(string key, HoconScalar value, int defaultPort, string expectedFormat) =>
+        HostPort.TryParseSeed(value.Text, defaultPort, out var address, out var message, expectedFormat)
             ? address
             : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
 

@@ -269,7 +269,7 @@ internal sealed class RequestPipeline : ReceiveActor
             case DatabaseUnavailableError { Failure: not DatabaseFailure.InvalidData }:
                 return new QueryRefused { Reason = QueryRefusal.Unavailable, Text = exception.Message };
             case UserError e:
-                return new QueryRefused { Text = e.Message, Field = e.Field };
+                return new QueryRefused { Text = e.Message, Field = e.Field, Detail = e.Detail };
             case HoconException:
                 return new QueryRefused { Text = exception.Message };
             default:

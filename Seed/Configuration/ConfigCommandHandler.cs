@@ -72,11 +72,25 @@ internal sealed class ConfigCommandHandler(
 
         var delivery = await receiver.TrySendAsync(notification, channels).ConfigureAwait(false);
         await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
-        return delivery.Outcome == DeliveryOutcome.Delivered
-            ? new OperatorDone { Text = $"Test notification delivered: {receiver.Channel.Destination}" }
-            : throw new UserError(
-                $"test notification failed ({receiver.Channel.Destination}): {delivery.RedactedReason ?? delivery.Reason}");
+        if (delivery.Outcome == DeliveryOutcome.Delivered)
+        {
+            return new OperatorDone { Text = $"Test notification delivered: {receiver.Channel.Destination}" };
+        }
+
+        var detail = $"({receiver.Channel.Destination}): {delivery.RedactedReason ?? delivery.Reason}";
+        var suggestion = request.Receiver.Length > 0 ? delivery.Suggestion : null;
+        throw new UserError($"test notification failed {detail}")
+        {
+            Field = suggestion?.Key ?? "",
+            Detail = suggestion is null ? detail : $"failed the test: {suggestion.Problem}, select \"{GetChoiceLabel(suggestion)}\"",
+        };
     }
+
+    private static string GetChoiceLabel(SettingSuggestion suggestion) => ChannelCatalog.Types.Values
+        .SelectMany(type => type.Fields)
+        .Where(field => field.Key == suggestion.Key)
+        .SelectMany(field => field.Choices)
+        .First(choice => choice.Value == suggestion.Value).Label;
 
     private static OperatorDone CreateResponse(string text, ConfigResult result) =>
         new() { Text = text + string.Concat(result.Warnings.Select(warning => $". Warning: {warning}")) };

@@ -67,5 +67,6 @@ internal static class ConfigSecrets
         new(QueryRefusal.Unspecified, $"{HoconPath.Render(path)} cannot be {Placeholder} because {reason}; send the actual value")
         {
             Field = HoconPath.Render(path),
+            Detail = $"must be entered again because {reason}",
         };
 }

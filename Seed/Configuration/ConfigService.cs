@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Configuration;
 /// Reads and changes the entries of all kinds. Methods block the calling thread and throw <see cref="ConfigError"/> if a request is
 /// rejected. The request pipeline checks permissions before it calls this service.
 /// </summary>
-internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore store, TimeProvider time)
+internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore store, TimeProvider time)
 {
     public const int MaxBodyBytes = ConfigBody.MaxBytes;
     public const int MaxEntriesPerKind = 10_000;
@@ -53,6 +53,28 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             fileEntries.GetValueOrDefault(name) ?? (snapshot.Find(kind.Name, name) is { } entry ? ReadBody(entry) : null);
     }
 
+    /// <summary>
+    /// Lists the receivers with their destinations. The host of a secret URL can be a credential, so only callers who can already see it
+    /// in the result of a test notification get it.
+    /// </summary>
+    public ConfigList ListReceivers(bool disabledOnly, Caller caller)
+    {
+        var kind = GetKind(RulesDocument.ReceiversKey);
+        var snapshot = store.Current;
+        var fileEntries = kind.GetFileEntries(snapshot);
+        var list = List(kind.Name, disabledOnly);
+        foreach (var item in list.Items)
+        {
+            var redacted = ConfigValueText.ParseBody(item.Body);
+            var settings = caller.Has(kind.WritePermission)
+                ? fileEntries.GetValueOrDefault(item.Name) ?? ReadStored(kind, item.Name, snapshot)
+                : null;
+            item.Destination = ReceiverDestination.Describe(redacted, settings ?? redacted);
+        }
+
+        return list;
+    }
+
     public ConfigItem? Find(string kindName, string name) => Find(GetKind(kindName), name, store.Current);
 
     public ConfigItem Get(string kindName, string name) =>
@@ -72,9 +94,8 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         var name = request.Name;
         if (name.Length > MaxNameLength || name.All(c => c == '.') || name.Any(c => c == '/' || char.IsControl(c)))
         {
-            throw new ConfigError(
-                QueryRefusal.Unspecified,
-                $"the name must be 1 to {MaxNameLength} printable characters, must not contain '/' and must not consist only of dots");
+            var detail = $"must be 1 to {MaxNameLength} printable characters, must not contain '/' and must not consist only of dots";
+            throw new ConfigError(QueryRefusal.Unspecified, $"the name {detail}") { IsInvalidName = true, Detail = detail };
         }
 
         var body = ParseBody(kind, name, request.Body);
@@ -326,16 +347,25 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             var prepared = kind.Prepare(name, body, snapshot, caller);
             return prepared with
             {
-                Warnings = [.. prepared.Warnings.Select(text => ConfigSecrets.Scrub(kind, fields, PositionRegex().Replace(text, "")))],
+                Warnings = [.. prepared.Warnings.Select(Scrub)],
+                FieldWarnings =
+                [
+                    .. prepared.FieldWarnings
+                        .Select(warning => new FieldWarning(warning) { Text = Scrub(warning.Text), Detail = Scrub(warning.Detail) }),
+                ],
             };
         }
         catch (HoconException e)
         {
-            throw new ConfigError(QueryRefusal.Unspecified, ConfigSecrets.Scrub(kind, fields, e.Problem))
+            throw new ConfigError(QueryRefusal.Unspecified, Scrub(e.Problem))
             {
-                Field = ConfigFields.GetFieldPath(fields, e),
+                Field = ConfigFields.GetFieldPath(fields, e.Origin, e.MissingKey),
+                Detail = Scrub(e.Detail ?? ""),
+                IsInvalidName = e.IsInvalidName,
             };
         }
+
+        string Scrub(string text) => ConfigSecrets.Scrub(kind, fields, text);
     }
 
     private static void EnsureNotInFile(IConfigKind kind, ConfigItem? current)
@@ -390,10 +420,11 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
     private static ConfigSnapshot Apply(PreparedChange prepared, ConfigSnapshot snapshot, string author, long nowMs) =>
         prepared.Changes.Aggregate(snapshot, (current, change) => current.With(current.CreateEntry(change, author, nowMs)));
 
-    private static ConfigError CreateNotFoundError(IConfigKind kind, string name, ConfigSnapshot snapshot) => new(
-        QueryRefusal.NotFound,
-        $"{kind.Name}/{FreeTextTruncator.Truncate(name)} not found"
-            + SpellingSuggester.FormatHint(name, GetNames(kind, kind.GetFileEntries(snapshot), snapshot)));
+    private static ConfigError CreateNotFoundError(IConfigKind kind, string name, ConfigSnapshot snapshot)
+    {
+        var detail = "not found" + SpellingSuggester.FormatHint(name, GetNames(kind, kind.GetFileEntries(snapshot), snapshot));
+        return new ConfigError(QueryRefusal.NotFound, $"{kind.Name}/{FreeTextTruncator.Truncate(name)} {detail}") { Detail = detail };
+    }
 
     /// <param name="prepare">Prepares the change from the current entry (null if there is none) and the current snapshot.</param>
     private ConfigResult Change(
@@ -410,6 +441,7 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
                 Item = item,
                 Created = previous is null && item is not null,
                 Warnings = { store.PeerWarning is { Length: > 0 } warning ? [.. prepared.Warnings, warning] : prepared.Warnings },
+                FieldWarnings = { prepared.FieldWarnings },
                 GeneratedSecret = isDryRun ? "" : prepared.GeneratedSecret ?? "",
             };
         }
@@ -438,10 +470,4 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         QueryRefusal.NotFound,
         $"unknown kind \"{FreeTextTruncator.Truncate(name)}\"{SpellingSuggester.FormatHint(name, _kinds.Keys)} "
             + $"(valid kinds: {string.Join(", ", _kinds.Keys)})");
-
-    /// <summary>
-    /// Matches the source position prefix of a message. The position refers to the stored JSON, not to the caller's input.
-    /// </summary>
-    [GeneratedRegex(@"^\S+:1:\d+: ")]
-    private static partial Regex PositionRegex();
 }

@@ -47,7 +47,9 @@ internal sealed class RuleRequestHandler(ICanTell router)
         if (request.Kind == RulesDocument.RulesKey)
         {
             result.Item = AdjustDefaults(request.Kind, result.Item);
-            result.Warnings.Add(await GetWarningsAsync(request.Name, result.Item.Body).ConfigureAwait(false));
+            var warnings = await GetWarningsAsync(request.Name, result.Item.Body).ConfigureAwait(false);
+            result.Warnings.Add(warnings.Select(warning => warning.Text));
+            result.FieldWarnings.Add(warnings.Where(warning => warning.Field.Length > 0));
         }
 
         return result;
@@ -56,7 +58,7 @@ internal sealed class RuleRequestHandler(ICanTell router)
     public async Task<IMessage> AddWarningsAsync(KeepRule request, OperatorDone result)
     {
         var warnings = await GetWarningsAsync(request.Name, request.Rule).ConfigureAwait(false);
-        return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning}")) };
+        return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning.Text}")) };
     }
 
     private static ConfigItem Describe(ConfigItem item, RuleStatus? status)
@@ -99,7 +101,7 @@ internal sealed class RuleRequestHandler(ICanTell router)
         LegacyKeyMap.RulesFile.Upgrade(HoconReader.Read(body, name), [RulesDocument.RulesKey, name]);
 
     /// <summary>Returns a warning if no node reports the metric of a valid rule.</summary>
-    private async Task<IEnumerable<string>> GetWarningsAsync(string name, string body)
+    private async Task<List<FieldWarning>> GetWarningsAsync(string name, string body)
     {
         var block = ReadBody(name, body);
         if (StoredRuleReader.ReadRule(name, block).Rule is not { } rule || RuleStatusReader.CreateValidationQuery([rule]) is not { } query)
@@ -108,9 +110,13 @@ internal sealed class RuleRequestHandler(ICanTell router)
         }
 
         var response = await AskAsync(query).ConfigureAwait(false);
-        return response is RuleStatusList statuses
-            ? RuleStatusReader.GetWarnings(statuses)
-            : [$"cannot verify that a node reports the metrics of the rule: {(response as QueryRefused)?.Text}"];
+        if (response is not RuleStatusList statuses)
+        {
+            return [new() { Text = $"cannot verify that a node reports the metrics of the rule: {(response as QueryRefused)?.Text}" }];
+        }
+
+        // A primary seed with an earlier version sends only the text.
+        return [.. statuses.Rules.Values.Where(s => s.Warning.Length > 0).Select(s => s.FieldWarning ?? new() { Text = s.Warning })];
     }
 
     private async Task<IMessage> AskAsync(IMessage query)

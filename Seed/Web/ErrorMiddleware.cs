@@ -11,7 +11,10 @@ internal sealed class ErrorMiddleware(ILogger logger)
     /// <summary>The <see cref="Exception.Data"/> key that holds the path of the invalid request body field.</summary>
     public const string FieldKey = "field";
 
-    public static Task WriteErrorAsync(HttpContext context, int statusCode, string message, string? field = null)
+    /// <summary>The <see cref="Exception.Data"/> key that holds <see cref="ErrorDto.Detail"/>.</summary>
+    public const string DetailKey = "detail";
+
+    public static Task WriteErrorAsync(HttpContext context, int statusCode, string message, string? field = null, string? detail = null)
     {
         if (PrometheusEndpoints.Handles(context.Request))
         {
@@ -24,7 +27,7 @@ internal sealed class ErrorMiddleware(ILogger logger)
         }
 
         context.Response.StatusCode = statusCode;
-        return CompressedResponse.FromJson(new ErrorDto(message, field)).SendAsync(context);
+        return CompressedResponse.FromJson(new ErrorDto(message, field, detail)).SendAsync(context);
     }
 
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -59,7 +62,8 @@ internal sealed class ErrorMiddleware(ILogger logger)
 
             context.Response.Headers.ETag = default;
             context.Response.Headers.CacheControl = default;
-            await WriteErrorAsync(context, statusCode, message, e.Data[FieldKey] as string).ConfigureAwait(false);
+            await WriteErrorAsync(context, statusCode, message, e.Data[FieldKey] as string, e.Data[DetailKey] as string)
+                .ConfigureAwait(false);
         }
     }
 

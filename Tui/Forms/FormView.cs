@@ -215,9 +215,16 @@ internal sealed class FormView : View
         : field.Options.Count > 0 ? "Select with Left, Right or the first letter"
         : "";
 
-    private string GetButtonHint() => _buttons.Find(button => button.HasFocus)?.Text is [var first, .. var rest]
-        ? $"Press Enter to {char.ToLowerInvariant(first)}{rest}"
-        : "";
+    private string GetButtonHint()
+    {
+        if (_buttons.Find(button => button.HasFocus) is not { Text: [var first, .. var rest] name })
+        {
+            return "";
+        }
+
+        var description = Form.Actions.FirstOrDefault(action => action.Name == name)?.GetDescription();
+        return $"Press Enter to {description ?? $"{char.ToLowerInvariant(first)}{rest}"}";
+    }
 
     private void Run(FormAction action)
     {

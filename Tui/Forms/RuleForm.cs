@@ -165,15 +165,9 @@ internal sealed class RuleForm : EntryForm
     {
         var subject = Settings.GetText(TypeField.Text);
         var template = Settings.Find(RuleCatalog.TemplateKey)?.Info.Choices.FirstOrDefault(c => c.Presets.Values.Contains(subject));
-        return (subject.Length == 0 ? "" : TypeField.Text switch
-        {
-            MetricKey => $"{subject.Split('{')[0].Replace("system.", "", StringComparison.Ordinal)} {Comparison} {GetThreshold()}",
-            "query" when subject == ErrorRatioQuery => ErrorRatio.TemplateName,
-            "query" => template?.Label ?? _chartTitle ?? "query",
-            var type => $"{type} {subject}",
-        }).Replace('.', '-').ToLowerInvariant();
-
-        string GetThreshold() => Settings.Find(Comparison) is { IsFlag: false } threshold ? threshold.Field.Text : "";
+        var title = subject == ErrorRatioQuery ? ErrorRatio.TemplateName : template?.Label ?? _chartTitle ?? "";
+        var threshold = Settings.Find(Comparison) is { IsFlag: false } entry ? entry.Field.Text : "";
+        return RuleSuggestion.SuggestName(TypeField.Text, subject, Comparison, threshold, title);
     }
 
     protected override HoconObject CreateBody(Func<FormField, bool> isOmitted)

@@ -85,7 +85,10 @@ internal sealed class TokenForm : Form
         FieldToFocus = _address.IsApplicable() ? _address : null;
         Actions =
         [
-            new FormAction("Create command", CreateToken),
+            new FormAction("Create command", CreateToken)
+            {
+                GetDescription = () => _joinCommand is null ? "create the command" : "create another command, for another host",
+            },
             new FormAction("Copy", CopyJoinCommand) { ShortcutKeys = "c" },
             new FormAction("List tokens", TokenListForm.Open),
         ];

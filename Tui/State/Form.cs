@@ -84,6 +84,9 @@ internal sealed record FormAction(string Name, Action<AppState> Run)
 {
     /// <summary>The characters that trigger the action when no text field has focus.</summary>
     public string ShortcutKeys { get; init; } = "";
+
+    /// <summary>Gets a function that returns what the action does, such as "create another command", or null to use its name.</summary>
+    public Func<string?> GetDescription { get; init; } = static () => null;
 }
 
 internal abstract class Form

@@ -25,7 +25,7 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
         await WaitForTextAsync("#panels", "system.linux.context_switches, sum");
 
-        await NavigateAsync("explorer?metric=cpu&combine=max&range=1h");
+        await NavigateAsync("explorer?metric=cpu&combine=max");
         await WaitForTextAsync("figcaption", "New rule");
         await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("figcaption a"));
         await WaitForExpressionAsync(

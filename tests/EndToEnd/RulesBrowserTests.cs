@@ -19,6 +19,9 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
 
         await NavigateAsync("rule?metric=system.memory.utilization");
+        await WaitForExpressionAsync("document.querySelector('[name=\"$name\"]')?.value === 'mem-above-90'");
+        await FillAsync(("$name", "memory!"));
+        await WaitForTextAsync(".field:has([name='$name']) .error", "Name must be 1 to 64 characters");
         await FillAsync(("$name", "memory"));
         await FillAsync(("$threshold", "0"));
         await FillAsync(("average", "2s"));
@@ -41,7 +44,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
 
         await NavigateAsync("rules?source=store");
         await ClickAsync("[aria-label='Enable memory']");
-        await WaitForTextAsync("#toasts", "Rule memory disabled.");
+        await WaitForTextAsync("#toasts", "Rule memory paused.");
         Assert.Contains("\"enabled\":false", await GetRuleAsync("memory"), StringComparison.Ordinal);
 
         foreach (var name in new[] { "memory", "filesystem-nearly-full" })

@@ -15,7 +15,11 @@ public sealed class SettingsBrowserTests : WebUiTestBase
 
         await WaitForTextAsync("main > .notice", "Nobody will be notified");
         await ClickAsync("main > .notice button");
-        await FillAsync(("$name", "chat"), ("type", "webhook"));
+        await ClickAsync("dialog .primary");
+        await WaitForExpressionAsync("document.querySelectorAll('dialog [aria-invalid]').length === 3");
+        await FillAsync(("type", "webhook"));
+        await WaitForExpressionAsync("document.querySelector('[name=\"$name\"]').value === 'webhook'");
+        await FillAsync(("$name", "chat"));
         await ClickAsync("dialog .primary");
         await WaitForTextAsync("dialog", "Webhook URL is required.");
         await FillAsync(("url", $"{webhook.Url}/hook"));
@@ -25,6 +29,7 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
         await SaveAsync();
         await WaitForExpressionAsync("!document.querySelector('main > .notice')");
+        await WaitForTextAsync("#receivers-tab", $"{webhook.Url}/<secret>");
         await ClickAsync("[aria-label='chat enabled']");
         await WaitForTextAsync("main > .notice", "Nobody will be notified: receiver chat is paused");
         await AssertAccessibleAsync();

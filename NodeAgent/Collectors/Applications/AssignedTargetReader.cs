@@ -21,7 +21,7 @@ internal static class AssignedTargetReader
         var block = new ConfigBlock(body, $"applications.{name}");
         if (!NodeName.IsValid(name))
         {
-            throw block.CreateError($"name must be {NodeName.ExpectedFormat}");
+            throw block.CreateInvalidNameError(NodeName.ExpectedFormat);
         }
 
         if (block.Keys.FirstOrDefault(key => !AllowedKeys.Contains(key)) is { } unsupported)

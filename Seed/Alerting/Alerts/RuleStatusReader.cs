@@ -49,6 +49,12 @@ internal static class RuleStatusReader
     public static IEnumerable<string> GetWarnings(RuleStatusList response) =>
         response.Rules.Values.Select(status => status.Warning).Where(warning => warning.Length > 0).Order(StringComparer.Ordinal);
 
+    public static void SetWarning(this RuleStatus status, FieldWarning? warning)
+    {
+        status.Warning = warning?.Text ?? "";
+        status.FieldWarning = warning;
+    }
+
     private static void AddEvaluationTimes(RuleStatusList statuses, RuleEvaluator evaluator)
     {
         foreach (var source in evaluator.Nodes.SelectMany(node => new[] { node.AgentMetricsEvaluator, node.DerivedMetricsEvaluator }))
@@ -88,10 +94,10 @@ internal static class RuleStatusReader
             }
 
             // Clients that do not know the error field still show the state and the warning.
-            var path = evaluator.QueryRules.Find(name) is null ? HoconPath.Render([name]) : HoconPath.Render([name, "query"]);
+            var key = evaluator.QueryRules.Find(name) is null ? "" : "query";
             status.Error = error;
             status.State = "no-data";
-            status.Warning = $"rules.{path}: cannot be evaluated: {error}";
+            status.SetWarning(RuleWarning.ForRule(name, key, $"cannot be evaluated: {error}"));
             status.EvaluatedMs = Math.Min(status.EvaluatedMs, failure?.SinceMs ?? long.MaxValue);
         }
     }

@@ -59,7 +59,7 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
             _revision = evaluator.Revision;
             _nextCheckMs = now.MonotonicMs + IntervalMs;
             var coverage = new RuleCoverage(evaluator);
-            var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics).Select(coverage.GetWarning);
+            var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics).Select(rule => coverage.GetWarning(rule)?.Text);
             var finder = new UnmatchedNameFinder(evaluator.Rules, [.. evaluator.Subjects]);
             Report([.. finder.FindInRules(), .. metricWarnings.OfType<string>()]);
         }

@@ -23,6 +23,14 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     /// <summary>The exception that the channel threw, if any. Its message can contain secrets.</summary>
     public Exception? Exception { get; init; }
 
+    /// <summary>The setting that is likely to fix the failure, if any. <see cref="Reason"/> also names it.</summary>
+    public SettingSuggestion? Suggestion { get; init; }
+
+    /// <summary>Creates a result for a recoverable failure that a different setting is likely to fix.</summary>
+    /// <param name="alternative">Another way to apply the setting, which is appended to the reason.</param>
+    public static DeliveryResult Retry(SettingSuggestion suggestion, string alternative = "") =>
+        Retry($"{suggestion.Problem}, set {suggestion.Key} = {suggestion.Value}{alternative}") with { Suggestion = suggestion };
+
     public static DeliveryResult Delivered(string details = "") => new(DeliveryOutcome.Delivered, details);
 
     /// <summary>Creates a result for a recoverable failure, such as a timeout, an overloaded server or a configuration error.</summary>
@@ -39,3 +47,6 @@ internal enum DeliveryOutcome
     Retry,
     Rejected,
 }
+
+/// <param name="Problem">The failure and the case in which the setting applies, such as "no greeting; for port 465".</param>
+internal sealed record SettingSuggestion(string Problem, string Key, string Value);

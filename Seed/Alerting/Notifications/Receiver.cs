@@ -57,9 +57,12 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         var reason = (IsRestricted ? delivery.RedactedReason : null) ?? delivery.Reason;
         return delivery with
         {
-            Reason = TextSanitizer.ToSingleLine(redactor.Scrub(reason), MaxReasonLength),
+            Reason = Sanitize(reason),
+            Suggestion = delivery.Suggestion is { } suggestion ? suggestion with { Problem = Sanitize(suggestion.Problem) } : null,
             MessageId = delivery.MessageId.Length == 0 ? "" : Channel.Destination + MessageIdSeparator + delivery.MessageId,
         };
+
+        string Sanitize(string text) => TextSanitizer.ToSingleLine(redactor.Scrub(text), MaxReasonLength);
     }
 
     /// <summary>Returns the message of the innermost network exception, which is more specific than the wrapper's message.</summary>

@@ -53,7 +53,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
                 value.Origin, $"receivers.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = email … }}");
         if (!NodeName.IsValid(name))
         {
-            throw new HoconException(block.Origin, $"invalid receiver name \"{name}\": must be {NodeName.ExpectedFormat}");
+            throw ConfigBlock.CreateInvalidNameError(block.Origin, $"invalid receiver name \"{name}\":", NodeName.ExpectedFormat);
         }
 
         block = LegacyKeyMap.RulesFile.Upgrade(block, ["receivers", name]);

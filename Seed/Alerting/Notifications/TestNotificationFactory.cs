@@ -16,8 +16,8 @@ internal static class TestNotificationFactory
             SinceMs = now.ToUnixTimeMilliseconds(),
         };
         var key = $"test-{now.ToUnixTimeMilliseconds()}-{random.Next():x}";
-        return new Notification(
-            key, receiver, NotificationKind.Test, Severity.Info, $"test notification for receiver {receiver}", [alert], now)
+        var title = $"test notification for receiver {receiver} from seed {seedName}";
+        return new Notification(key, receiver, NotificationKind.Test, Severity.Info, title, [alert], now)
         {
             Link = externalUrl.Length == 0 ? "" : externalUrl + "alerts",
         };

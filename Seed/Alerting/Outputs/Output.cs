@@ -42,7 +42,7 @@ internal sealed record Output(string Name, IOutput Destination)
                 value.Origin, $"{ConfigPath}.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = rabbitmq … }}");
         if (!NodeName.IsValid(name))
         {
-            throw new HoconException(block.Origin, $"invalid output name \"{name}\": must be {NodeName.ExpectedFormat}");
+            throw ConfigBlock.CreateInvalidNameError(block.Origin, $"invalid output name \"{name}\":", NodeName.ExpectedFormat);
         }
 
         var fields = new ReceiverConfigReader(

@@ -21,7 +21,7 @@ internal sealed record Board(
         var fields = new ConfigBlock(body, name);
         if (!NodeName.IsValid(name))
         {
-            throw fields.CreateError($"name must be {NodeName.ExpectedFormat}");
+            throw fields.CreateInvalidNameError(NodeName.ExpectedFormat);
         }
 
         var section = fields.GetSection("variables");

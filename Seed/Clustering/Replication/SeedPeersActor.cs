@@ -418,7 +418,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         var text = $"seed {shared} uses a shared database but seed {standby} does not, which would cause duplicate notifications; "
             + $"configure the same "
             + $"{SeedStorageOptions.StoreKey} on both, or remove one with `clustermonitor cert revoke`";
-        _log.Warning("Configuration mismatch: {Detail}", text);
+        _log.Warning("Settings mismatch: {Detail}", text);
         _dependencies.Problems.Set(SeedProblemKind.General, $"database mode of {hello.Name}", text);
         Sender.Tell(CreateHello(), Self);
         if (hello.HasAuthority && !_dependencies.HasCaKey)

@@ -140,7 +140,7 @@ internal sealed class SeedDiscovery(
         {
             var text = $"duplicate seed name {self.Name} at {duplicate!.Address}; if its data directory is a copy, stop that seed and "
                 + "run `clustermonitor seed join` with an empty data directory";
-            system.Log.Warning("Configuration conflict: {Detail}", text);
+            system.Log.Warning("Settings conflict: {Detail}", text);
             dependencies.Problems.Set(SeedProblemKind.General, "seed name", text);
         }
         else if (wasReported && duplicate is null)

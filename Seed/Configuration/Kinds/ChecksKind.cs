@@ -48,7 +48,7 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
             return KindHelpers.CreateChange(Name, name, null);
         }
 
-        body = LegacyKeyMap.ChecksFile.Upgrade(body, [name]);
+        body = AddDefaultScheme(LegacyKeyMap.ChecksFile.Upgrade(body, [name]));
         var check = CheckReader.Read(name, body) ?? CheckReader.Read(name, body.WithoutEnabledKey())!;
         if (check.Task.Kind == CheckKind.Command)
         {
@@ -83,6 +83,12 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
 
     private static IEnumerable<string> GetKeys(Func<FieldDefinition, bool> predicate) =>
         CheckCatalog.Types.SelectMany(type => type.Fields).Where(predicate).Select(field => field.RootKey).Distinct();
+
+    /// <summary>Browsers display URLs without the scheme, so users often enter them that way.</summary>
+    private static HoconObject AddDefaultScheme(HoconObject body) => body.ReplaceScalars((path, value) =>
+        path is [var key] && CheckCatalog.Find(key) is { Syntax: TargetSyntax.Url } type && value is { IsNull: false, Text.Length: > 0 }
+            ? new HoconScalar(CheckTarget.AddDefaultScheme(type.Kind, value.Text), quoted: true, value.Origin)
+            : value);
 
     /// <summary>Warns about settings that are valid, but usually do not mean what the user intends.</summary>
     private static IEnumerable<string> GetWarnings(Check? check)

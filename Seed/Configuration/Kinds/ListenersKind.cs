@@ -14,6 +14,8 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
     public const string RemoteAgents = "remote-agents";
     public const string OpenPortKey = "open-port";
 
+    private const string ExpectedAddress = "a DNS name, an IP address or an https:// URL, such as seed.example or 10.0.0.5:4053";
+
     private const string HostKey = "monitor.seed.host";
 
     public string Name => Kind;
@@ -58,7 +60,7 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
     {
         var block = new ConfigBlock(body, RemoteAgents);
         var isEnabled = block.GetBoolean("enabled", defaultValue: true);
-        HostPort? address = block.Contains("address") ? block.GetSeedAddress("address", defaultPort) : null;
+        HostPort? address = block.Contains("address") ? block.GetSeedAddress("address", defaultPort, ExpectedAddress) : null;
 
         // Earlier releases opened the port for every address, and their entries lack this key.
         var isPortOpen = block.GetBoolean(OpenPortKey, defaultValue: true);

@@ -45,8 +45,8 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         if (!NodeName.IsValid(name) || (name.StartsWith(Route.FileRoutePrefix, StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])
             && name[Route.FileRoutePrefix.Length..].All(char.IsAsciiDigit)))
         {
-            throw new HoconException(
-                body.Origin, $"route name must be {NodeName.ExpectedFormat}; {Route.FileRoutePrefix}NUMBER is reserved for the rules file");
+            throw ConfigBlock.CreateInvalidNameError(
+                body.Origin, "route name", $"{NodeName.ExpectedFormat}; {Route.FileRoutePrefix}NUMBER is reserved for the rules file");
         }
 
         var addsCatchAll = new ConfigBlock(body, $"{Name}.{name}").GetBoolean(AddCatchAllKey, defaultValue: false);
@@ -63,7 +63,7 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         var change = KindHelpers.CreateChange(Name, name, body);
         var unknownRules = RuleLinter
             .LintRuleNames(new HoconObject([new(Name, route.Block)], body.Origin), RulesKind.GetRuleNames(document, snapshot))
-            .Select(warning => warning.Replace($"{Name}[0].", "", StringComparison.Ordinal));
+            .Select(warning => $"match.rule: {warning.Detail}");
         var updated = snapshot.With(snapshot.CreateEntry(change.Changes[0], caller.Name, 0));
         if (addsCatchAll && !GetRoutes(updated).Exists(r => r.Block.IsEnabled() && MatchesAllAlerts(r.Block)))
         {

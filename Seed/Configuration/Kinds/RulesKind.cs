@@ -50,6 +50,9 @@ internal sealed class RulesKind(AlertingConfigService files) : IConfigKind
 
         var unknownNames = RuleLinter.LintRuleNames(
             RulesDocument.Wrap(Name, name, body), GetRuleNames(files.ReadRulesDocument(), snapshot));
-        return KindHelpers.CreateChange(Name, name, body, [.. warnings, .. unknownNames]);
+        var fieldWarnings = warnings.Concat(unknownNames)
+            .Select(w => new FieldWarning { Text = w.Text, Field = ConfigFields.GetFieldPath(body, w.Origin), Detail = w.Detail })
+            .ToImmutableArray();
+        return KindHelpers.CreateChange(Name, name, body, fieldWarnings.Select(w => w.Text)) with { FieldWarnings = fieldWarnings };
     }
 }

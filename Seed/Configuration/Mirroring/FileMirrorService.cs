@@ -55,7 +55,7 @@ internal sealed class FileMirrorService(
         // A standalone seed already logs the errors when it loads the files.
         if (seed.HasPeers && problems != _loggedProblems && problems.Length > 0)
         {
-            logger.LogWarning("Configuration problem on this seed: {Problems}", problems);
+            logger.LogWarning("Settings problem on this seed: {Problems}", problems);
         }
 
         _loggedProblems = problems;
@@ -68,7 +68,7 @@ internal sealed class FileMirrorService(
             }
             catch (DatabaseUnavailableError e)
             {
-                logger.LogDebug("Failed to report configuration problems; retrying: {Error}", e.Message);
+                logger.LogDebug("Failed to report settings problems; retrying: {Error}", e.Message);
             }
         }
     }

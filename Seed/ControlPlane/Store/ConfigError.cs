@@ -11,5 +11,8 @@ internal sealed class ConfigError(QueryRefusal reason, string message, Exception
     /// </summary>
     public ConfigItem? UnconfirmedItem { get; init; }
 
-    public QueryRefused ToResponse() => new() { Reason = reason, Text = Message, Field = Field };
+    public bool IsInvalidName { get; init; }
+
+    public QueryRefused ToResponse() =>
+        new() { Reason = reason, Text = Message, Field = Field, Detail = Detail, IsInvalidName = IsInvalidName };
 }

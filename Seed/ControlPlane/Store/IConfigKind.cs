@@ -47,6 +47,9 @@ internal sealed record PreparedChange(ImmutableArray<ConfigChange> Changes)
 {
     public ImmutableArray<string> Warnings { get; init; } = [];
 
+    /// <inheritdoc cref="ConfigResult.FieldWarnings"/>
+    public ImmutableArray<FieldWarning> FieldWarnings { get; init; } = [];
+
     /// <summary>Gets a generated secret, such as a new token, which is returned once and never stored in plain text.</summary>
     public string? GeneratedSecret { get; init; }
 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Import;
@@ -40,10 +41,14 @@ internal static class ConfigServiceCollectionExtensions
             .AddSingleton(provider => new ScrapeTargetRequestHandler(
                 provider.GetRequiredService<ConfigService>(),
                 provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)))
-            .AddRequestHandler<ListConfig>((provider, request, _) => request.Kind == ScrapeTargetCatalog.Kind
-                ? provider.GetRequiredService<ScrapeTargetRequestHandler>().ListAsync(request)
-                : provider.GetRequiredService<RuleRequestHandler>()
-                    .AddStatusAsync(request, provider.GetRequiredService<ConfigService>().List(request.Kind, request.DisabledOnly)))
+            .AddRequestHandler<ListConfig>((provider, request, caller) => request.Kind switch
+            {
+                ScrapeTargetCatalog.Kind => provider.GetRequiredService<ScrapeTargetRequestHandler>().ListAsync(request),
+                RulesDocument.ReceiversKey =>
+                    Task.FromResult<IMessage>(provider.GetRequiredService<ConfigService>().ListReceivers(request.DisabledOnly, caller)),
+                _ => provider.GetRequiredService<RuleRequestHandler>()
+                    .AddStatusAsync(request, provider.GetRequiredService<ConfigService>().List(request.Kind, request.DisabledOnly)),
+            })
             .AddHandler<ConfigService, GetConfig>(
                 (service, request, _) => RuleRequestHandler.AdjustDefaults(request.Kind, service.Get(request.Kind, request.Name)))
             .AddHandler<ConfigService, ExportConfig>((service, request, _) => service.Export(request.Kind))

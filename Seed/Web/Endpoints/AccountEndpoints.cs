@@ -34,21 +34,21 @@ internal sealed class AccountEndpoints(WebSettings settings, AccountService acco
     public static ScopeDto? ToDto(ControlPlane.Auth.Scope? scope) => scope is null ? null : new ScopeDto(scope.Nodes, scope.Checks);
 
     private static string ParseName(string? name) =>
-        AccountValidators.ValidateName(name ?? "") is { } error ? throw new UserError($"\"name\" {error}") { Field = "name" } : name!;
+        AccountValidators.ValidateName(name ?? "") is { } error ? throw UserError.ForField("name", error) : name!;
 
     private static InvitationOptions ParseInvitation(InvitationRequest body)
     {
         var name = ParseName(body.Name);
         if (body.For is not null && OptionValidators.ValidateLifetime(body.For) is { } lifetimeError)
         {
-            throw new UserError($"\"for\" {lifetimeError}") { Field = "for" };
+            throw UserError.ForField("for", lifetimeError);
         }
 
         return new InvitationOptions(name)
         {
             Role = body.Role is null ? null
                 : Role.All.FirstOrDefault(role => role.Name == body.Role)
-                    ?? throw new UserError("\"role\" must be viewer, operator or admin") { Field = "role" },
+                    ?? throw UserError.ForField("role", "must be viewer, operator or admin"),
             Nodes = ParseTerms("nodes", body.Nodes),
             Checks = ParseTerms("checks", body.Checks),
             Lifetime = body.For is null ? null : TimeSpan.FromMilliseconds(ApiRequest.ParseDurationMs("for", body.For)),
@@ -66,7 +66,7 @@ internal sealed class AccountEndpoints(WebSettings settings, AccountService acco
         var errors = terms.DefaultIfEmpty().Select(term => AccountValidators.ValidateScopeTerm(term ?? ""));
         if (errors.FirstOrDefault(e => e is not null) is { } error)
         {
-            throw new UserError($"\"{field}\" must be omitted or have at least one item, and each item {error}") { Field = field };
+            throw UserError.ForField(field, $"must be omitted or have at least one item, and each item {error}");
         }
 
         return [.. terms.OfType<string>()];

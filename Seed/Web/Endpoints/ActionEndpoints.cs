@@ -127,7 +127,7 @@ internal static class ActionEndpoints
     {
         var waitMs = ApiRequest.ParseDurationMs("wait", text);
         var error = OptionValidators.ValidatePositiveDuration(text);
-        return error is null ? waitMs : throw new UserError($"\"wait\" {error}") { Field = "wait" };
+        return error is null ? waitMs : throw UserError.ForField("wait", error);
     }
 
     private static IEnumerable<string> RejectNulls(string field, IEnumerable<string?>? values) =>

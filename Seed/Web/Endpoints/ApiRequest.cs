@@ -39,7 +39,11 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     public static long ParseDurationMs(string field, string? text) =>
         HoconUnits.TryDuration(text ?? "", out var duration) && duration >= TimeSpan.Zero
             ? (long)duration.TotalMilliseconds
-            : throw new UserError($"\"{field}\" must be a duration such as 30m or 2h") { Field = field };
+            : throw new UserError($"\"{field}\" must be a duration such as 30m or 2h")
+            {
+                Field = field,
+                Detail = "must be a number with a unit, such as 30m or 2h",
+            };
 
     /// <summary>Parses the <c>for</c> field of a silence or maintenance window.</summary>
     public static long ParseWindowMs(string? text)
@@ -57,7 +61,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
         if (HoconUnits.TryDuration(text, out var duration) && duration < TimeSpan.FromSeconds(1)
             && OptionValidators.ValidateDurationUnit(text) is { } error)
         {
-            throw new UserError($"\"for\" {error}") { Field = "for" };
+            throw UserError.ForField("for", error);
         }
     }
 
@@ -147,6 +151,9 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
 internal static class SeedApiExtensions
 {
+    /// <summary>Stands for the name of a configuration entry, which is part of the URL. The body can have its own name key.</summary>
+    private const string EntryNameField = "$name";
+
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="query">A <see cref="CallerRequest"/>, or an unscoped internal query.</param>
@@ -168,7 +175,11 @@ internal static class SeedApiExtensions
                         _ => StatusCodes.Status400BadRequest,
                     })
                 {
-                    Data = { [ErrorMiddleware.FieldKey] = Json.NullIfEmpty(refusal.Field) },
+                    Data =
+                    {
+                        [ErrorMiddleware.FieldKey] = refusal.IsInvalidName ? EntryNameField : Json.NullIfEmpty(refusal.Field),
+                        [ErrorMiddleware.DetailKey] = Json.NullIfEmpty(refusal.Detail),
+                    },
                 },
                 var other => throw new InvalidOperationException(
                     $"unexpected response {other.GetType().Name} to {((query as CallerRequest)?.Request ?? query).GetType().Name}"),

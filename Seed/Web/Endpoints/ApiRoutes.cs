@@ -83,7 +83,11 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
                 // Any other UserError indicates a corrupt file on the seed and is not a client error.
                 throw new BadHttpRequestException(e.Message, e)
                 {
-                    Data = { [ErrorMiddleware.FieldKey] = Json.NullIfEmpty(e.Field) },
+                    Data =
+                    {
+                        [ErrorMiddleware.FieldKey] = Json.NullIfEmpty(e.Field),
+                        [ErrorMiddleware.DetailKey] = Json.NullIfEmpty(e.Detail),
+                    },
                 };
             }
         }

@@ -19,6 +19,26 @@ internal static class RuleFormEndpoints
             ("unit", "The unit of the metric"));
         routes.Get(
             Permission.Read,
+            "/rule-form/duration",
+            "Suggest the duration of a rule that has no window",
+            _ => Task.FromResult(new SuggestionDto(RuleSuggestion.Duration)));
+        routes.Get(
+            Permission.Read,
+            "/rule-form/name",
+            "Suggest the name of a rule",
+            request => Task.FromResult(new SuggestionDto(RuleSuggestion.SuggestName(
+                request.GetQueryValue("type"),
+                request.GetQueryValue("subject"),
+                request.GetQueryValue("comparison"),
+                request.GetQueryValue("threshold"),
+                request.GetQueryValue("title")))),
+            ("type", "The key that selects the type of the rule, such as metric"),
+            ("subject", "The value of that key"),
+            ("comparison", "The key of the threshold, such as above"),
+            ("threshold", "The threshold"),
+            ("title", "The title of the chart or template that a query comes from"));
+        routes.Get(
+            Permission.Read,
             "/rule-form/clear",
             "Get the clear threshold that a rule inherits when its threshold changes",
             request => Task.FromResult(new SuggestionDto(ClearThresholdText.Derive(

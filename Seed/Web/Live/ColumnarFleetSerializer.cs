@@ -177,7 +177,7 @@ internal sealed class ColumnarFleetSerializer
         CreateTextColumn("version", r => r.Identity.AgentVersion),
         CreateTextColumn("state", r => r.StateKey),
         new Column<long>("since", r => r.Status.SinceMs, (writer, time) => writer.WriteNumberValue(time)),
-        CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Status.Reason),
+        CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : ReasonFormatter.FormatCurrent(r.Status.Reason)),
         new Column<double>("day", r => r.Status.Availability24H, WriteNumber),
         new Column<double>("day_unobserved", r => r.Status.Unobserved24H, WriteNumber),
         new Column<double>("cores", r => r.Identity.Cores, WriteNumber),

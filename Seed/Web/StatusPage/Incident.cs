@@ -156,14 +156,16 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
         var normalized = text.Replace('\t', ' ');
         if (normalized.Trim().Length == 0 || normalized.Length > maxLength)
         {
-            throw new UserError($"the {name} must be 1 to {maxLength} characters long") { Field = name };
+            throw CreateError(name, $"must be 1 to {maxLength} characters long");
         }
 
         if (normalized.Any(c => char.IsControl(c) && c != '\n'))
         {
-            throw new UserError($"the {name} must not contain control characters") { Field = name };
+            throw CreateError(name, "must not contain control characters");
         }
 
         return normalized;
     }
+
+    private static UserError CreateError(string field, string detail) => new($"the {field} {detail}") { Field = field, Detail = detail };
 }

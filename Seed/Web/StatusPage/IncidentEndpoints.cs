@@ -17,12 +17,12 @@ internal sealed class IncidentEndpoints(TimeProvider time)
         var start = time.GetUtcNow();
         if (body.From is { Length: > 0 } from && !TimeParser.TryParse(from, time, out start))
         {
-            throw new UserError($"\"from\" must be {TimeParser.ExpectedFormat}") { Field = "from" };
+            throw UserError.ForField("from", $"must be {TimeParser.ExpectedFormat}");
         }
 
         if (!IncidentTimes.IsValidStart(start))
         {
-            throw new UserError($"\"from\" must be {IncidentTimes.ExpectedStart}") { Field = "from" };
+            throw UserError.ForField("from", $"must be {IncidentTimes.ExpectedStart}");
         }
 
         var command = new OpenIncident
@@ -38,7 +38,7 @@ internal sealed class IncidentEndpoints(TimeProvider time)
             ApiRequest.ThrowIfUnitIsMissing(durationText);
             command.UntilMs = IncidentTimes.TryParseDuration(durationText, out var duration)
                 ? (start + duration).ToUnixTimeMilliseconds()
-                : throw new UserError($"\"for\" must be {IncidentTimes.ExpectedDuration}") { Field = "for" };
+                : throw UserError.ForField("for", $"must be {IncidentTimes.ExpectedDuration}");
         }
 
         return SendCommandAsync(request, command);

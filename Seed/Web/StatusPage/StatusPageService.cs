@@ -271,7 +271,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
         foreach (var warning in _warnings.Except(_reportedWarnings))
         {
-            _logger.LogWarning("Configuration problem: {Warning}", warning);
+            _logger.LogWarning("Settings problem: {Warning}", warning);
         }
 
         _reportedWarnings = _warnings;

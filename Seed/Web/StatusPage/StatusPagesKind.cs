@@ -25,7 +25,8 @@ internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : I
             // Disallow dots because they would be ambiguous in /status/NAME.json.
             if (!NameRegex().IsMatch(name))
             {
-                throw new HoconException(body.Origin, $"invalid status page name \"{name}\": must be 1 to 64 letters, digits, - or _");
+                throw ConfigBlock.CreateInvalidNameError(
+                    body.Origin, $"invalid status page name \"{name}\":", "1 to 64 letters, digits, - or _");
             }
 
             StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false));

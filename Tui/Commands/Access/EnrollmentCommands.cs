@@ -205,7 +205,7 @@ internal static class EnrollmentCommands
         await ChangeAsync(run, request, MapRejection).ConfigureAwait(false);
 
         static UserError? MapRejection(QueryRefused rejection) =>
-            rejection.Field == "address" ? new UserError($"--address {ConfigFields.GetFieldError(rejection)}") : null;
+            rejection is { Field: "address", Detail.Length: > 0 } ? new UserError($"--address {rejection.Detail}") : null;
     }
 
     private static async Task<IEnumerable<JoinTokenInfoDto>> ReadTokensAsync(CommandInvocation run) =>

@@ -60,7 +60,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
     /// <exception cref="UserError">The entry does not exist. The message suggests the closest name.</exception>
     public async Task<LoadedEntry> GetAsync(string name) => new(await Link.AskAsync<ConfigItem>(
         new GetConfig { Kind = kind.Name, Name = name },
-        mapRejection: rejection => rejection.Reason == QueryRefusal.NotFound ? new UserError(FormatNotFound(rejection.Text)) : null)
+        mapRejection: rejection => rejection.Reason == QueryRefusal.NotFound ? CreateNotFoundError(name, rejection) : null)
         .ConfigureAwait(false));
 
     /// <summary>Throws the error that <see cref="AddAsync"/> would throw, without storing the entry or printing warnings.</summary>
@@ -99,7 +99,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         if ((await GetAsync(name).ConfigureAwait(false)).Item.Source == ConfigItemSource.Default)
         {
             throw new UserError(
-                $"{name} is a default {kind.Noun} and cannot be removed; run `{UnifiedCli.Name} {kind.Command} disable {name}` instead");
+                $"{name} is a default {kind.Noun} and cannot be removed; run `{UnifiedCli.Name} {kind.Command} pause {name}` instead");
         }
 
         var request = new DeleteConfig { Kind = kind.Name, Name = name, DryRun = isDryRun, Who = UserName };
@@ -154,11 +154,14 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         Who = UserName,
     };
 
-    /// <param name="error">The seed's error, which starts with <c>KIND/NAME</c> and may end with a spelling suggestion.</param>
-    private string FormatNotFound(string error) =>
-        (error.StartsWith($"{kind.Name}/", StringComparison.Ordinal) ? $"{kind.Noun} {error[(kind.Name.Length + 1)..]}" : error)
-            + $"{(error.EndsWith('?') ? " Run" : "; run")} `{UnifiedCli.Name} {kind.Command} list` to list {kind.Noun}s"
-            + (kind.NotFoundHint is { } hint ? $". {hint}" : "");
+    private UserError CreateNotFoundError(string name, QueryRefused rejection)
+    {
+        var error = rejection.Detail.Length > 0 ? $"{kind.Noun} {FreeTextTruncator.Truncate(name)} {rejection.Detail}" : rejection.Text;
+
+        // A spelling suggestion ends the sentence.
+        return new UserError($"{error}{(error.EndsWith('?') ? " Run" : "; run")} `{UnifiedCli.Name} {kind.Command} list` "
+            + $"to list {kind.Noun}s{(kind.NotFoundHint is { } hint ? $". {hint}" : "")}");
+    }
 
     private string FormatAlreadyExists(string name) =>
         $"{kind.Noun} {name} already exists; "

@@ -150,8 +150,10 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
 
     /// <summary>Adds a verb that sets the <c>enabled</c> key.</summary>
     /// <param name="verb">A verb that ends with "e", such as "pause".</param>
-    public void AddSwitch(string verb, string description, bool enable) => Add(verb, description, [Name, .. GetChangeOptions()], session =>
-        EditAsync(session, $"{char.ToUpperInvariant(verb[0])}{verb[1..]}d", entry =>
+    public ProgramCommand AddSwitch(string verb, string description, bool enable)
+    {
+        var command = Group.AddCommand(verb, description);
+        Configure(command, [Name, .. GetChangeOptions()], session => EditAsync(session, enable ? "Resumed" : "Paused", entry =>
         {
             string[] path = [ConfigBody.EnabledKey];
             var matchesDefault = Override?.GetNodes(session) is null && entry.Defaults.IsEnabled() == enable;
@@ -159,6 +161,8 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
                 : entry.OwnSettings.Find(path) is not null ? [new(path, null)]
                 : [];
         }));
+        return command;
+    }
 
     public void AddRemove(string? description = null) =>
         Add("remove", description ?? $"Remove a {kind.Noun}", [Name, .. GetChangeOptions()], session => Override?.GetNodes(session) is null

@@ -15,7 +15,7 @@ internal static class RuleCommands
         "rules",
         "rule",
         "metric=cpu above=90% average=5m",
-        new("STATE", entry => entry.IsEnabled ? "enabled" : "disabled"),
+        new("STATE", entry => entry.IsEnabled ? "enabled" : "paused"),
         new("SERIES", entry => FormatSeriesCount(new RuleRow(entry.Item))),
         new("SEVERITY", entry => new RuleRow(entry.Item).Severity),
         new("CONDITION", entry => FormatCondition(new RuleRow(entry.Item))),
@@ -49,8 +49,12 @@ internal static class RuleCommands
         verbs.AddShow();
         verbs.AddAdd();
         verbs.AddEdit();
-        verbs.AddSwitch("enable", "Enable a rule", enable: true);
-        verbs.AddSwitch("disable", "Disable a rule", enable: false);
+        verbs.AddSwitch("pause", "Pause a rule", enable: false);
+        verbs.AddSwitch("resume", "Resume a paused rule", enable: true);
+
+        // These are the names before 0.5.0.
+        verbs.AddSwitch("disable", "Pause a rule", enable: false).Command.Hidden = true;
+        verbs.AddSwitch("enable", "Resume a paused rule", enable: true).Command.Hidden = true;
 
         var since = RuleBacktestRunner.CreateSinceOption();
         verbs.Add(
@@ -76,7 +80,7 @@ internal static class RuleCommands
             rows.Add([$"{topic.Key}:", "", "", "", ""]);
             rows.AddRange(topic.Select(rule => new[]
             {
-                $"  {rule.Name}", rule.IsEnabled ? "enabled" : "disabled", FormatSeriesCount(rule), rule.Severity, FormatSentence(rule),
+                $"  {rule.Name}", rule.IsEnabled ? "enabled" : "paused", FormatSeriesCount(rule), rule.Severity, FormatSentence(rule),
             }));
         }
 

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Tui.Forms.Config;
 /// <summary>Opens the edit forms for configuration entries. Loads the entry first so that the form shows the current revision.</summary>
 internal static class ConfigEditor
 {
-    public const string UnsupportedMessage = "this seed is too old to list or change its configuration; upgrade the seed";
+    public const string UnsupportedMessage = "this seed is too old to list or change its settings; upgrade the seed";
 
     public static void Add(AppState state, ConfigKind kind)
     {

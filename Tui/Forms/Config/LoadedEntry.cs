@@ -6,8 +6,6 @@ namespace ClusterMonitor.Tui.Forms.Config;
 /// <summary>A configuration entry as returned by the seed, with a placeholder for each secret.</summary>
 internal class LoadedEntry(ConfigItem item)
 {
-    private static readonly string[] DestinationKeys = ["to", "topic", "chat", "room", "file"];
-
     public ConfigItem Item => item;
 
     public string Name => item.Name;
@@ -30,15 +28,8 @@ internal class LoadedEntry(ConfigItem item)
         _ => ConfigItemDto.GetSourceName(item.Source),
     };
 
-    /// <summary>Gets the address, topic or channel to which a receiver sends notifications, unless it is a secret.</summary>
-    public string Destination => DestinationKeys.SelectMany(key => GetStrings(key)).ToList() is [_, ..] recipients
-        ? string.Join(", ", recipients)
-        : ChannelCatalog.Types.GetValueOrDefault(Format("type"))?.Fields[0] switch
-        {
-            { IsSecret: true } => "(secret)",
-            { } address => Format(address.Key),
-            null => "",
-        };
+    /// <summary>Gets where a receiver sends notifications. Seeds before 0.5.0 do not describe the destination.</summary>
+    public string Destination => item.Destination.Length > 0 ? item.Destination : ReceiverDestination.Describe(Settings, Settings);
 
     public string Format(string key) => ConfigValueText.Format(Settings.Find([key]));
 

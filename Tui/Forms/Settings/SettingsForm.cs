@@ -20,8 +20,7 @@ internal abstract class SettingsForm(ConfigKind kind, LoadedEntry? entry) : Conf
     {
         if (FindField(rejection.Field) is { } field)
         {
-            var key = rejection.Field.Split('.')[^1];
-            field.Error = rejection.Text[(rejection.Text.IndexOf($".{key} ", StringComparison.Ordinal) + 1)..];
+            field.Error = ConfigFields.GetFieldError(rejection);
             ShowFieldErrors();
         }
     }

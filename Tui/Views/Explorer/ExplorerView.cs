@@ -151,7 +151,8 @@ internal sealed class ExplorerView : IView
         var body = DrawChoices(screen, area, state, theme);
         if (_frame is { } frame)
         {
-            var renderer = new PanelRenderer(screen, theme, GetRange(state).Span, GetEndLabel(state))
+            var span = frame.Explorer.ShortenedRangeMs is > 0 and var rangeMs ? TimeSpan.FromMilliseconds(rangeMs) : GetRange(state).Span;
+            var renderer = new PanelRenderer(screen, theme, span, GetEndLabel(state))
             {
                 IsStale = state.IsStale || _error.Length > 0,
             };

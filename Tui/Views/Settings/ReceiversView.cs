@@ -69,7 +69,7 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
             _ when !row.IsEnabled => ("paused", 0L, cell.Theme.Warning),
             { FailingSinceMs: > 0 } status => ("failing since", status.FailingSinceMs, cell.Theme.Error),
             { LastDeliveryMs: > 0 } status => ("delivered", status.LastDeliveryMs, cell.Theme.Success),
-            _ => ("nothing sent yet", 0L, cell.Theme.Muted),
+            _ => ("no alerts sent yet", 0L, cell.Theme.Muted),
         };
         cell.DrawText(timeMs > 0 ? $"{text} {state.Clock.FormatShortTime(timeMs, cell.Buffer)}" : text, cell.GetStyle(color));
     }

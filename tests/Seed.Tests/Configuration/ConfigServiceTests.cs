@@ -55,6 +55,55 @@ public sealed class ConfigServiceTests : ConfigTestBase
     }
 
     [Theory]
+    [InlineData("checks", "ping = a, every = often", "must be a duration such as 10s, 5m, 2h or 1d, got \"often\"")]
+    [InlineData("receivers", """type = gotify, url = "https://a.example" """, "must be set")]
+    [InlineData("checks", "ping = a, evrey = 1m", "")]
+    public void Error_has_its_text_without_the_path(string kind, string body, string detail) =>
+        Assert.Equal(detail, PutInvalid(kind, "it", body).ToResponse().Detail);
+
+    [Theory]
+    [InlineData("checks", """tls = "a.example", name = "a.example" """)]
+    [InlineData("rules", "state = down")]
+    [InlineData("receivers", Webhook)]
+    [InlineData("routes", "receivers = []")]
+    [InlineData("maintenance", "days = sunday")]
+    public void An_invalid_name_is_distinct_from_the_fields_of_the_entry(string kind, string body)
+    {
+        var error = PutInvalid(kind, "a!", body).ToResponse();
+
+        Assert.Equal((true, ""), (error.IsInvalidName, error.Field));
+        Assert.StartsWith("must be 1 to 6", error.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_warning_about_a_rule_has_the_path_of_its_value()
+    {
+        var result = Put("rules", "it", """metric = system.memory.utilization, above = 90%, overrides."db.1".above = 95""");
+
+        var warning = Assert.Single(result.FieldWarnings);
+        Assert.Equal([warning.Text], result.Warnings);
+        Assert.Equal("overrides.\"db.1\".above", warning.Field);
+        Assert.StartsWith("the value is 95, but ", warning.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("http", "shop.example/a", "https://shop.example/a")]
+    [InlineData("websocket", "shop.example", "wss://shop.example")]
+    [InlineData("http", "http://shop.example", "http://shop.example")]
+    [InlineData("ping", "shop.example", "shop.example")]
+    public void The_URL_of_a_check_gets_the_secure_scheme_if_it_has_none(string key, string target, string expected) =>
+        Assert.Equal($$"""{"{{key}}":"{{expected}}"}""", Put("checks", "it", $"{key} = \"{target}\"").Item.Body);
+
+    [Fact]
+    public void Only_those_who_can_test_a_receiver_see_the_host_of_its_secret_URL()
+    {
+        Put("receivers", "chat", Webhook);
+
+        Assert.Equal("https://chat.example/<secret>", Service.ListReceivers(disabledOnly: false, Operator).Items[0].Destination);
+        Assert.Equal("(secret)", Service.ListReceivers(disabledOnly: false, new Caller("vic", Role.Viewer, "token")).Items[0].Destination);
+    }
+
+    [Theory]
     [InlineData("checks", "", "ping = a")]
     [InlineData("checks", "..", "ping = a")]
     [InlineData("checks", "a b", "ping = a")]

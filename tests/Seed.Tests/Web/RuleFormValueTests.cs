@@ -9,6 +9,7 @@ public sealed class RuleFormValueTests
     [Theory]
     [InlineData(0.3, "1", "90%")]
     [InlineData(0.92, "1", "90%")]
+    [InlineData(3.2, "1", "640%")]
     [InlineData(0.0213, "s", "0.043s")]
     [InlineData(62.5, "{thread}", "130")]
     [InlineData(double.NaN, "s", "")]
@@ -17,6 +18,16 @@ public sealed class RuleFormValueTests
     [InlineData(7e8, "By", "1.3GiB")]
     public void The_suggested_threshold_is_about_twice_the_value(double value, string unit, string expected) =>
         Assert.Equal(expected, RuleSuggestion.Create("shop_queue", value, unit).Above);
+
+    [Theory]
+    [InlineData("metric", "cpu", "", "cpu-above-90")]
+    [InlineData("metric", "system.disk.io{direction=read}", "", "disk-io-above-90")]
+    [InlineData("metric", "", "", "")]
+    [InlineData("process", "My App", "", "process-my-app")]
+    [InlineData("query", "up", "", "query")]
+    [InlineData("query", "up", "rx, sum by dc", "rx-sum-by-dc")]
+    public void The_suggested_name_describes_the_condition(string type, string subject, string title, string expected) =>
+        Assert.Equal(expected, RuleSuggestion.SuggestName(type, subject, "above", "90%", title));
 
     [Fact]
     public void A_flag_is_not_averaged()

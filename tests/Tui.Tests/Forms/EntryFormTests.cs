@@ -82,8 +82,8 @@ public sealed class EntryFormTests : EntryFormTestBase
         Set("Expected status codes", "200-299");
         Set("Quorum", "9");
 
-        var first = Run<PutConfig>("Save", new QueryRefused { Field = "status", Text = "check.status has invalid value" });
-        var second = Respond<PutConfig>(new QueryRefused { Field = "quorum", Text = "check.quorum is too large" });
+        var first = Run<PutConfig>("Save", new QueryRefused { Field = "status", Detail = "has invalid value" });
+        var second = Respond<PutConfig>(new QueryRefused { Field = "quorum", Detail = "is too large" });
         Respond<PutConfig>(new ConfigResult());
 
         Assert.True(first.DryRun && second.DryRun);
@@ -238,7 +238,7 @@ public sealed class EntryFormTests : EntryFormTestBase
         Edit(ConfigKind.Rules, "process = nginx, overrides.\"db.example\".fewer-than = 2");
         Set("  Count", "0");
         const string Path = "overrides.\"db.example\".fewer-than";
-        Run<PutConfig>("Save", new QueryRefused { Field = Path, Text = "rules.test.overrides.db.example.fewer-than must be at least 1" });
+        Run<PutConfig>("Save", new QueryRefused { Field = Path, Detail = "must be at least 1" });
         Assert.Equal("must be at least 1", GetField("  Count").Error);
     }
 

@@ -40,7 +40,7 @@ public sealed class ScrapeTargetFormTests : EntryFormTestBase
         Set("URL", "localhost:8080");
         Set("Nodes", "*");
 
-        Run<PutConfig>("Save", new QueryRefused { Field = "prometheus", Text = "applications.a.prometheus must be an http or https URL" });
+        Run<PutConfig>("Save", new QueryRefused { Field = "prometheus", Detail = "must be an http or https URL" });
 
         Assert.Equal("must be an http or https URL", GetField("URL").Error);
     }

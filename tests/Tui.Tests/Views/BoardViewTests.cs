@@ -137,13 +137,13 @@ public sealed class BoardViewTests : ViewTestBase
         _state.Form!.Fields.Single(field => field.Label == "Query 2").Edit("sum(");
         _state.Form.Actions[0].Run(_state);
         var request = _state.PendingCommands.Dequeue();
-        _state.Apply(request, new QueryRefused { Field = "panels.1.queries.1.query", Text = "web.panels[1].queries[1].query is invalid" });
+        _state.Apply(request, new QueryRefused { Field = "panels.1.queries.1.query", Detail = "is invalid" });
 
         const string Expected = """
             title = Web
             panels = [{ query = a }, { stacked = true, type = line, queries = [{ query = b, legend = "{node}" }, { query = "sum(" }] }]
             """;
         Assert.Equal(ConfigJson.Serialize(HoconReader.Read(Expected, "")), ((PutConfig)request.Request).Body);
-        Assert.Equal(("Query 2", "query is invalid"), (_state.Form.FieldToFocus!.Label, _state.Form.FieldToFocus.Error));
+        Assert.Equal(("Query 2", "is invalid"), (_state.Form.FieldToFocus!.Label, _state.Form.FieldToFocus.Error));
     }
 }

@@ -17,25 +17,27 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
     private HashSet<string> Names => field ??=
         [.. GetInputs(NodeSelector.All).Maps.SelectMany(map => map.Names), .. NodeExporterAliases.Names];
 
-    public static RuleStatus GetStatus(Rule rule, QueryResultEvaluator query, string? warning)
+    public static RuleStatus GetStatus(Rule rule, QueryResultEvaluator query, FieldWarning? warning)
     {
         var (isWaiting, inputCount, resultCount, _, queryWarning) = query.Status ?? (true, 0, 0, null, null);
         if (inputCount > 0 && resultCount == 0 && rule.Comparison is not null)
         {
-            warning ??= $"{GetPath(rule)}: returns no series to compare; check that all operands have data and matching labels";
+            warning ??= CreateWarning(rule, "returns no series to compare; check that all operands have data and matching labels");
         }
 
         var needsData = ((QueryCondition)rule.Condition).GetMissingMetrics(_ => "").Count > 0;
         var state = isWaiting ? "waiting" : warning is null && (inputCount > 0 || !needsData) ? "ok" : "no-data";
         if (queryWarning is not null)
         {
-            warning ??= $"{GetPath(rule)}: {queryWarning}";
+            warning ??= CreateWarning(rule, queryWarning);
         }
 
-        return new RuleStatus { State = state, Series = inputCount, Warning = isWaiting ? "" : warning ?? "" };
+        var status = new RuleStatus { State = state, Series = inputCount };
+        status.SetWarning(isWaiting ? null : warning);
+        return status;
     }
 
-    public string? GetWarning(Rule rule)
+    public FieldWarning? GetWarning(Rule rule)
     {
         if (GetMissingMetrics(rule) is not [var first, ..] missing)
         {
@@ -45,7 +47,7 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
         var name = first.Replace('.', '_');
         var hint = _suggestionCount++ >= MaxSuggestions || Names.Contains(first) ? "" : SpellingSuggester.FormatHint(name, Names);
         var subject = rule.Nodes == NodeSelector.All ? "no node" : "none of the nodes that the rule applies to";
-        return $"{GetPath(rule)}: {subject} reports {string.Join(", ", missing)}{hint}";
+        return CreateWarning(rule, $"{subject} reports {string.Join(", ", missing)}{hint}");
     }
 
     public List<string> GetMissingMetrics(Rule rule) =>
@@ -54,9 +56,9 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
     private static MetricSchema GetSchema(NodeEvaluationState node) =>
         node.AgentMetricsEvaluator.CompiledSchema?.Schema ?? MetricSchema.Empty;
 
-    private static string GetPath(Rule rule) => $"rules.{HoconPath.Render([rule.Name])}.query";
+    private static FieldWarning CreateWarning(Rule rule, string detail) => RuleWarning.ForRule(rule.Name, "query", detail);
 
-    private string? GetDroppedLabelWarning(Rule rule)
+    private FieldWarning? GetDroppedLabelWarning(Rule rule)
     {
         var markers =
             from node in nodes
@@ -67,7 +69,7 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
         {
             if (SummedHistograms.GetWarning(selector, markers) is { } warning)
             {
-                return $"{GetPath(rule)}: {warning}";
+                return CreateWarning(rule, warning);
             }
         }
 

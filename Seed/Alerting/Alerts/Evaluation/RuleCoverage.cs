@@ -60,27 +60,30 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
             }
 
             status.State = status.Series > 0 || IsCompanionReported(rule) ? "ok" : waiting.Contains(rule.Name) ? "waiting" : "no-data";
-            status.Warning = status.State == "no-data" ? GetWarning(rule) ?? "" : "";
+            status.SetWarning(status.State == "no-data" ? GetWarning(rule) : null);
         }
 
         return new RuleStatusList { Rules = { statuses } };
     }
 
     /// <summary>Returns the warning for a rule that has not been saved, and the metrics of its query that no node reports.</summary>
-    public RuleStatus Validate(Rule rule) =>
-        new() { Warning = GetWarning(rule) ?? "", MissingMetrics = { QueryCoverage.GetMissingMetrics(rule) } };
+    public RuleStatus Validate(Rule rule)
+    {
+        var status = new RuleStatus { MissingMetrics = { QueryCoverage.GetMissingMetrics(rule) } };
+        status.SetWarning(GetWarning(rule));
+        return status;
+    }
 
     /// <summary>Returns a warning if no node reports the series that the user selected in a rule, or null otherwise.</summary>
-    public string? GetWarning(Rule rule)
+    public FieldWarning? GetWarning(Rule rule)
     {
-        var path = $"rules.{HoconPath.Render([rule.Name])}";
         try
         {
-            return FindWarning(rule, path);
+            return FindWarning(rule);
         }
         catch (Exception e)
         {
-            return $"{path}: cannot be validated: {evaluator.Health.Log(rule, e)}";
+            return RuleWarning.ForRule(rule.Name, "", $"cannot be validated: {evaluator.Health.Log(rule, e)}");
         }
     }
 
@@ -97,7 +100,7 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
     private static SeriesCondition? GetDefaultCondition(Rule rule) =>
         DefaultRules.RuleSet.Find(rule.Name)?.Condition is SeriesCondition condition && condition.Metric == rule.Metric ? condition : null;
 
-    private string? FindWarning(Rule rule, string path)
+    private FieldWarning? FindWarning(Rule rule)
     {
         if (rule.Condition is QueryCondition)
         {
@@ -117,17 +120,20 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
 
         if (GetSeries(rule).FirstOrDefault(series => series.Name == condition.Metric) is { } example)
         {
-            return $"{path}.attributes: no series of {condition.Metric} matches {condition.Attributes}; "
-                + $"the reported series include {example}";
+            return RuleWarning.ForRule(
+                rule.Name,
+                "attributes",
+                $"no series of {condition.Metric} matches {condition.Attributes}; the reported series include {example}");
         }
 
         var names = GetSeries(null).Select(series => series.Name).ToHashSet(StringComparer.Ordinal);
         var hint = SummaryColumn.Find(condition.Metric) is { } column
             ? $"; did you mean {column.Metric}?"
             : SpellingSuggester.FormatHint(condition.Metric, names);
-        return names.Contains(condition.Metric)
-            ? $"{path}.metric: none of the nodes that the rule applies to reports \"{condition.Metric}\""
-            : $"{path}.metric: no node reports \"{condition.Metric}\"{hint}";
+        var detail = names.Contains(condition.Metric)
+            ? $"none of the nodes that the rule applies to reports \"{condition.Metric}\""
+            : $"no node reports \"{condition.Metric}\"{hint}";
+        return RuleWarning.ForRule(rule.Name, "metric", detail);
     }
 
     private bool IsCompanionReported(Rule rule) =>

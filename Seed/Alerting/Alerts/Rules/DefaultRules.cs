@@ -27,7 +27,7 @@ internal static class DefaultRules
         : file;
 
     /// <summary>Returns warnings for changes that disable a default rule on other nodes or refer to a rule that does not exist.</summary>
-    public static IEnumerable<string> GetWarnings(HoconObject file, RuleSet rules)
+    public static IEnumerable<RuleWarning> GetWarnings(HoconObject file, RuleSet rules)
     {
         foreach (var (name, value) in (file.Find(["rules"]) as HoconObject)?.Fields ?? [])
         {
@@ -35,17 +35,19 @@ internal static class DefaultRules
             var defaultRule = RuleSet.Find(name);
             if (defaultRule is null && value is HoconObject { Fields: [{ Key: "enabled" }] })
             {
-                yield return $"{value.Origin}: {path} disables an unknown rule"
-                    + SpellingSuggester.FormatHint(name, RuleSet.Rules.Select(r => r.Name));
+                var problem = "disables an unknown rule" + SpellingSuggester.FormatHint(name, RuleSet.Rules.Select(r => r.Name));
+                yield return new RuleWarning(value.Origin, $"{path} {problem}", $"the entry {problem}");
             }
             else if (defaultRule is not null && rules.Find(name) is { Nodes.HasIncludes: true } edited)
             {
                 var targetKind = edited.Condition is ServiceCondition ? "checks" : "nodes";
                 var node = edited.Nodes.Name.Included is [var first, ..] ? HoconPath.Render([first]) : "NAME";
                 var setting = RuleOverride.GetExampleSetting(edited.Condition);
-                yield return $"{file.Find(["rules", name, "nodes"])!.Origin}: {path}.nodes disables this default rule for all other "
-                    + $"{targetKind}. To change the rule for a subset, use {path}.overrides.{node} {{ {setting} }} instead. "
+                var problem = $"disables this default rule for all other {targetKind}. "
+                    + $"To change the rule for a subset, use {path}.overrides.{node} {{ {setting} }} instead. "
                     + $"To enable the rule only for a subset, use overrides {{ \"*\".enabled = off, {node}.enabled = on }}";
+                yield return new RuleWarning(
+                    file.Find(["rules", name, "nodes"])!.Origin, $"{path}.nodes {problem}", $"the selection {problem}");
             }
         }
     }

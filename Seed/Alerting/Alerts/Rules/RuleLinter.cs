@@ -22,8 +22,7 @@ internal static class RuleLinter
     /// <summary>The blocks whose keys are user-defined and therefore not checked.</summary>
     private static readonly string[] UserDefinedBlocks = ["labels", "attributes", "environment"];
 
-    /// <summary>Returns one line per warning, with the source position, key, problem and suggested fix.</summary>
-    public static ImmutableArray<string> LintValues(HoconObject file, IEnumerable<Rule> rules) =>
+    public static ImmutableArray<RuleWarning> LintValues(HoconObject file, IEnumerable<Rule> rules) =>
     [
         .. rules.SelectMany(
             r => file.Find(["rules", r.Name]) is HoconObject block && r is { ProcessCommand: null, Condition: SeriesCondition c }
@@ -43,7 +42,7 @@ internal static class RuleLinter
 
     /// <summary>Finds patterns in routes and inhibitions that do not match any enabled or disabled rule.</summary>
     /// <param name="otherNames">The names of rules that are defined outside the document.</param>
-    public static IEnumerable<string> LintRuleNames(HoconObject file, IEnumerable<string> otherNames)
+    public static IEnumerable<RuleWarning> LintRuleNames(HoconObject file, IEnumerable<string> otherNames)
     {
         var rules = (file.Find(["rules"]) as HoconObject)?.Fields ?? [];
         List<string> names = [Rule.ReceiverFailureRuleName, .. rules.Select(r => r.Key), .. otherNames];
@@ -55,8 +54,8 @@ internal static class RuleLinter
             from reference in routes.Concat(inhibitions)
             from pattern in GetItems(reference.Value).OfType<HoconScalar>()
             where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Exists(name => NamePattern.Matches(pattern.Text, name))
-            select FormatWarning(
-                pattern, $"{reference.Path}: no rule matches \"{pattern.Text}\"{SpellingSuggester.FormatHint(pattern.Text, names)}");
+            select RuleWarning.ForKey(
+                pattern, reference.Path, $"no rule matches \"{pattern.Text}\"{SpellingSuggester.FormatHint(pattern.Text, names)}");
 
         static IReadOnlyList<HoconValue> GetItems(HoconValue? value) =>
             value is HoconArray list ? list.Items : value is null ? [] : [value];
@@ -69,13 +68,14 @@ internal static class RuleLinter
             : $"\"{name}\" is not a metric name; select series with attributes, or use a query rule for an expression";
 
     /// <summary>Warns if a process pattern starts with an option, because a command line always starts with the program name.</summary>
-    private static IEnumerable<string> LintProcess(string path, HoconScalar process)
+    private static IEnumerable<RuleWarning> LintProcess(string path, HoconScalar process)
     {
         if (process.Text.StartsWith('-'))
         {
-            yield return FormatWarning(
+            yield return RuleWarning.ForKey(
                 process,
-                $"{path}: \"{process.Text}\" starts with an option instead of a program name; "
+                path,
+                $"\"{process.Text}\" starts with an option instead of a program name; "
                     + $"use \"* {process.Text}\" to match any program");
         }
     }
@@ -95,11 +95,11 @@ internal static class RuleLinter
         _ => expression.Children.SelectMany(FindCounterTotals),
     };
 
-    private static IEnumerable<string> LintErrorRatio(string path, HoconScalar above, QueryCondition condition)
+    private static IEnumerable<RuleWarning> LintErrorRatio(string path, HoconScalar above, QueryCondition condition)
     {
         if (condition.ThresholdValue >= 1 && !above.Text.EndsWith('%') && IsErrorRatio(condition.Query.Root))
         {
-            yield return FormatWarning(above, $"{path} is {above.Text}, but an error ratio is at most 1; did you mean {above.Text}%?");
+            yield return RuleWarning.ForValue(above, path, $"but an error ratio is at most 1; did you mean {above.Text}%?");
         }
     }
 
@@ -128,13 +128,14 @@ internal static class RuleLinter
         _ => null,
     };
 
-    private static IEnumerable<string> LintQuery(string path, HoconScalar text, QueryCondition condition)
+    private static IEnumerable<RuleWarning> LintQuery(string path, HoconScalar text, QueryCondition condition)
     {
         if (FindCounterTotals(condition.Query.Root).FirstOrDefault() is { } counter)
         {
-            yield return FormatWarning(
+            yield return RuleWarning.ForKey(
                 text,
-                $"{path}: {counter} looks like a counter, so the rule tests its total since the last restart; "
+                path,
+                $"{counter} looks like a counter, so the rule tests its total since the last restart; "
                     + $"use rate({counter}[5m]) for its current rate");
         }
 
@@ -142,17 +143,18 @@ internal static class RuleLinter
         if (condition.Selectors.Any(selector => selector.MetricName == "system_cpu_utilization")
             && !text.Text.Contains(MetricStates.Attribute, StringComparison.Ordinal))
         {
-            yield return FormatWarning(
+            yield return RuleWarning.ForKey(
                 text,
-                $"{path}: system_cpu_utilization has a series per state, including idle; use system_cpu_utilization_ratio for busy CPU");
+                path,
+                "system_cpu_utilization has a series per state, including idle; use system_cpu_utilization_ratio for busy CPU");
         }
     }
 
-    private static IEnumerable<string> LintMetric(string path, HoconObject block, SeriesCondition condition)
+    private static IEnumerable<RuleWarning> LintMetric(string path, HoconObject block, SeriesCondition condition)
     {
         if (GetMetricNameError(condition.Metric) is { } error)
         {
-            yield return FormatWarning(block.Find(["metric"])!, $"{path}.metric: {error}");
+            yield return RuleWarning.ForKey(block.Find(["metric"])!, $"{path}.metric", error);
             yield break;
         }
 
@@ -164,9 +166,10 @@ internal static class RuleLinter
         if (!KnownMetric.All.TryGetValue(condition.Metric, out var metric))
         {
             var hint = SpellingSuggester.FormatHint(condition.Metric, KnownMetric.All.Keys);
-            yield return FormatWarning(
+            yield return RuleWarning.ForKey(
                 block.Find(["metric"])!,
-                $"{path}.metric: unknown metric \"{condition.Metric}\"{hint} "
+                $"{path}.metric",
+                $"unknown metric \"{condition.Metric}\"{hint} "
                     + "(run `clustermonitor agent sample` to list the available metrics)");
             yield break;
         }
@@ -174,9 +177,10 @@ internal static class RuleLinter
         foreach (var key in condition.Attributes.Keys.Where(k => !metric.Attributes.Contains(k)))
         {
             var validAttributes = metric.Attributes.Length == 0 ? "no attributes" : "only " + string.Join(", ", metric.Attributes);
-            yield return FormatWarning(
+            yield return RuleWarning.ForKey(
                 block.Find(["attributes"])!,
-                $"{path}.attributes: unknown attribute \"{key}\"; "
+                $"{path}.attributes",
+                $"unknown attribute \"{key}\"; "
                     + $"{metric.Name} supports {validAttributes}{SpellingSuggester.FormatHint(key, metric.Attributes)}");
         }
 
@@ -184,9 +188,10 @@ internal static class RuleLinter
         if (condition is { UsesDefaultStates: false, DetectsAbsence: false } && condition.Attributes.Find(MetricStates.Attribute) is null
             && MetricStates.HasDefault(metric.Name) && metric.Name is not ("system.memory.utilization" or "system.paging.utilization"))
         {
-            yield return FormatWarning(
+            yield return RuleWarning.ForKey(
                 block.Find(["attributes"])!,
-                $"{path}.attributes: no state is selected, so the rule {(condition.Sum ? "sums all states" : "tests every state")} of "
+                $"{path}.attributes",
+                $"no state is selected, so the rule {(condition.Sum ? "sums all states" : "tests every state")} of "
                     + $"{metric.Name}; add a state, or use state = \"*\" if this is intended");
         }
 
@@ -199,7 +204,7 @@ internal static class RuleLinter
                 if (thresholdBlock?.Find([key]) is HoconScalar { IsNull: false } threshold
                     && (LintUnit(threshold.Text, metric) ?? LintRange(key, threshold.Text, metric, condition)) is { } warning)
                 {
-                    yield return FormatWarning(threshold, $"{blockPath}.{key} is {threshold.Text}, {warning}");
+                    yield return RuleWarning.ForValue(threshold, $"{blockPath}.{key}", warning);
                 }
             }
         }
@@ -240,7 +245,7 @@ internal static class RuleLinter
         };
     }
 
-    private static IEnumerable<string> LintDurations(HoconObject block, string path)
+    private static IEnumerable<RuleWarning> LintDurations(HoconObject block, string path)
     {
         foreach (var (key, value) in block.Fields)
         {
@@ -248,7 +253,7 @@ internal static class RuleLinter
             foreach (var warning in value switch
             {
                 HoconScalar duration when DurationKeys.Contains(key) && LintDuration(duration.Text) is { } problem =>
-                    [FormatWarning(duration, $"{duration.Origin.OriginalPath ?? keyPath} is {duration.Text}, {problem}")],
+                    [RuleWarning.ForValue(duration, duration.Origin.OriginalPath ?? keyPath, problem)],
                 HoconObject inner when !UserDefinedBlocks.Contains(key) => LintDurations(inner, keyPath),
                 HoconArray list =>
                     list.Items.SelectMany((item, i) => item is HoconObject inner ? LintDurations(inner, $"{keyPath}[{i}]") : []),
@@ -264,6 +269,4 @@ internal static class RuleLinter
         decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number > 0
             ? $"which is interpreted as milliseconds; specify a unit, such as {number}s or {number}ms"
             : null;
-
-    private static string FormatWarning(HoconValue value, string warning) => $"{value.Origin}: {warning}";
 }

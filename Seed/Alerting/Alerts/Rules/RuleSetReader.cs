@@ -205,7 +205,7 @@ internal static class RuleSetReader
         var fields = new ConfigBlock(block, $"maintenance.{name}");
         if (!NodeName.IsValid(name))
         {
-            throw fields.CreateError($"name must be {NodeName.ExpectedFormat}");
+            throw fields.CreateInvalidNameError(NodeName.ExpectedFormat);
         }
 
         var hours = ReadHours(fields, TimeZoneInfo.Utc);

@@ -115,7 +115,10 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         {
             Channels = new ReceiverSet(ReceiverSet.Read(file.Find(["receivers"]), channels).ByName.RemoveRange(rules.PausedReceivers)),
             Heartbeat = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
-            Warnings = [.. DefaultRules.GetWarnings(file, rules), .. RuleLinter.LintValues(file, rules.Rules)],
+            Warnings =
+            [
+                .. DefaultRules.GetWarnings(file, rules).Concat(RuleLinter.LintValues(file, rules.Rules)).Select(w => w.ToString()),
+            ],
         };
     }
 }

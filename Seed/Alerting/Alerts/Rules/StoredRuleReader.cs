@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 /// <param name="Rule">The rule, or null if it is disabled.</param>
-internal sealed record StoredRule(Rule? Rule, ImmutableArray<string> Warnings);
+internal sealed record StoredRule(Rule? Rule, ImmutableArray<RuleWarning> Warnings);
 
 internal sealed record StoredReceiver(HoconObject Block, Receiver Receiver, QuietHours? QuietHours, ReportSchedule? Report);
 

@@ -38,10 +38,10 @@ internal static class CheckReader
     {
         if (!IsValidName(name))
         {
-            throw new HoconException(
+            throw ConfigBlock.CreateInvalidNameError(
                 value.Origin,
-                $"invalid check name \"{name}\": must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', "
-                    + $"'_' and '.'");
+                $"invalid check name \"{name}\":",
+                $"1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'");
         }
 
         if (value is HoconScalar address)

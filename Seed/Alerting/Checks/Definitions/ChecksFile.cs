@@ -149,8 +149,12 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             ConfigProblems.Describe(Name, state, [.. _storedChecks.Skipped]));
     }
 
-    private static HoconException Redact(HoconException error) =>
-        new(error.Origin, CheckTarget.RedactMessage(error.Problem)) { MissingKey = error.MissingKey };
+    private static HoconException Redact(HoconException error) => new(error.Origin, CheckTarget.RedactMessage(error.Problem))
+    {
+        MissingKey = error.MissingKey,
+        IsInvalidName = error.IsInvalidName,
+        Detail = error.Detail is { } detail ? CheckTarget.RedactMessage(detail) : null,
+    };
 
     private static HoconObject RemoveInvalidChecks(HoconObject file, InvalidEntryFilter filter)
     {

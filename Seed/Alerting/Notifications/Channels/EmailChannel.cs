@@ -100,8 +100,9 @@ internal sealed partial record EmailChannel(
         catch (OperationCanceledException) when (timeouts.Token.IsCancellationRequested)
         {
             // A missing greeting suggests implicit TLS, where the server waits for the client to start the handshake.
-            var hint = timeouts.IsAwaitingGreeting && Tls != SmtpTlsMode.Implicit ? "; for port 465, set tls = implicit" : "";
-            return DeliveryResult.Retry(timeouts.TimeoutMessage + hint);
+            return timeouts.IsAwaitingGreeting && Tls != SmtpTlsMode.Implicit
+                ? DeliveryResult.Retry(new SettingSuggestion($"{timeouts.TimeoutMessage}; for port 465", "tls", "implicit"))
+                : DeliveryResult.Retry(timeouts.TimeoutMessage);
         }
     }
 

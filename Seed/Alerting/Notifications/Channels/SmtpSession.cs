@@ -94,9 +94,7 @@ internal sealed partial class SmtpSession : SmtpClient
         catch (SslHandshakeException) when (_certificateError is not null && channel is { Tls: SmtpTlsMode.StartTls, User: null })
         {
             // Suggest tls = none only in this case. The setting is not valid with authentication or on an implicit TLS port.
-            return DeliveryResult.Retry(
-                $"{_certificateError}; for a local relay with a self-signed certificate, "
-                    + "set tls = none or pass --tls none to `clustermonitor receiver add`");
+            return SuggestNoEncryption($"{_certificateError}; for a local relay with a self-signed certificate");
         }
         catch (SslHandshakeException e)
         {
@@ -106,12 +104,13 @@ internal sealed partial class SmtpSession : SmtpClient
         catch (NotSupportedException) when (channel.Tls == SmtpTlsMode.StartTls && !IsSecure)
         {
             // Never fall back to plaintext, because a man-in-the-middle could have stripped the STARTTLS capability.
-            return DeliveryResult.Retry(
-                "server does not support STARTTLS; for a local relay without encryption, "
-                    + "set tls = none or pass --tls none to `clustermonitor receiver add`");
+            return SuggestNoEncryption("server does not support STARTTLS; for a local relay without encryption");
         }
 
         return GetDeliveryResult();
+
+        static DeliveryResult SuggestNoEncryption(string problem) => DeliveryResult.Retry(
+            new SettingSuggestion(problem, "tls", "none"), " or pass --tls none to `clustermonitor receiver add`");
     }
 
     /// <summary>Sends QUIT and closes the connection. Called after the delivery result has been determined.</summary>

@@ -48,14 +48,20 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         }
 
         var frame = await EvaluateAsync(charts, request, allLines: choices.HasCsvZone).ConfigureAwait(false);
+        var shortenedRangeMs = 0L;
+        if (await FindRecentDataAsync(frame, charts, request, choices.HasCsvZone).ConfigureAwait(false) is var (recent, recentRequest))
+        {
+            frame = recent;
+            request = recentRequest;
+            shortenedRangeMs = request.ToMs - request.FromMs;
+        }
+
         var earlierName = choices.OffsetMs > 0 ? $"{FormatOffset(choices.OffsetMs)} earlier" : null;
         if (earlierName is not null)
         {
             await AddEarlierAsync(frame, charts, request, choices.OffsetMs, earlierName).ConfigureAwait(false);
         }
 
-        // A chart ends at its last complete step, which can be before the first sample of a new node.
-        var omittedMs = request.ToMs % frame.StepMs;
         foreach (var (chart, data) in charts.Zip(frame.Panels.Select(panel => panel.Data)))
         {
             foreach (var series in data.Series)
@@ -70,9 +76,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
             data.Warnings.Add(chart.Warnings);
             if (data is { Series.Count: 0, Error: "" })
             {
-                data.Warnings.Add(omittedMs < TimeSpan.MillisecondsPerMinute
-                    ? chart.EmptyText
-                    : $"select a shorter range to see the last {Durations.Say(omittedMs)}; there is no earlier data");
+                data.Warnings.Add(chart.EmptyText);
+            }
+            else if (shortenedRangeMs > 0)
+            {
+                data.Warnings.Add($"showing only the last {Durations.Say(shortenedRangeMs)}, because there is no earlier data");
             }
         }
 
@@ -82,7 +90,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         }
 
         frame.Board = new BoardInfo { Name = "explorer", Title = "Explorer", PanelCount = charts.Count };
-        frame.Explorer = new ExplorerResult { FirstSampleMs = choices.Expression.Length > 0 ? 0 : FindFirstSample(frame) };
+        frame.Explorer = new ExplorerResult
+        {
+            FirstSampleMs = choices.Expression.Length > 0 ? 0 : FindFirstSample(frame),
+            ShortenedRangeMs = shortenedRangeMs,
+        };
         foreach (var (chart, panel) in charts.Zip(frame.Panels))
         {
             ExplorerTables.AddSummary(panel.Data, chart.Unit, earlierName);
@@ -115,30 +127,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         Query = chart.Query,
         Unit = PanelUnits.GetName(chart.Unit),
         RuleQuery = new QueryTemplate(rangeMs, TimeSpan.MillisecondsPerMinute)
-            .Expand(chart.Query.Replace(Window, "5m", StringComparison.Ordinal)),
-        Threshold = SuggestThreshold(data.Series.SelectMany(s => s.Values.Concat(s.Max)).Aggregate(0.0, double.MaxNumber), chart.Unit),
+            .Expand(chart.RuleQuery.Replace(Window, "5m", StringComparison.Ordinal)),
+        Threshold = RuleSuggestion.SuggestThreshold(
+            data.Series.SelectMany(series => series.Values.Concat(series.Max)).Aggregate(double.NaN, double.MaxNumber), chart.Unit),
         FileName = $"{NonAlphanumeric().Replace(chart.Title, "-").Trim('-')}.csv",
     };
-
-    /// <summary>Suggests a round number above the highest value in the chart.</summary>
-    private static string SuggestThreshold(double max, string unit)
-    {
-        if (unit == "1" && max <= 1)
-        {
-            return max < 0.85 ? "90%" : "95%";
-        }
-
-        var (factor, suffix) = unit switch
-        {
-            "1" => (0.01, "%"),
-            "By" => max < 1 << 30 ? (1 << 20, "MiB") : (1 << 30, "GiB"),
-            "By/s" => (1e6, "MB"),
-            _ => (1.0, ""),
-        };
-        var value = max > 0 ? max * 1.2 / factor : 1;
-        var magnitude = Math.Pow(10, Math.Floor(Math.Log10(value)) - 1);
-        return (Math.Ceiling(value / magnitude) * magnitude).ToString("0.#########", CultureInfo.InvariantCulture) + suffix;
-    }
 
     private static async Task<Chart> CreateChartAsync(ExplorerCatalog catalog, string expression)
     {
@@ -176,6 +169,7 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
             charts.Add(new Chart(isEach ? subject : $"{subject}, {combination}", query, metric.Unit)
             {
                 Metric = text,
+                RuleQuery = Build(metric, nodeTerms.Concat(attributes), combination, ignoreNodeCase, averageGauges: true),
                 Description = metric.Summary,
                 LineName = !combination.By.IsEmpty ? $"no {string.Join(", ", combination.By)}" : combination.Function,
                 EmptyText = $"no selected node has reported {text} in this time range",
@@ -259,6 +253,29 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         return (await evaluator.EvaluateAsync(new Board("", "", [], [.. panels]), query).ConfigureAwait(false)).Clone();
     }
 
+    /// <summary>
+    /// A chart ends at its last complete step, which can be hours ago and before the first sample of a new line. If all charts are empty,
+    /// this method evaluates the duration of one step at a higher resolution.
+    /// </summary>
+    /// <returns>The result for a shorter range, or null if the original result applies.</returns>
+    private async Task<(BoardFrame Frame, BoardQuery Request)?> FindRecentDataAsync(
+        BoardFrame frame, List<Chart> charts, BoardQuery request, bool allLines)
+    {
+        while (IsEmpty(frame) && request.ToMs % frame.StepMs >= TimeSpan.MillisecondsPerMinute)
+        {
+            request = new BoardQuery(request) { FromMs = Math.Max(0, request.ToMs - frame.StepMs) };
+            frame = await EvaluateAsync(charts, request, allLines).ConfigureAwait(false);
+            if (!IsEmpty(frame))
+            {
+                return (frame, request);
+            }
+        }
+
+        return null;
+
+        static bool IsEmpty(BoardFrame result) => result.Panels.All(panel => panel.Data is { Series.Count: 0, Error: "" });
+    }
+
     /// <summary>Shifts the range instead of adding <c>offset</c> to the selectors, which works for any expression.</summary>
     private async Task AddEarlierAsync(BoardFrame frame, List<Chart> charts, BoardQuery request, long offsetMs, string earlierName)
     {
@@ -296,6 +313,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         public string Metric { get; init; } = "";
 
         public string Description { get; init; } = "";
+
+        /// <summary>Gets the query for a rule, which averages gauges regardless of the range.</summary>
+        public string RuleQuery { get; init; } = Query;
 
         /// <summary>Gets the name of a line without labels.</summary>
         public string LineName { get; init; } = "value";

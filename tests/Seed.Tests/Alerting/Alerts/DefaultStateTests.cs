@@ -44,7 +44,7 @@ public sealed class DefaultStateTests
         Assert.Equal(["idle", "iowait", "system", "user"], Evaluate(Selection).Select(a => a.Attributes["state"]).Order());
         Assert.Contains(
             "no state is selected",
-            Assert.Single(StoredRuleReader.ReadRule("x", HoconReader.Read(Selection + ", above = 80%", "x")).Warnings));
+            Assert.Single(StoredRuleReader.ReadRule("x", HoconReader.Read(Selection + ", above = 80%", "x")).Warnings).Text);
     }
 
     private static List<AlertInfo> Evaluate(string selection) =>

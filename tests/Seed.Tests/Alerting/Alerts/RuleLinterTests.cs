@@ -140,6 +140,7 @@ public sealed class RuleLinterTests
     private static IEnumerable<string> Lint(string text)
     {
         var file = HoconReader.Read(text, "rules.conf");
-        return [.. RuleLinter.LintValues(file, RuleSetReader.Read(file).Rules), .. RuleLinter.LintRuleNames(file, [])];
+        var warnings = RuleLinter.LintValues(file, RuleSetReader.Read(file).Rules).Concat(RuleLinter.LintRuleNames(file, []));
+        return [.. warnings.Select(warning => warning.ToString())];
     }
 }

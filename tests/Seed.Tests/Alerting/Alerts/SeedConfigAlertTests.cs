@@ -11,7 +11,7 @@ public sealed class SeedConfigAlertTests
 
         scenario.Advance(65);
 
-        Assert.Equal("configuration problem: seed b: rules.conf is invalid", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
+        Assert.Equal("settings problem: seed b: rules.conf is invalid", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
     }
 
     [Fact]
@@ -23,12 +23,12 @@ public sealed class SeedConfigAlertTests
         scenario.Advance(120);
         Assert.Equal(2, scenario.Notifications.Count);
         Assert.Equal(
-            ["configuration problem: a is still invalid", "configuration problem: b is invalid"],
+            ["settings problem: a is still invalid", "settings problem: b is invalid"],
             scenario.EngineState.OpenAlerts.Values.Select(alert => alert.Text).Order());
 
         scenario.CheckProblems = [new("checks/b", "b is invalid")];
         scenario.Advance(2);
-        Assert.Equal("the configuration problem in checks/a is resolved", scenario.GetAlert("a1").Text);
+        Assert.Equal("the settings problem in checks/a is resolved", scenario.GetAlert("a1").Text);
         Assert.Single(scenario.EngineState.OpenAlerts);
     }
 

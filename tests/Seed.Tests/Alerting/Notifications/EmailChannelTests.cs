@@ -98,6 +98,7 @@ public sealed class EmailChannelTests
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
         Assert.Contains("does not support STARTTLS", delivery.Reason, StringComparison.Ordinal);
+        Assert.Equal(("tls", "none"), (delivery.Suggestion?.Key, delivery.Suggestion?.Value));
         Assert.All(_receivedCommands, line => Assert.StartsWith("EHLO [", line, StringComparison.Ordinal));
     }
 

@@ -60,14 +60,38 @@ public sealed class ExplorerTests
     }
 
     [Fact]
-    public async Task A_metric_that_is_newer_than_the_last_step_is_not_reported_as_missing()
+    public async Task A_metric_that_is_newer_than_the_last_step_is_shown_in_a_shorter_range()
     {
         _firstSampleMs = NowMs - 60_000;
 
         var frame = await _explorer.EvaluateAsync(
             new BoardQuery { Explorer = new() { Metric = "cpu" }, FromMs = NowMs - (30 * DayMs), ToMs = NowMs, Points = 300 });
 
-        Assert.Equal(["select a shorter range to see the last 2h; there is no earlier data"], frame.Panels[0].Data.Warnings);
+        Assert.Equal(["showing only the last 6h, because there is no earlier data"], frame.Panels[0].Data.Warnings);
+        Assert.Equal(DayMs / 4, frame.Explorer.ShortenedRangeMs);
+        Assert.Equal(12, frame.Panels[0].Data.Series[7].Values[^1]);
+    }
+
+    [Theory]
+    [InlineData(NowMs - (2 * DayMs), true)]
+    [InlineData(long.MaxValue, false)]
+    public async Task A_long_range_is_kept_if_it_has_data_or_a_shorter_one_has_none(long firstSampleMs, bool hasData)
+    {
+        _firstSampleMs = firstSampleMs;
+
+        var frame = await _explorer.EvaluateAsync(
+            new BoardQuery { Explorer = new() { Metric = "cpu" }, FromMs = NowMs - (30 * DayMs), ToMs = NowMs, Points = 300 });
+
+        Assert.Equal((0, DayMs / 4), (frame.Explorer.ShortenedRangeMs, frame.StepMs));
+        Assert.Equal(hasData ? [] : ["no selected node has reported cpu in this time range"], frame.Panels[0].Data.Warnings);
+    }
+
+    [Fact]
+    public async Task The_query_for_a_rule_averages_a_gauge_even_if_the_chart_does_not()
+    {
+        var chart = (await EvaluateAsync(new() { Metric = "shop_queue" })).Explorer.Charts[0];
+
+        Assert.Equal(("shop_queue", "avg_over_time(shop_queue[5m])", "24"), (chart.Query, chart.RuleQuery, chart.Threshold));
     }
 
     [Fact]

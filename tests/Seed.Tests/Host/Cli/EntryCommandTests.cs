@@ -119,18 +119,20 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
         Assert.Equal("default", (await GetJsonAsync($"rule show {DiskRule}")).GetProperty("source").GetString());
     }
 
-    [Fact]
-    public async Task Disables_and_enables_a_default_rule()
+    [Theory]
+    [InlineData("pause", "resume")]
+    [InlineData("disable", "enable")]
+    public async Task Pauses_and_resumes_a_default_rule(string pause, string resume)
     {
-        await RunSuccessfullyAsync("rule", "disable", DiskRule);
-        Assert.Matches($"{DiskRule} +disabled +warning +A file system .* 90% full .*modified", await RunSuccessfullyAsync("rule", "list"));
+        await RunSuccessfullyAsync("rule", pause, DiskRule);
+        Assert.Matches($"{DiskRule} +paused +warning +A file system .* 90% full .*modified", await RunSuccessfullyAsync("rule", "list"));
 
-        await RunSuccessfullyAsync("rule", "enable", DiskRule);
+        await RunSuccessfullyAsync("rule", resume, DiskRule);
         await RunSuccessfullyAsync("rule", "edit", DiskRule, "above=50%", "--dry-run");
         Assert.Matches(@"\n\d+ unused rules: .*filesystem", await RunSuccessfullyAsync("rule", "list"));
         Assert.Matches(
             $"{DiskRule} +enabled +no data +warning .* > 90% .* default", await RunSuccessfullyAsync("rule", "list", "--expressions"));
-        await AssertFailsAsync($"rule remove {DiskRule}", ExitCodes.Failure, $"rule disable {DiskRule}");
+        await AssertFailsAsync($"rule remove {DiskRule}", ExitCodes.Failure, $"rule pause {DiskRule}");
     }
 
     [Fact]

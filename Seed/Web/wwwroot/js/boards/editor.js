@@ -132,7 +132,7 @@ export async function openPanelEditor(board, index) {
       await savePanels(entry, panels.toSpliced(position, 1, saved)).catch(error => {
         const prefix = `panels.${position}.`;
         throw error instanceof ApiError && error.field?.startsWith(prefix)
-          ? new FieldError(error.field.slice(prefix.length), error.message.replace(/^\S*\.(?=\w+ )/, ''))
+          ? new ApiError(error.message, error.status, error.field.slice(prefix.length), error.detail)
           : error;
       });
     },

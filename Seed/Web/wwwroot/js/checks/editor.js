@@ -1,8 +1,8 @@
 import { post } from '../lib/api.js';
 import { SECRET_PLACEHOLDER, toFieldSpec } from '../lib/catalog.js';
 import { h } from '../lib/dom.js';
-import { NAME_FIELD, openEditor } from '../lib/editor.js';
-import { FieldError, getPath, renderField, setPath } from '../lib/fields.js';
+import { openEditor } from '../lib/editor.js';
+import { FieldError, NAME_FIELD, getPath, renderField, setPath } from '../lib/fields.js';
 import { runFormAction, showTestResult } from '../lib/form.js';
 import { getFormatter, pluralize } from '../lib/format.js';
 import { renderSelectorField } from '../lib/selector-field.js';
@@ -11,12 +11,6 @@ import { RESULTS, suggestName } from './model.js';
 
 /** @typedef {import('../lib/catalog.js').CatalogField} CatalogField */
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
-
-/** @type {Record<string, string>} Browsers display URLs without the scheme. */
-const DEFAULT_SCHEMES = { http: 'https://', version: 'https://', websocket: 'wss://' };
-
-/** A port does not imply whether TLS is used, so the seed asks for the scheme. */
-const SCHEME_OR_PORT = /^[^/?#]*:(\/\/|\d+([/?#]|$))/;
 
 /**
  * `from` is a list of names or an object of labels. The form edits both as a list, such as `web-*` or `site=fra`.
@@ -146,10 +140,6 @@ export function openCheckEditor(entry, template) {
         && h('button', { type: 'button', class: 'btn', onclick: () => runFormAction(form, () => testDraft(form, read())) }, 'Test'),
     ],
     transform(body) {
-      const target = body[typeSelect.value];
-      if (typeSelect.value in DEFAULT_SCHEMES && target !== SECRET_PLACEHOLDER && !SCHEME_OR_PORT.test(target)) {
-        body[typeSelect.value] = DEFAULT_SCHEMES[typeSelect.value] + target;
-      }
       const partial = getFields().find(({ key, secret }) =>
         secret && typeof body[key] === 'string' && body[key] !== SECRET_PLACEHOLDER && body[key].includes(SECRET_PLACEHOLDER));
       if (partial) {

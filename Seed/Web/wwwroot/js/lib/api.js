@@ -10,11 +10,13 @@ export class ApiError extends Error {
    * @param {string} message
    * @param {number} status The HTTP status, or 0 if there was no response.
    * @param {string} [field] The path of the invalid value in the request body.
+   * @param {string} [detail] The message without its subject, such as "must be a number".
    */
-  constructor(message, status, field) {
+  constructor(message, status, field, detail) {
     super(message);
     this.status = status;
     this.field = field;
+    this.detail = detail;
   }
 }
 
@@ -86,7 +88,7 @@ export async function send(method, path, { body, headers = {}, signal, keepKeyOr
   signal?.throwIfAborted();
   if (!response.ok || json === undefined) {
     throw new ApiError(json?.error ?? `The seed or a proxy returned an unexpected response (HTTP ${response.status}).`, response.status,
-      json?.field ?? undefined);
+      json?.field, json?.detail);
   }
   return { json, headers: response.headers };
 }

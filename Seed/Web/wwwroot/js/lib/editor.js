@@ -2,7 +2,7 @@
 import { ApiError } from './api.js';
 import { deleteEntry, listEntries, putEntry } from './config.js';
 import { h } from './dom.js';
-import { FieldError, readFields, renderField } from './fields.js';
+import { FieldError, NAME_FIELD, readFields, renderField } from './fields.js';
 import { openDialog, showFormNotice } from './form.js';
 import { replaceMap } from './json.js';
 import { showConfigWarnings } from './notices.js';
@@ -10,9 +10,6 @@ import { showConfigWarnings } from './notices.js';
 /** @typedef {import('./config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('./config.js').ConfigBody} ConfigBody */
 /** @typedef {import('./dom.js').Child} Child */
-
-/** The field path for the entry name. The name is not part of the entry body. */
-export const NAME_FIELD = '$name';
 
 const PRECONDITION_FAILED = 412;
 
@@ -115,6 +112,10 @@ export async function openEditor({ kind, noun, title, entry, content, defaultNam
   const save = createSaver(kind, entry);
   const read = (/** @type {HTMLFormElement} */ form) => {
     const { [NAME_FIELD]: name = entry?.name, ...body } = readFields(form, entry?.body);
+    // The seed cannot reject these names, because browsers remove dot segments from a URL.
+    if (name === '.' || name === '..') {
+      throw new FieldError(NAME_FIELD, 'Name must contain a letter or digit.');
+    }
     return { name: entry || kind === 'users' ? name : toEntryName(name), body: transform(body, form) };
   };
   /** @type {ConfigEntry | null} */

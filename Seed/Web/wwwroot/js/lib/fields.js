@@ -147,8 +147,14 @@ export function renderField(spec, values = {}) {
     spec.hint && h('small', { id: `${id}-hint` }, spec.hint));
 }
 
+/** The field path for the name of a configuration entry. The name is not part of the entry body. */
+export const NAME_FIELD = '$name';
+
 /** A validation error that is shown next to the control bound to `field`. */
 export class FieldError extends Error {
+  /** @type {FieldError[]} Errors in other fields, which are shown at the same time. */
+  others = [];
+
   /**
    * @param {string} field
    * @param {string} message
@@ -218,6 +224,8 @@ export function readFields(root, base = {}) {
     const binding = bindings.get(control);
     return binding ? [{ ...binding, control, isHidden: control.closest('[hidden]') !== null }] : [];
   });
+  /** @type {FieldError[]} */
+  const missing = [];
   fields.filter(field => field.isHidden).forEach(({ spec }) => setPath(values, spec.path, undefined));
   for (const { spec, original, initialState, control } of fields.filter(field => !field.isHidden)) {
     // Reject incomplete dates. The browser reports them as an empty value, which would clear the saved time.
@@ -227,12 +235,17 @@ export function readFields(root, base = {}) {
     const state = getState(control);
     const value = state === initialState && original !== undefined ? original : parseValue(spec, state, initialState);
     if (spec.required && (value === undefined || value === '')) {
-      throw new FieldError(spec.path, `${spec.label} is required.`);
+      missing.push(new FieldError(spec.path, `${spec.label} is required.`));
     }
     // Skip empty fields that have no existing value, to avoid overwriting a non-object parent such as a string.
     if (value !== undefined || getPath(values, spec.path) !== undefined) {
       setPath(values, spec.path, value);
     }
+  }
+  if (missing.length > 0) {
+    const [error, ...others] = missing;
+    error.others = others;
+    throw error;
   }
   return values;
 }

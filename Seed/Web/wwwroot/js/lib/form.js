@@ -1,6 +1,6 @@
 import { ApiError, getErrorMessage } from './api.js';
 import { find, findAll, h, renderMessage } from './dom.js';
-import { FieldError } from './fields.js';
+import { FieldError, NAME_FIELD } from './fields.js';
 import { renderNoticeContent, renderSessionExpired } from './notices.js';
 
 /** @typedef {import('./dom.js').Child} Child */
@@ -56,16 +56,25 @@ export function showTestResult(form, tone, ...content) {
 }
 
 /**
+ * Returns the label of a control. If the path refers to a key within its value, such as one header, the key is appended.
+ * @param {HTMLInputElement} control
+ * @param {string} path
+ */
+function getSubject(control, path) {
+  const label = control.labels?.[0]?.textContent ?? control.name;
+  const key = path.slice(control.name.length + 1);
+  return /^\d*$/.test(key) ? label : `${label}: ${key}`;
+}
+
+/**
  * Shows an error next to the invalid field, or as a notice if no field matches.
  * @param {HTMLFormElement} form
  * @param {unknown} error
  * @param {{ focus?: boolean }} [options] Set `focus` to false for errors that appear while the user is typing.
  */
 export function showFormError(form, error, { focus = true } = {}) {
-  // Detect invalid entry names from the message. The API does not set `field` for them, because the name is part of the URL.
-  const nameRule = /^invalid [a-z ]+ name ".*": (must .*)$/.exec(getErrorMessage(error))?.[1];
-  const path = nameRule ? (form.elements.namedItem('$name') ? '$name' : 'name')
-    : error instanceof ApiError || error instanceof FieldError ? error.field ?? '' : '';
+  const field = error instanceof ApiError || error instanceof FieldError ? error.field ?? '' : '';
+  const path = field === NAME_FIELD && !form.elements.namedItem(NAME_FIELD) ? 'name' : field;
   const [control] = /** @type {HTMLInputElement[]} */ (findAll('.field > [name]:not([hidden] *)', form))
     .filter(({ name }) => path === name || path.startsWith(`${name}.`))
     .sort((first, second) => second.name.length - first.name.length);
@@ -74,20 +83,16 @@ export function showFormError(form, error, { focus = true } = {}) {
     showFormNotice(form, 'crit', error instanceof ApiError && error.status === 401 ? renderSessionExpired() : getErrorMessage(error));
     return;
   }
-  // API error messages start with the full path of the value, as in "shop.every must be…". Replace the path with the field label.
-  const [subject, ...rest] = (nameRule ? `Name ${nameRule}` : getErrorMessage(error))
-    .replace(/^"for" must be (a duration such as .*)$/, 'Enter $1.')
-    .replace(/has invalid value "(\d+)";.*a number without a unit is in milliseconds$/, 'must include a unit, such as $1s.')
-    .replace(/cannot be <secret> (because .*); send the actual value$/, 'must be entered again $1')
-    .replace(/^the (?=\w+ must )/, '')
-    .split(' ');
-  const isPath = subject.replaceAll('"', '') === control.name || subject.replace(/\[(\d+)]/g, '.$1').endsWith(`.${control.name}`);
-  message.replaceChildren(...renderMessage([isPath ? control.labels?.[0]?.textContent ?? subject : subject, ...rest].join(' ')));
+  const detail = error instanceof ApiError ? error.detail : undefined;
+  message.replaceChildren(...renderMessage(detail ? `${getSubject(control, path)} ${detail}` : getErrorMessage(error)));
   message.hidden = false;
   control.setAttribute('aria-invalid', 'true');
   control.closest('details')?.setAttribute('open', '');
   if (focus) {
     control.focus();
+  }
+  if (error instanceof FieldError) {
+    error.others.forEach(other => showFormError(form, other, { focus: false }));
   }
 }
 

@@ -38,9 +38,3 @@ export function getUsageTone(percent) {
   const rounded = Math.round(percent ?? 0);
   return rounded >= 90 ? 'crit' : rounded >= 75 ? 'warn' : '';
 }
-
-/**
- * Removes durations such as the one in "no heartbeat for 21s", because they are measured at the state change and become stale.
- * @param {string} reason
- */
-export const formatCurrentReason = reason => reason.replace(/(no heartbeat|agent disconnected) for(?: \d[\d.]* ?(?:ms|[smhd])\b)+/, '$1');

@@ -3,7 +3,7 @@ import { withQuery } from '../lib/api.js';
 import { find, findAll, h, renderMessage, setText } from '../lib/dom.js';
 import { formatPercent, formatSize, getFormatter, pluralize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
-import { STATES, formatCurrentReason, isReporting, renderStatus } from '../lib/states.js';
+import { STATES, isReporting, renderStatus } from '../lib/states.js';
 import { SECOND, formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl, getPinnedTime, setPinnedTime } from '../lib/url.js';
 import { renderPort } from './device.js';
@@ -65,7 +65,7 @@ export function renderHeader(node) {
   const notice = find('#state-notice');
   notice.hidden = node.state === 'up' || node.state === 'expected-off';
   notice.className = `notice ${tone}`;
-  setText(notice, `${label} since ${formatDateTime(node.since)}: ${formatCurrentReason(node.reason)}`);
+  setText(notice, `${label} since ${formatDateTime(node.since)}: ${node.current_reason}`);
 
   const messages = [
     ...node.collector_errors.map(text => h('div', {}, h('b', {}, 'Collector error: '), renderMessage(text))),

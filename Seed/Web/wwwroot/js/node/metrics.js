@@ -57,6 +57,7 @@ import { getFormatUnit } from '../lib/format.js';
  * @property {string} state
  * @property {string} since
  * @property {string} reason
+ * @property {string} current_reason
  * @property {string | null} member_status
  * @property {string | null} first_seen
  * @property {string | null} maintenance_until

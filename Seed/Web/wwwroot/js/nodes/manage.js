@@ -42,7 +42,7 @@ export async function openLabelsDialog(name) {
       }, entry?.body),
       agentLabels.length > 0 && h('div', { class: 'stack tight' },
         h('div', { class: 'row' }, 'Set by the agent:', agentLabels.map(([key, value]) => h('span', { class: 'tag' }, `${key}=${value}`))),
-        h('p', { class: 'hint' }, 'To override a label, enter its key above. To remove a label, change the agent\'s configuration.')),
+        h('p', { class: 'hint' }, 'To override a label, enter its key above. To remove a label, change the agent\'s settings.')),
     ],
     submitLabel: 'Save labels',
     submit: async form => {

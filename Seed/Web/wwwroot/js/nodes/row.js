@@ -1,7 +1,7 @@
 // A row of the node table. Cells are updated in place, so that live updates do not interrupt clicks or reset focus.
 import { h, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatRate } from '../lib/format.js';
-import { SEVERITIES, STATES, formatCurrentReason, getUsageTone, renderStatus } from '../lib/states.js';
+import { SEVERITIES, STATES, getUsageTone, renderStatus } from '../lib/states.js';
 import { formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { getLabelTerm } from './filter.js';
@@ -121,7 +121,7 @@ export function createNodeRow(name, marked) {
     reason.hidden = hasValues;
     cpu.element.hidden = memory.element.hidden = disk.element.hidden = !hasValues;
     if (!hasValues) {
-      const details = fleet.reason[index] && `: ${formatCurrentReason(fleet.reason[index])}`;
+      const details = fleet.reason[index] && `: ${fleet.reason[index]}`;
       reason.title = fleet.stale_since[index]
         ? `No data since ${formatDateTime(fleet.stale_since[index])}`
         : `${STATES[state].label} since ${formatDateTime(fleet.since[index])}${details}`;

@@ -8,7 +8,7 @@ import { subscribe } from '../lib/live.js';
 import { showErrorToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
-import { SECOND } from '../lib/time.js';
+import { SECOND, now } from '../lib/time.js';
 import { bindParam, getParam, onUrlChange, setParams } from '../lib/url.js';
 
 /** @typedef {import('../boards/model.js').Board} Board */
@@ -142,7 +142,7 @@ function render({ panels, start_ms: start, step_ms: step }, charts, { from, to }
   // Each value covers the step that ends at its time.
   panels.forEach(({ data }, index) => views[index].update(/** @type {PanelData} */ (data), { from, to, step, start: start - step }));
   if (!isOverview) {
-    ruleLink.href = withQuery('rule', { query: charts[0].rule_query, above: charts[0].threshold });
+    ruleLink.href = withQuery('rule', { query: charts[0].rule_query, above: charts[0].threshold, title: panels[0].title });
     renderSummary(/** @type {PanelData} */ (panels[0].data));
   }
 }
@@ -173,14 +173,18 @@ async function load(signal) {
   let problem;
   let refreshMs = 5 * SECOND;
   try {
-    const { board, charts, first_sample: firstSample } = await get('explorer', getChoices(), signal);
+    const { board, charts, first_sample: firstSample, shortened_range_ms: shortened } = await get('explorer', getChoices(), signal);
     if (firstSample && range.isLive && !isFitted) {
       isFitted = true;
       setDataPeriod(Date.parse(firstSample), null);
-      return await load(signal);
+      const fitted = getRange();
+      if (fitted.to - fitted.from !== range.to - range.from) {
+        return await load(signal);
+      }
     }
     refreshMs = board.refresh_ms;
-    render(board, charts, range);
+    const end = Math.min(range.to, now());
+    render(board, charts, shortened ? { from: end - shortened, to: end } : range);
     problem = (charts.length === 1 && board.panels[0].data.error) || '';
   } catch (error) {
     if (!(error instanceof ApiError && error.status === BAD_REQUEST)) {

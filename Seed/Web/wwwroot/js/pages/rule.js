@@ -2,8 +2,8 @@ import { parseSelector } from '../charts/history.js';
 import { ApiError, getErrorMessage, request, withQuery } from '../lib/api.js';
 import { deleteEntry, listEntries } from '../lib/config.js';
 import { find, findAll, h, setText } from '../lib/dom.js';
-import { NAME_FIELD, confirmDelete, createSaver, renderReadOnlyNotice } from '../lib/editor.js';
-import { FieldError } from '../lib/fields.js';
+import { confirmDelete, createSaver, renderReadOnlyNotice } from '../lib/editor.js';
+import { FieldError, NAME_FIELD } from '../lib/fields.js';
 import { bindForm, clearFormErrors, openDialog, showFormError } from '../lib/form.js';
 import { getFormatUnit, getFormatter, pluralize } from '../lib/format.js';
 import { subscribe } from '../lib/live.js';
@@ -17,7 +17,6 @@ import { createRuleForMetric, loadCatalog } from '../rules/catalog.js';
 import { KIND, checkAccess, renderRuleSource, returnToList, showUnavailable } from '../rules/entries.js';
 import { RuleForm } from '../rules/form.js';
 import { appliesToChecks, getEffectiveRule, mergeRule, splitEntry } from '../rules/model.js';
-import { SUGGESTED_DURATION } from '../rules/suggestions.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('../rules/model.js').Rule} Rule */
@@ -42,11 +41,19 @@ const form = /** @type {HTMLFormElement} */ (find('#rule'));
 async function validate(fields, { name, body }, signal) {
   try {
     // Omit `enabled` because the seed does not return warnings for disabled rules.
-    const { warnings } = await request('PUT', `config/${KIND}/${encodeURIComponent(name)}?dry-run`,
+    /** @type {{ warnings: string[], field_warnings?: { text: string, field: string | null, detail: string }[] }} */
+    const result = await request('PUT', `config/${KIND}/${encodeURIComponent(name)}?dry-run`,
       { body: { ...body, enabled: undefined }, signal });
-    return warnings.map((/** @type {string} */ warning) => fields.toFieldError(warning));
+    return result.warnings.map(text => {
+      const warning = result.field_warnings?.find(candidate => candidate.text === text);
+      return fields.toFieldError(text, warning?.field ?? '', label => `${label}: ${warning?.detail}`);
+    });
   } catch (error) {
-    throw error instanceof ApiError && error.status === BAD_REQUEST ? fields.toFieldError(error.message, error.field) : error;
+    if (!(error instanceof ApiError && error.status === BAD_REQUEST)) {
+      throw error;
+    }
+    const { message, field = '', detail } = error;
+    throw fields.toFieldError(message, field, detail ? label => `${label} ${detail}` : undefined);
   }
 }
 
@@ -270,13 +277,13 @@ async function init() {
   const fromChart = getParam('query') ? { query: getParam('query') } : {};
   const { builtIn, changes } = entry ? splitEntry(entry) : {
     builtIn: null,
-    changes: metricSelector ? await createRuleForMetric(catalog, metricSelector, nodeName) : { ...fromChart, for: SUGGESTED_DURATION },
+    changes: metricSelector ? await createRuleForMetric(catalog, metricSelector, nodeName) : { ...fromChart, for: catalog.duration },
   };
   if (!entry && getParam('above')) {
     changes.above = getParam('above');
   }
   const existingNames = entries.map(({ name }) => name);
-  const fields = new RuleForm(form, { name: ruleName, builtIn, changes, catalog, existingNames });
+  const fields = new RuleForm(form, { name: ruleName, builtIn, changes, catalog, existingNames, title: getParam('title') });
   const read = async () => {
     const draft = await fields.read();
     if (!entry && existingNames.includes(draft.name)) {

@@ -21,6 +21,7 @@ import { appliesToChecks, getEffectiveRule, groupBy, isEnabled, splitEntry } fro
  * @property {'ok' | 'waiting' | 'no-data'} state
  * @property {number} series
  * @property {string | null} warning
+ * @property {string} [warning_detail]
  * @property {boolean} unused
  * @property {string | null} last_evaluated
  * @property {string | null} error
@@ -70,7 +71,7 @@ async function setEnabled(entry, toggle) {
     await (builtIn && Object.values(body).every(value => value === undefined)
       ? deleteEntry(KIND, entry)
       : putEntry(KIND, entry.name, body, { revision: entry.revision }));
-    showToast(`Rule ${entry.name} ${isOn ? 'enabled' : 'disabled'}.`);
+    showToast(`Rule ${entry.name} ${isOn ? 'resumed' : 'paused'}.`);
   } catch (error) {
     toggle.checked = !isOn;
     showErrorToast(error);
@@ -152,7 +153,7 @@ function renderRow(row) {
     h('td', { class: 'wrap rule-name' }, h('a', { class: 'name', href }, entry.name),
       h('span', { class: 'sub only-narrow' }, renderCondition())),
     h('td', { class: 'wrap sentence p2' }, renderCondition(),
-      entry.status?.warning && h('span', { class: 'sub' }, entry.status.warning.replace(/^\S+ /, ''))),
+      entry.status?.warning && h('span', { class: 'sub' }, entry.status.warning_detail ?? entry.status.warning)),
     h('td', { class: 'quiet p2' }, SEVERITIES[rule.severity ?? 'warning']?.label),
     h('td', { class: 'wrap targets p3' }, renderTargets(row)),
     h('td', { class: 'p2' }, renderRuleSource(entry)),
@@ -172,7 +173,7 @@ function createRuleFilter() {
     && (severity === '' || severity === (rule.severity ?? 'warning'))
     && matchesText(entry.name, condition, entry.sentence, entry.topic, rule.metric,
       ...getNodeTerms(rule), ...Object.keys(rule.overrides ?? {}),
-      isEnabled(rule) ? '' : 'disabled');
+      isEnabled(rule) ? '' : 'paused disabled');
 }
 
 /** @param {string[]} names The default rules that match nothing in the fleet. */

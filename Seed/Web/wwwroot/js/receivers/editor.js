@@ -1,8 +1,8 @@
-import { get, getErrorMessage, post } from '../lib/api.js';
+import { get, post } from '../lib/api.js';
 import { SECRET_PLACEHOLDER, toFieldSpec } from '../lib/catalog.js';
 import { find, h, setText } from '../lib/dom.js';
-import { NAME_FIELD, openEditor, toEntryName } from '../lib/editor.js';
-import { FieldError, renderField, setPath } from '../lib/fields.js';
+import { openEditor } from '../lib/editor.js';
+import { FieldError, NAME_FIELD, renderField, setPath } from '../lib/fields.js';
 import { runFormAction, showTestResult } from '../lib/form.js';
 import { showToast } from '../lib/notices.js';
 import { createRows } from '../lib/rows.js';
@@ -11,7 +11,7 @@ import { needsImplicitTls, resolveServer } from './email.js';
 
 /** @typedef {import('../lib/config.js').ConfigBody} ConfigBody */
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
-/** @typedef {import('./catalog.js').ReceiverType} ReceiverType */
+/** @typedef {import('../lib/catalog.js').EntryType & { supports_reports: boolean }} ReceiverType */
 
 const DEFAULT_TYPE = 'email';
 const COMMON_KEYS = ['type', 'enabled', 'timeout', 'restricted', 'quiet', 'zone', 'report'];
@@ -24,17 +24,6 @@ const COMMON_KEYS = ['type', 'enabled', 'timeout', 'restricted', 'quiet', 'zone'
  */
 export async function testReceiver(name, body) {
   return (await post(`receivers/${encodeURIComponent(name)}/test`, body)).done;
-}
-
-/**
- * Validates the name of a receiver, route or output on the client, because the API does not associate this error with a field.
- * @param {HTMLFormElement} form
- */
-export function validateName(form) {
-  const input = form.elements.namedItem(NAME_FIELD);
-  if (input instanceof HTMLInputElement && !/^[a-z\d][\w.-]{0,62}$/i.test(toEntryName(input.value))) {
-    throw new FieldError(NAME_FIELD, 'Use up to 63 letters, digits, dots, hyphens or underscores, starting with a letter or digit.');
-  }
 }
 
 /**
@@ -110,19 +99,6 @@ function renderReportFields(body) {
 }
 
 /**
- * Converts an error that suggests a setting, such as "set tls = none", to a field error on the corresponding dropdown.
- * @param {HTMLFormElement} form
- * @param {unknown} error
- */
-function toChoiceError(form, error) {
-  const [, problem, key, value] = /^test notification failed .*?\): (.*) set ([\w-]+) = ([\w-]+)/.exec(getErrorMessage(error)) ?? [];
-  const select = key ? form.querySelector(`select[name="${key}"]:not([hidden] *)`) : null;
-  // The option of the default choice has an empty value.
-  const option = select?.querySelector(`[value="${value}"]`) ?? select?.querySelector('[value=""]');
-  return option ? new FieldError(key, `Test failed: ${problem} select "${option.textContent}".`) : null;
-}
-
-/**
  * @param {HTMLFormElement} form
  * @param {() => Promise<string>} sendTest
  */
@@ -134,8 +110,6 @@ function renderTestButton(form, sendTest) {
     setText(button, 'Sending…');
     try {
       showTestResult(form, 'ok', await sendTest());
-    } catch (error) {
-      throw toChoiceError(form, error) ?? error;
     } finally {
       setText(button, 'Send test');
     }
@@ -175,6 +149,15 @@ export async function openReceiverEditor(entry) {
   typeSelect.addEventListener('change', showSelectedType);
   showSelectedType();
 
+  // The name follows the type until the user changes it.
+  let suggestedName = body.type;
+  typeSelect.addEventListener('change', () => {
+    const name = typeSelect.form?.elements.namedItem(NAME_FIELD);
+    if (name instanceof HTMLInputElement && name.value === suggestedName) {
+      name.value = suggestedName = typeSelect.value;
+    }
+  });
+
   const content = h('div', { class: 'stack', onfocusin: selectSecretPlaceholder },
     typeField,
     sections.map(section => section.basic),
@@ -198,10 +181,10 @@ export async function openReceiverEditor(entry) {
     kind: 'receivers',
     noun: 'receiver',
     entry,
+    defaultName: suggestedName,
     wide: true,
     content: [content],
-    transform: (values, form) => {
-      validateName(form);
+    transform: values => {
       if (values.type === 'email') {
         if (values.tls === 'none' && values.user) {
           throw new FieldError('tls', 'Select STARTTLS or TLS, so that the password is not sent unencrypted.');

@@ -12,11 +12,11 @@ import { suggestRule } from './suggestions.js';
 /** @typedef {import('../node/metrics.js').Metric} Metric */
 /**
  * @typedef {{ metricNames: string[], metrics: Metric[], targets: string[], rules: Rule[], types: EntryType[],
- *   shorthands: import('../lib/metric-names.js').Shorthand[] }} Catalog
+ *   shorthands: import('../lib/metric-names.js').Shorthand[], duration: string }} Catalog `duration` is the initial `for` of a rule
+ *   without a window.
  */
 
 const MAX_TARGET_SUGGESTIONS = 1000;
-const MAX_NAME_LENGTH = 64;
 
 /**
  * Loads the rule types, the names, labels and metric names of all nodes, and the series of one sample node.
@@ -32,6 +32,7 @@ export async function loadCatalog(preferredNode) {
   return {
     types,
     shorthands: await loadShorthands(),
+    duration: (await get('rule-form/duration')).text,
 
     // The names are only suggestions, and rules must stay editable while the history is unavailable.
     metricNames: await loadMetricNames().catch(() => []),
@@ -103,19 +104,4 @@ export async function createRuleForMetric(catalog, selector, node) {
   const highest = values.length > 0 ? Math.max(...values) : NaN;
   const suggested = await suggestRule(name, highest, getMetricUnit(catalog, name));
   return { ...rule, ...Object.fromEntries(Object.entries(suggested).filter(([, text]) => text !== '')) };
-}
-
-/**
- * Returns an unused name, such as `db-1-filesystem-utilization`.
- * @param {string[]} parts
- * @param {string[]} existingNames
- */
-export function suggestName(parts, existingNames) {
-  const words = parts.map(part => part.replace(/^system\./, '')).join('-').toLowerCase().match(/[a-z0-9]+/g) ?? [];
-  const stem = words.join('-').slice(0, MAX_NAME_LENGTH - '-999'.length);
-  let name = stem;
-  for (let number = 2; existingNames.includes(name); number++) {
-    name = `${stem}-${number}`;
-  }
-  return name;
 }

@@ -195,5 +195,5 @@ export function getFieldName(path, values) {
     const id = Object.keys(values.$overrides ?? {}).find(candidate => values.$overrides[candidate].$target === target);
     return `$overrides.${id}.${THRESHOLD_KEYS.includes(setting) ? '$threshold' : setting}`;
   }
-  return key === 'name' ? '$name' : THRESHOLD_KEYS.includes(key) ? '$threshold' : key === '' || FORM_KEYS.includes(key) ? key : '$other';
+  return THRESHOLD_KEYS.includes(key) ? '$threshold' : ['', '$name', ...FORM_KEYS].includes(key) ? key : '$other';
 }

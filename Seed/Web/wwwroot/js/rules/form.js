@@ -2,14 +2,14 @@
 import { getErrorMessage } from '../lib/api.js';
 import { toFieldSpec } from '../lib/catalog.js';
 import { find, findAll, h, icon, setText } from '../lib/dom.js';
-import { NAME_FIELD, toEntryName } from '../lib/editor.js';
-import { FieldError, readFields, renderField } from '../lib/fields.js';
+import { toEntryName } from '../lib/editor.js';
+import { FieldError, NAME_FIELD, readFields, renderField } from '../lib/fields.js';
 import { showPageNotice } from '../lib/notices.js';
 import { SEVERITIES } from '../lib/states.js';
-import { expandMetric, getAttributeValues, getField, getMetricNames, getMetricUnit, suggestName } from './catalog.js';
+import { expandMetric, getAttributeValues, getField, getMetricNames, getMetricUnit } from './catalog.js';
 import { DraftError, addPercentSign, getBaseline, getFieldName, getSelectedThresholdKey, toChanges, toFormValues } from './draft.js';
 import { getThresholdKey, mergeRule } from './model.js';
-import { SUGGESTED_DURATION, createErrorRatioQuery, deriveClear } from './suggestions.js';
+import { createErrorRatioQuery, deriveClear, suggestName } from './suggestions.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
 /** @typedef {import('./catalog.js').Catalog} Catalog */
@@ -109,7 +109,7 @@ function renderOverride(id, values, onRemove) {
       field({ path: 'severity', label: 'Severity', type: 'select',
         options: [['', 'Inherit'], ['info', 'Info'], ['warning', 'Warning'], ['critical', 'Critical']] }),
       field({ path: 'enabled', label: 'State', type: 'select',
-        options: [['', 'Inherit'], ['true', 'Enabled'], ['false', 'Disabled']] }))));
+        options: [['', 'Inherit'], ['true', 'Enabled'], ['false', 'Paused']] }))));
   find('input', element).setAttribute('list', 'targets');
   return element;
 }
@@ -146,6 +146,7 @@ export class RuleForm {
   #derivations = new Map();
   #placeholderVersion = 0;
   #isNameEdited = false;
+  #namedCondition = '';
   #isDurationEdited = false;
   #form;
   #options;
@@ -162,6 +163,7 @@ export class RuleForm {
    * @param {Rule} options.changes
    * @param {Catalog} options.catalog
    * @param {string[]} options.existingNames
+   * @param {string} options.title The title of the chart from which a new rule is created. May be empty.
    */
   constructor(form, options) {
     const { name, builtIn, changes, catalog } = options;
@@ -185,6 +187,12 @@ export class RuleForm {
       onclick: () => this.openOverride('') }, icon('plus'), 'Add override'));
     this.#getControl('nodes').setAttribute('list', 'targets');
     ['attributes', 'query', '$other'].forEach(name => this.#getControl(name).spellcheck = false);
+    if (!name) {
+      const shorthand = catalog.shorthands.find(({ rule }) => rule.metric === changes.metric && !rule.attributes);
+      if (shorthand && Object.keys(changes.attributes ?? {}).length === 0) {
+        this.#getControl('metric').value = shorthand.name;
+      }
+    }
     this.#follow('');
     Object.keys(values.$overrides).forEach(id => this.#appendOverride(id));
     form.addEventListener('input', event => this.#handleInput(/** @type {HTMLInputElement} */ (event.target)));
@@ -246,19 +254,16 @@ export class RuleForm {
   }
 
   /**
-   * Converts an API error or warning to a field error. API messages start with a path such as `rules.NAME.above`.
-   * @param {string} message
-   * @param {string} [path] The path in the body, if the API reported it separately.
+   * Converts an API error or warning to a field error.
+   * @param {string} message The complete message, which is used if no labeled field matches the path.
+   * @param {string} path The path in the body.
+   * @param {(label: string) => string} [format] Returns the message for a field with the given label.
    */
-  toFieldError(message, path) {
-    const values = this.#readValues();
-    const name = values[NAME_FIELD] ?? this.#options.name;
-    const prefix = [`rules.${name}.`, `rules."${name}".`].find(candidate => message.startsWith(candidate));
-    const [subject, ...rest] = message.slice(prefix?.length).split(' ');
-    const field = getFieldName(path ?? (prefix ? subject.replace(/:$/, '') : ''), values);
+  toFieldError(message, path, format) {
+    const field = getFieldName(path, this.#readValues());
     const control = field === '$other' ? null : this.#form.querySelector(`.field > [name="${CSS.escape(field)}"]`);
     const label = control?.parentElement?.querySelector('label')?.textContent?.replace(', %', '');
-    return new FieldError(field, prefix && label ? [label + (subject.endsWith(':') ? ':' : ''), ...rest].join(' ') : message);
+    return new FieldError(field, label && format ? format(label) : message);
   }
 
   /**
@@ -388,7 +393,13 @@ export class RuleForm {
     const value = await derive();
     if (this.#derivations.get(control) === derive) {
       this.#derivations.delete(control);
+
+      // Keep the whole value selected, so that a user who is about to type still replaces it.
+      const isSelected = control.selectionStart === 0 && control.selectionEnd === control.value.length;
       control.value = value;
+      if (isSelected) {
+        control.setSelectionRange(0, value.length);
+      }
       this.#update();
     }
   }
@@ -403,7 +414,7 @@ export class RuleForm {
     if (['$type', '$comparison', 'average'].includes(editedField) && !this.#options.name && !this.#isDurationEdited) {
       const { $type: type, $comparison: comparison } = this.#getSelection();
       const isAveraged = type === 'metric' && ['above', 'below'].includes(comparison) && this.#getControl('average').value.trim() !== '';
-      this.#getControl('for').value = type === 'log' || isAveraged ? '' : SUGGESTED_DURATION;
+      this.#getControl('for').value = type === 'log' || isAveraged ? '' : this.#options.catalog.duration;
     }
   }
 
@@ -441,11 +452,28 @@ export class RuleForm {
     this.#updatePlaceholders(key);
     this.#updateClearPlaceholders(key).catch(showSuggestionError);
     if (!this.#options.name && !this.#isNameEdited) {
-      const subject = selection.$type === 'query'
-        ? this.#getControl('$template').value.toLowerCase() || /\w+_\w+\b(?!\()/.exec(this.#getControl('query').value)?.[0] || 'query'
-        : this.#getControl(selection.$type).value;
-      const parts = subject ? [this.#getControl('nodes').value, subject] : [];
-      this.#getControl(NAME_FIELD).value = suggestName(parts, this.#options.existingNames);
+      this.#updateName(selection.$type, key);
+    }
+  }
+
+  /**
+   * @param {string} type
+   * @param {string} comparison
+   */
+  #updateName(type, comparison) {
+    const template = this.#getControl('$template').value;
+    const condition = {
+      type,
+      subject: this.#getControl(type).value.trim(),
+      comparison: type === 'metric' ? this.#getControl('$comparison').value : comparison,
+      threshold: comparison === '' ? '' : this.#getControl('$threshold').value.trim(),
+      title: template || this.#options.title,
+    };
+
+    // Applying the name updates the form again, which must not repeat the request.
+    if (JSON.stringify(condition) !== this.#namedCondition) {
+      this.#namedCondition = JSON.stringify(condition);
+      this.#derive(this.#getControl(NAME_FIELD), () => suggestName(condition, this.#options.existingNames));
     }
   }
 

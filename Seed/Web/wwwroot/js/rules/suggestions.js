@@ -4,8 +4,23 @@ import { get, withQuery } from '../lib/api.js';
 /** @type {Map<string, Promise<string>>} Cached because the form repeats the request on every keystroke. */
 const clearThresholds = new Map();
 
-/** The initial `for` of a new rule without a window. */
-export const SUGGESTED_DURATION = '5m';
+/** The subject only affects the start of a name, and a query can be longer than a URL. */
+const MAX_SUBJECT_LENGTH = 200;
+
+/**
+ * Returns an unused name, such as `cpu-above-90`.
+ * @param {{ type: string, subject: string, comparison: string, threshold: string, title: string }} condition
+ * @param {string[]} existingNames
+ */
+export async function suggestName(condition, existingNames) {
+  /** @type {{ text: string }} */
+  const { text: stem } = await get('rule-form/name', { ...condition, subject: condition.subject.slice(0, MAX_SUBJECT_LENGTH) });
+  let name = stem;
+  for (let number = 2; existingNames.includes(name); number++) {
+    name = `${stem}-${number}`;
+  }
+  return name;
+}
 
 /**
  * @param {string} name The name of the metric.

@@ -3,7 +3,7 @@ import { listEntries } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete, openEditor, renderSource } from '../lib/editor.js';
 import { renderField } from '../lib/fields.js';
-import { selectSecretPlaceholder, validateName } from '../receivers/editor.js';
+import { selectSecretPlaceholder } from '../receivers/editor.js';
 import { createTable, handle, renderButton, renderMenu } from './table.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
@@ -50,10 +50,6 @@ function openOutputEditor(entry) {
     noun: 'output',
     entry,
     content: [typeField, ...sections],
-    transform: (values, form) => {
-      validateName(form);
-      return values;
-    },
   });
 }
 

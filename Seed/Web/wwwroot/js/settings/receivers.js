@@ -1,23 +1,22 @@
-import { get, getErrorMessage } from '../lib/api.js';
+import { ApiError, get, getErrorMessage } from '../lib/api.js';
 import { isEnabled, listEntries } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete, renderSource } from '../lib/editor.js';
 import { showToast } from '../lib/notices.js';
 import { formatDateTime } from '../lib/time.js';
-import { describeDestination } from '../receivers/catalog.js';
 import { openReceiverEditor, testReceiver } from '../receivers/editor.js';
 import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } from './table.js';
 
 /** @typedef {{ name: string, last_delivery: string | null, error: string | null, failing_since: string | null, queued: number }} Status */
 /** @typedef {{ tone: string, label: string, detail?: string }} TestResult */
-/** @typedef {import('../lib/config.js').ConfigEntry & { status?: Status, test?: TestResult }} Row */
+/** @typedef {import('../lib/config.js').ConfigEntry & { destination?: string, status?: Status, test?: TestResult }} Row */
 
 /** @param {Row} row */
 function renderDelivery(row) {
   const { error, failing_since: failingSince, last_delivery: lastDelivery, queued } = row.status ?? {};
   const [tone, label] = !isEnabled(row) ? ['off', 'Paused']
     : failingSince ? ['crit', `Failing since ${formatDateTime(failingSince)}`]
-      : lastDelivery ? ['ok', `Delivered ${formatDateTime(lastDelivery)}`] : ['off', 'Nothing sent yet'];
+      : lastDelivery ? ['ok', `Delivered ${formatDateTime(lastDelivery)}`] : ['off', 'No alerts sent yet'];
   return [
     h('div', {}, h('span', { class: `status ${tone}` }, label), isEnabled(row) && error && ` ${error}`,
       queued ? h('span', { class: 'quiet' }, ` · ${queued} queued`) : null),
@@ -34,7 +33,7 @@ export function initTab(user) {
   const canConfigure = user.permissions.includes('configure');
   /** @type {Map<string, TestResult>} Keyed by name and revision, so that a change discards the result. */
   const tests = new Map();
-  /** @type {import('../receivers/catalog.js').ReceiverType[]} */
+  /** @type {import('../receivers/editor.js').ReceiverType[]} */
   let types = [];
   /** @type {Row[]} */
   let rows = [];
@@ -53,7 +52,7 @@ export function initTab(user) {
       showToast(await testReceiver(row.name));
       tests.set(getTestKey(row), { tone: 'ok', label: 'Test delivered' });
     } catch (error) {
-      const detail = getErrorMessage(error).replace(/^test notification failed /, '');
+      const detail = (error instanceof ApiError && error.detail) || getErrorMessage(error);
       tests.set(getTestKey(row), { tone: 'crit', label: 'Test failed', detail });
     }
     render();
@@ -70,7 +69,7 @@ export function initTab(user) {
       h('td', { class: 'wrap' }, h('b', {}, row.name), h('span', { class: 'sub only-narrow' }, typeName),
         h('div', { class: 'only-narrow' }, renderDelivery(row))),
       h('td', { class: 'p2' }, typeName, extras.map(extra => [' ', h('span', { class: 'tag' }, extra)]).flat()),
-      h('td', { class: 'wrap quiet p3' }, describeDestination(type, row.body)),
+      h('td', { class: 'wrap quiet p3' }, row.destination),
       h('td', { class: 'wrap p2' }, renderDelivery(row)),
       h('td', { class: 'p2' }, renderSource(row)),
       h('td', { class: 'fit' }, canConfigure && h('div', { class: 'actions' },

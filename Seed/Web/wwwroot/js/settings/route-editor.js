@@ -3,7 +3,6 @@ import { h } from '../lib/dom.js';
 import { openEditor } from '../lib/editor.js';
 import { FieldError, getPath, renderField, setPath, toBoolean } from '../lib/fields.js';
 import { createRows } from '../lib/rows.js';
-import { validateName } from '../receivers/editor.js';
 import { findOrder } from './route-order.js';
 
 /** @typedef {import('../lib/config.js').ConfigBody} ConfigBody */
@@ -144,8 +143,7 @@ export async function openRouteEditor(routes, entry) {
         body),
       renderField({ path: 'continue', label: 'Continue with the following routes after a match', type: 'checkbox' }, body),
     ],
-    transform: (values, form) => {
-      validateName(form);
+    transform: values => {
       const names = recipients.read();
       if (names.length === 0 || (names.includes(NOBODY) && names.length > 1)) {
         throw new FieldError('receivers', 'Select either one or more receivers, or "Nobody".');

@@ -4,7 +4,7 @@ import { getNodeTerms, listEntries } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete, openEditor } from '../lib/editor.js';
 import { renderField } from '../lib/fields.js';
-import { selectSecretPlaceholder, validateName } from '../receivers/editor.js';
+import { selectSecretPlaceholder } from '../receivers/editor.js';
 import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } from './table.js';
 
 /** @typedef {{ state: string, matched: number, scraping: number, messages: string[] }} ScrapeStatus */
@@ -36,10 +36,6 @@ async function openTargetEditor(entry) {
     entry,
     nameHint: 'The application label of its metrics.',
     content: [renderFields(false), h('details', { open }, h('summary', {}, 'More options'), renderFields(true))],
-    transform: (values, form) => {
-      validateName(form);
-      return values;
-    },
   });
 }
 

@@ -1,8 +1,8 @@
 import { ApiError } from '../lib/api.js';
 import { deleteEntry, listEntries, putEntry } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
-import { NAME_FIELD, openEditor } from '../lib/editor.js';
-import { FieldError, readFields, renderField } from '../lib/fields.js';
+import { openEditor } from '../lib/editor.js';
+import { FieldError, NAME_FIELD, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
 import {
   LIFETIMES, capitalize, createExpiryField, describeScope, renderExpiry, renderRoleField, renderScopeFields, showSecret,
