@@ -37,7 +37,7 @@ internal static class RuleCatalog
             "metric",
             "Metric",
             [
-                new("metric", "Metric", "cpu, mem, swap, disk, rx, tx, read, write, load, or the name of any metric"),
+                new("metric", "Metric", "the name of any metric, or cpu, mem, swap, disk, rx, tx, read, write or load"),
                 Comparison(("above", "above"), ("below", "below"), ("reaches", "forecast reaches"), ("absent", "missing")),
                 Threshold("above"),
                 Threshold("below"),

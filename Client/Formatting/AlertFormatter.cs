@@ -95,7 +95,7 @@ internal static class AlertFormatter
 
     public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
     [
-        .. receivers.Select(r => $"receiver {r.Receiver} is unreachable: {r.Error}"),
+        .. receivers.Select(r => $"receiver {r.Receiver} is failing: {r.Error}"),
         .. rulesError.Length > 0 ? [$"failed to load the rules file: {rulesError}"] : Array.Empty<string>(),
     ];
 

@@ -217,12 +217,15 @@ public class ConfigBlock(HoconObject block, string path)
     private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort, string expectedFormat) =>
         HostPort.TryParse(value.Text, defaultPort, out var endpoint, out var message, expectedFormat)
             ? endpoint
-            : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
+            : throw CreateInvalidAddressError(key, value, message);
 
     private HostPort ParseSeedAddress(string key, HoconScalar value, int defaultPort, string expectedFormat) =>
         HostPort.TryParseSeed(value.Text, defaultPort, out var address, out var message, expectedFormat)
             ? address
-            : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
+            : throw CreateInvalidAddressError(key, value, message);
+
+    private HoconException CreateInvalidAddressError(string key, HoconScalar value, string message) =>
+        new(value.Origin, $"{GetDisplayPath(key, value)} has invalid value \"{value.Text}\": {message}") { Detail = message };
 
     private static string FormatChoices(IEnumerable<string> choices) => "one of " + string.Join(", ", choices);
 

@@ -77,7 +77,7 @@ internal sealed class ConfigCommandHandler(
             return new OperatorDone { Text = $"Test notification delivered: {receiver.Channel.Destination}" };
         }
 
-        var detail = $"({receiver.Channel.Destination}): {delivery.RedactedReason ?? delivery.Reason}";
+        var detail = $"({receiver.Channel.PublicDestination}): {delivery.RedactedReason ?? delivery.Reason}";
         var suggestion = request.Receiver.Length > 0 ? delivery.Suggestion : null;
         throw new UserError($"test notification failed {detail}")
         {

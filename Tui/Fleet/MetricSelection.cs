@@ -6,9 +6,22 @@ internal sealed record MetricSelection(string Text, string Title, SummaryColumn?
 {
     public static MetricSelection FromColumn(SummaryColumn column) => new(column.FilterWord, column.HistoryTitle, column);
 
+    /// <summary>Like <see cref="ParseAny"/>, but treats a name without a dot or an underscore as a misspelled short name.</summary>
+    public static MetricSelection? Parse(string text, out string error)
+    {
+        var selection = ParseAny(text, out error);
+        if (selection is { Column: null } && !text.AsSpan().ContainsAny('.', '_'))
+        {
+            error = $"unknown metric \"{text}\"; specify a short name such as cpu, or a name such as system.disk.io{{direction=read}}";
+            return null;
+        }
+
+        return selection;
+    }
+
     /// <param name="text">A short column name, or a metric name with optional attributes in braces.</param>
     /// <param name="error">The error message, or an empty string on success.</param>
-    public static MetricSelection? Parse(string text, out string error)
+    public static MetricSelection? ParseAny(string text, out string error)
     {
         error = "";
         if (SummaryColumn.Find(text) is { } column)
@@ -19,17 +32,13 @@ internal sealed record MetricSelection(string Text, string Title, SummaryColumn?
         try
         {
             _ = MetricSelectors.Parse(text, []);
-            // A name that contains a dot or an underscore is treated as a built-in or custom metric.
-            error = text.AsSpan().ContainsAny('.', '_')
-                ? ""
-                : $"unknown column \"{text}\"; specify a column name or a metric such as system.disk.io{{direction=read}}";
+            return new MetricSelection(text, text, null);
         }
         catch (UsageError e)
         {
             error = e.Message;
+            return null;
         }
-
-        return error.Length > 0 ? null : new MetricSelection(text, text, null);
     }
 
     public MetricSelector GetSelector() => Column?.Selector() ?? MetricSelectors.Parse(Text, []);

@@ -35,7 +35,7 @@ internal sealed class RuleForm : EntryForm
             ConfigureThreshold(entry);
             if (entry.Info.Key == MetricKey)
             {
-                entry.Field.Validate = text => entry.IsChanged && MetricSelection.Parse(text, out var error) is null ? error : null;
+                entry.Field.Validate = text => entry.IsChanged && MetricSelection.ParseAny(text, out var error) is null ? error : null;
             }
         }
 
@@ -97,6 +97,8 @@ internal sealed class RuleForm : EntryForm
         }
     }
 
+    protected override bool ConfirmsWarnings => true;
+
     protected override IEnumerable<FormField> ExtraFields => _overrides.SelectMany(row => row.Fields);
 
     private string ErrorRatioQuery => ErrorRatio.CreateQuery(_requests.Text.Trim(), _errors.Text.Trim());
@@ -107,7 +109,7 @@ internal sealed class RuleForm : EntryForm
 
     /// <summary>Gets the metric that the user entered, or null if it is unchanged or invalid.</summary>
     private MetricSelection? EnteredMetric =>
-        Settings.Find(MetricKey) is { IsChanged: true } entry ? MetricSelection.Parse(entry.Field.Text.Trim(), out _) : null;
+        Settings.Find(MetricKey) is { IsChanged: true } entry ? MetricSelection.ParseAny(entry.Field.Text.Trim(), out _) : null;
 
     private bool IsRatio => EnteredMetric is { } metric
         ? metric.Column?.Unit == "1" || metric.GetSelector().Metric.EndsWith("utilization", StringComparison.Ordinal)
@@ -137,11 +139,11 @@ internal sealed class RuleForm : EntryForm
     public override IEnumerable<SeedRequest> GetRequests(AppState state) => CreateDraft() is { } rule
         ? base.GetRequests(state).Append(RuleBacktest.CreateRequest(Name, rule, Item is not null, state.Clock.SeedNowMs, response =>
         {
-            // Ignore a stale response, and do not hide an error of the last submission.
+            // Ignore a stale response, and do not hide an error or a warning of the last submission.
             if (CreateDraft() == rule)
             {
                 _replay = response as ReplayAnswer;
-                if (!Fields.Any(field => field.Error.Length > 0))
+                if (!Fields.Any(field => field.Error.Length > 0) && !IsAwaitingConfirmation)
                 {
                     Message = RuleBacktest.Describe(response, SubjectNoun);
                 }

@@ -274,7 +274,7 @@ internal sealed class TokenForm : Form
         _joinCommand = allowLogs ? $"sudo {join.FormatForShell()} --allow-logs" : join.FormatForShell();
         var lifetime = ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(request.ForMs));
         var validity = request.Fleet ? "" : $" It works once and expires in {lifetime}.";
-        string[] instructions = ["Run this on the new host." + validity];
+        string[] instructions = [$"Run this on {(isLoopback ? "the seed's host" : "the new host")}.{validity}"];
         if (cluster is not null)
         {
             instructions = [];

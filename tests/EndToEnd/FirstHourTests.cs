@@ -21,7 +21,7 @@ public sealed partial class FirstHourTests : WebUiTestBase
         await ClickButtonAsync("Create admin");
 
         await WaitForTextAsync("#setup", "Allow remote agents");
-        await ClickButtonAsync("Create command");
+        await ClickButtonAsync("Create command for the seed host");
         await WaitForTextAsync(".command pre", "clustermonitor agent join ");
         var command = (await Page.EvaluateExpressionAsync<string>("document.querySelector('.command pre').textContent")).Split(' ');
         Fleet.Start(

@@ -93,7 +93,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
 
         await WaitForExpressionAsync("document.querySelector('#setup [name=address]')");
         await AssertAccessibleAsync();
-        await ClickButtonAsync("Create command");
+        await ClickButtonAsync("Create command for the seed host");
         await WaitForExpressionAsync("document.querySelector('.command pre')?.textContent.startsWith('clustermonitor agent ')");
         var token = (await Page.EvaluateExpressionAsync<string>("document.querySelector('.command pre').textContent")).Split(' ')[^1];
         var data = Path.Combine(Fleet.Folder, "b");

@@ -20,8 +20,6 @@ public sealed class RulesBrowserTests : WebUiTestBase
 
         await NavigateAsync("rule?metric=system.memory.utilization");
         await WaitForExpressionAsync("document.querySelector('[name=\"$name\"]')?.value === 'mem-above-90'");
-        await FillAsync(("$name", "memory!"));
-        await WaitForTextAsync(".field:has([name='$name']) .error", "Name must be 1 to 64 characters");
         await FillAsync(("$name", "memory"));
         await FillAsync(("$threshold", "0"));
         await FillAsync(("average", "2s"));
@@ -31,7 +29,9 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
         AssertNoBrowserErrors();
 
-        await FillAsync(("clear", "50"));
+        await FillAsync(("$name", "memory!"));
+        await WaitForTextAsync(".field:has([name='$name']) .error", "Name must be 1 to 64 characters");
+        await FillAsync(("$name", "memory"), ("clear", "50"));
         await WaitForTextAsync(".field:has([name=clear]) .error", "Resolve below must be at or below the threshold");
         await FillAsync(("clear", "0"));
         await FillAsync(("for", "60"));

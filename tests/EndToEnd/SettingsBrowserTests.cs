@@ -29,7 +29,7 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
         await SaveAsync();
         await WaitForExpressionAsync("!document.querySelector('main > .notice')");
-        await WaitForTextAsync("#receivers-tab", $"{webhook.Url}/<secret>");
+        await WaitForExpressionAsync($"document.querySelector('#receivers-tab').textContent.includes('{webhook.Url}/<secret>')");
         await ClickAsync("[aria-label='chat enabled']");
         await WaitForTextAsync("main > .notice", "Nobody will be notified: receiver chat is paused");
         await AssertAccessibleAsync();

@@ -15,6 +15,9 @@ internal interface IChannel
     /// </summary>
     string Destination { get; }
 
+    /// <summary><see cref="Destination"/> without the host of a write-only URL. Used in errors, which the audit log records.</summary>
+    string PublicDestination => Destination;
+
     /// <summary>The destination text that earlier releases used in stored message IDs, or null if there is no legacy format.</summary>
     string? LegacyDestination => null;
 

@@ -35,7 +35,7 @@ internal sealed class ReportRequestHandler(ICanTell router, ChannelDependencies 
             output.DeliveredTo = delivery.Outcome == DeliveryOutcome.Delivered
                 ? receiver.Channel.Destination
                 : throw new UserError(
-                    $"failed to send the report ({receiver.Channel.Destination}): {delivery.RedactedReason ?? delivery.Reason}");
+                    $"failed to send the report ({receiver.Channel.PublicDestination}): {delivery.RedactedReason ?? delivery.Reason}");
         }
 
         return output;

@@ -137,7 +137,7 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
         }
         catch (UsageError)
         {
-            // The history query reports the error in the chart, which the user can then remove.
+            // Keep the chart, so that it shows the error of its query and the user can remove it.
             return (text, []);
         }
     }

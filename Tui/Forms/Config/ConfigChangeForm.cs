@@ -7,6 +7,9 @@ internal abstract class ConfigChangeForm : Form
 {
     private bool _isWaiting;
 
+    /// <summary>Gets or sets the warnings that the user has seen before saving, which are not repeated afterward.</summary>
+    protected IReadOnlyList<string> AcceptedWarnings { get; set; } = [];
+
     /// <param name="conflictText">The error to show if the precondition fails, or null to show the seed's error.</param>
     protected void SendChange(AppState state, IMessage request, string successText, string? conflictText)
     {
@@ -41,7 +44,7 @@ internal abstract class ConfigChangeForm : Form
             }
             else if (succeeded)
             {
-                var warnings = ((response as ConfigResult)?.Warnings ?? []).Concat(GetWarnings(state)).Distinct().ToList();
+                var warnings = ((response as ConfigResult)?.Warnings ?? []).Concat(GetWarnings(state)).Except(AcceptedWarnings).ToList();
                 state.Form = warnings.Count > 0 ? new MessageForm(Title, string.Join("\nWarning: ", warnings.Prepend(successText))) : null;
                 state.Notice = (response is OperatorDone ? text : successText, true);
                 if (request is PutConfig { Precondition.IfNoneMatch.Count: > 0 } added)

@@ -20,6 +20,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
     private readonly Dictionary<string, bool> _isNameTaken = [];
     private readonly FormField _name;
     private bool _isCatalogConfirmed;
+    private PutConfig? _confirmedRequest;
 
     /// <summary>Incremented on each submission, so that the responses to earlier dry runs are ignored.</summary>
     private int _attempt;
@@ -60,7 +61,8 @@ internal abstract partial class EntryForm : ConfigChangeForm
         _name = new FormField("Name", "", "Letters, digits, '.', '-' and '_'. Spaces become hyphens")
         {
             IsApplicable = () => item is null,
-            Validate = _ => NodeName.IsValid(Name) ? null : $"must be {NodeName.ExpectedFormat}, such as {ToName(Name)}",
+            Validate = _ => NodeName.IsValid(Name) ? null
+                : $"must be {NodeName.ExpectedFormat}{(ToName(Name) is { Length: > 0 } example ? $", such as {example}" : "")}",
         };
         FieldGroup.ShareText(AllSettings);
         Message = new FormMessage(item is { Source: ConfigItemSource.Default } ? "Built-in rule. Only your changes are stored." : "");
@@ -99,6 +101,12 @@ internal abstract partial class EntryForm : ConfigChangeForm
     protected IEnumerable<EntryField> AllSettings => _groups.Values.SelectMany(group => group.Fields);
 
     protected virtual IEnumerable<FormField> ExtraFields => [];
+
+    /// <summary>Gets whether the seed's warnings are shown before the entry is saved instead of afterward.</summary>
+    protected virtual bool ConfirmsWarnings => false;
+
+    /// <summary>Gets whether the form shows warnings about its current values.</summary>
+    protected bool IsAwaitingConfirmation => _confirmedRequest?.Body == ConfigJson.Serialize(CreateBody(_ => false));
 
     protected string Name => Item?.Name
         ?? (_name.Text.Trim() is { Length: > 0 } typed ? FieldText.ToEntryName(typed) : GenerateName());
@@ -275,8 +283,43 @@ internal abstract partial class EntryForm : ConfigChangeForm
         var conflictText = Item is null
             ? null
             : $"Someone else has changed or deleted {Item.Name}. Reload shows the current version and keeps your changes.";
-        SendChange(state, request, $"Saved {Kind.Noun} {Name}", conflictText);
+        var successText = $"Saved {Kind.Noun} {Name}";
+        if (ConfirmsWarnings && request is PutConfig put && !put.Equals(_confirmedRequest))
+        {
+            ConfirmWarnings(state, put, () => SendChange(state, put, successText, conflictText));
+        }
+        else
+        {
+            SendChange(state, request, successText, conflictText);
+        }
     }
+
+    /// <summary>Saves the entry unless a dry run returns warnings. Saving the same values again accepts the warnings.</summary>
+    private void ConfirmWarnings(AppState state, PutConfig request, Action save) =>
+        state.Send(new PutConfig(request) { DryRun = true }, response =>
+        {
+            if (state.Form != this)
+            {
+                return;
+            }
+
+            if (response is not ConfigResult { Warnings.Count: > 0 } result)
+            {
+                AcceptedWarnings = [];
+                save();
+                return;
+            }
+
+            _confirmedRequest = request.Clone();
+            AcceptedWarnings = result.Warnings;
+            var lines = result.Warnings.Select(text => FormatWarning(text, result.FieldWarnings.FirstOrDefault(w => w.Text == text)));
+            Message = new FormMessage(string.Join('\n', lines.Prepend("Not saved yet. Correct these values, or save again:")), false);
+        });
+
+    private string FormatWarning(string text, FieldWarning? warning) =>
+        warning is { Field.Length: > 0 } && FindField(HoconPath.Parse(warning.Field)) is { } field
+            ? $"{field.Label.Trim()}: {warning.Detail}"
+            : text;
 
     private void Reload(AppState state) => state.Send(new GetConfig { Kind = Kind.Name, Name = Name }, response =>
     {

@@ -294,7 +294,7 @@ internal sealed class AlertsView : IView
             _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.IsSuccess ? theme.Success : theme.Warning),
             { RulesError.Length: > 0 } => ($"failed to load rules: {alertState.RulesError}", theme.Warning),
             { ReceiverErrors.Count: > 0 } =>
-                ($"receiver {alertState.ReceiverErrors[0].Receiver} is unreachable: {alertState.ReceiverErrors[0].Error}", theme.Warning),
+                ($"receiver {alertState.ReceiverErrors[0].Receiver} is failing: {alertState.ReceiverErrors[0].Error}", theme.Warning),
 
             // List the silences here, because a silence that matches no current alert has no row in the table.
             { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (

@@ -61,7 +61,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     {
         await using var server = FakeHttpServer.WithResponse("403 Inner words", "INNER-42");
         var webhook = $"type = webhook, url = \"{server.Url}/\"";
-        Assert.EndsWith("server returned HTTP 403", await GetTestErrorAsync("chat", webhook), StringComparison.Ordinal);
+        Assert.Equal("test notification failed (JSON webhook): server returned HTTP 403", await GetTestErrorAsync("chat", webhook));
         await File.WriteAllTextAsync(Folder.RulesFile, $"receivers.own {{ {webhook} }}");
         Assert.EndsWith("server returned HTTP 403", await GetTestErrorAsync("own"), StringComparison.Ordinal);
         Assert.Equal(2, server.Requests.Count);

@@ -20,7 +20,7 @@ public sealed class ConfigFormTests : EntryFormTestBase
         Set("Summary", "{node} is full");
         Set("Override for node", "role=db");
         Set("  Threshold", "95");
-        var put = Run<PutConfig>("Save", new ConfigResult());
+        var put = Save();
 
         Assert.Equal(("rules", "filesystem-full", "d1"), (put.Kind, put.Name, put.Precondition.IfMatch.Single()));
         AssertBody("above = 80%, for = null, text = \"{node} is full\", overrides.\"role=db\".above = 95%", put);
@@ -43,7 +43,7 @@ public sealed class ConfigFormTests : EntryFormTestBase
         Set("Name", "errors");
         Set("Text", "[error] ${HOME}");
         Set("Log", "file:/var/log/app.log");
-        AssertBody("log = \"[error] ${HOME}\", in = \"file:/var/log/app.log\"", Run<PutConfig>("Save", new ConfigResult()));
+        AssertBody("log = \"[error] ${HOME}\", in = \"file:/var/log/app.log\"", Save());
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class ConfigFormTests : EntryFormTestBase
         Open('E', SampleConfig.ModifiedRule);
         Assert.Equal("", GetField("Resolve at").Text);
         Set("Threshold", "97%");
-        AssertBody("for = 1m", Run<PutConfig>("Save", new ConfigResult()));
+        AssertBody("for = 1m", Save());
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class ConfigFormTests : EntryFormTestBase
         Set("Expected status codes", "200, 301");
         AssertBody(
             "http = \"https://shop.example/\", headers.Authorization = \"<secret>\", status = [200, 301]",
-            Run<PutConfig>("Save", new ConfigResult()));
+            Save());
     }
 
     [Fact]
@@ -92,11 +92,12 @@ public sealed class ConfigFormTests : EntryFormTestBase
         Set("Override for node", "db-1");
         Set("  Enabled", "off");
         Run<PutConfig>("Save", new QueryRefused { Reason = QueryRefusal.PreconditionFailed });
+        Respond<PutConfig>(new QueryRefused { Reason = QueryRefusal.PreconditionFailed });
         Assert.StartsWith("Someone else has changed", _state.Form!.Message.Text, StringComparison.Ordinal);
 
         Run<GetConfig>("Reload", SampleConfig.ModifiedRule);
         Assert.Contains("replaces the current value of \"Threshold\": 80%", _state.Form.Message.Text, StringComparison.Ordinal);
-        var put = Run<PutConfig>("Save", new ConfigResult());
+        var put = Save();
         Assert.Equal("7", put.Precondition.IfMatch.Single());
         AssertBody("above = 85%, for = 1m, overrides.db-1.enabled = false", put);
     }

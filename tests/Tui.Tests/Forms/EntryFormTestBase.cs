@@ -25,7 +25,9 @@ public abstract class EntryFormTestBase : ViewTestBase
 
     private protected void Set(string label, string text, int index = 0) => GetField(label, index).Edit(text);
 
-    private protected PutConfig Save() => Run<PutConfig>("Save", new ConfigResult());
+    /// <summary>Also answers the dry run with which the rule form looks for warnings.</summary>
+    private protected PutConfig Save() =>
+        Run<PutConfig>("Save", new ConfigResult()) is { DryRun: false } put ? put : Respond<PutConfig>(new ConfigResult());
 
     private protected T Run<T>(string action, object response)
     {

@@ -238,8 +238,28 @@ public sealed class EntryFormTests : EntryFormTestBase
         Edit(ConfigKind.Rules, "process = nginx, overrides.\"db.example\".fewer-than = 2");
         Set("  Count", "0");
         const string Path = "overrides.\"db.example\".fewer-than";
-        Run<PutConfig>("Save", new QueryRefused { Field = Path, Detail = "must be at least 1" });
+        var rejection = new QueryRefused { Field = Path, Detail = "must be at least 1" };
+        Run<PutConfig>("Save", rejection);
+        Respond<PutConfig>(rejection);
         Assert.Equal("must be at least 1", GetField("  Count").Error);
+    }
+
+    [Fact]
+    public void A_rule_with_a_warning_is_saved_only_if_the_same_values_are_saved_again()
+    {
+        var warning = new FieldWarning { Text = "rules.test.above is 200%, but no", Field = "above", Detail = "the value is too high" };
+        var result = new ConfigResult { Warnings = { warning.Text }, FieldWarnings = { warning } };
+        Edit(ConfigKind.Rules, "metric = system.cpu.utilization, above = 90%");
+        foreach (var threshold in new[] { "200", "300" })
+        {
+            Set("Threshold", threshold);
+            Assert.True(Run<PutConfig>("Save", result).DryRun);
+            Assert.Empty(_state.PendingCommands);
+            Assert.EndsWith("\nThreshold: the value is too high", _state.Form!.Message.Text, StringComparison.Ordinal);
+        }
+
+        Assert.False(Run<PutConfig>("Save", result).DryRun);
+        Assert.Null(_state.Form);
     }
 
     [Theory]

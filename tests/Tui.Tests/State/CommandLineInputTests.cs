@@ -112,7 +112,7 @@ public sealed class CommandLineInputTests : ViewTestBase
     [InlineData("at teatime", "invalid time")]
     [InlineData("zoom 2y", "range must be one of")]
     [InlineData("theme plaid", "unknown theme \"plaid\"")]
-    [InlineData("top nonsense", "unknown column \"nonsense\"")]
+    [InlineData("top nonsense", "unknown metric \"nonsense\"")]
     [InlineData("quiit", "did you mean quit")]
     public void An_invalid_command_shows_an_error_and_keeps_the_input(string command, string expectedError)
     {

@@ -62,7 +62,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     public void FireReceiverFailure(string receiver, string error, long sinceMs, ClockReading now)
     {
         var key = GetReceiverFailureKey(receiver);
-        var text = $"receiver {receiver} is unreachable: {error}";
+        var text = $"receiver {receiver} is failing: {error}";
         if (state.Find(key) is not { } open)
         {
             var alert = new AlertInfo

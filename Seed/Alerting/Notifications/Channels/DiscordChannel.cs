@@ -26,6 +26,8 @@ internal sealed record DiscordChannel(EndpointUrl Address, TlsTrustOptions Tls, 
 
     public string Destination => $"Discord via {Address.DisplayText}";
 
+    public string PublicDestination => "Discord";
+
     public string LegacyDestination => $"Discord by {Address.DisplayText}";
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>

@@ -23,6 +23,8 @@ internal sealed record TeamsChannel(EndpointUrl Address, TlsTrustOptions Tls, Ch
 
     public string Destination => $"Teams via {Address.DisplayText}";
 
+    public string PublicDestination => "Teams";
+
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new TeamsChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 

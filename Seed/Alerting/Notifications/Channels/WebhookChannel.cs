@@ -54,7 +54,9 @@ internal sealed record WebhookChannel(
 
     private ImmutableArray<(string Name, Secret Value)> Headers { get; init; } = [];
 
-    public string Destination => $"{(Template is null ? FormatName : "Custom")} webhook at {Address.DisplayText}";
+    public string Destination => $"{PublicDestination} at {Address.DisplayText}";
+
+    public string PublicDestination => $"{(Template is null ? FormatName : "Custom")} webhook";
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {

@@ -11,6 +11,7 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     public const string Overview = "overview";
 
     private const int MaxUnmatchedTerms = 3;
+    private const int MinVisibleSteps = 10;
     private const long MaxOffsetMs = 3650 * TimeSpan.MillisecondsPerDay;
 
     /// <summary>Longer ranges have steps of at least 15 s.</summary>
@@ -92,7 +93,7 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         frame.Board = new BoardInfo { Name = "explorer", Title = "Explorer", PanelCount = charts.Count };
         frame.Explorer = new ExplorerResult
         {
-            FirstSampleMs = choices.Expression.Length > 0 ? 0 : FindFirstSample(frame),
+            FirstSampleMs = choices.Expression.Length > 0 ? 0 : Math.Max(FindFirstSample(frame), shortenedRangeMs > 0 ? request.FromMs : 0),
             ShortenedRangeMs = shortenedRangeMs,
         };
         foreach (var (chart, panel) in charts.Zip(frame.Panels))
@@ -129,7 +130,8 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         RuleQuery = new QueryTemplate(rangeMs, TimeSpan.MillisecondsPerMinute)
             .Expand(chart.RuleQuery.Replace(Window, "5m", StringComparison.Ordinal)),
         Threshold = RuleSuggestion.SuggestThreshold(
-            data.Series.SelectMany(series => series.Values.Concat(series.Max)).Aggregate(double.NaN, double.MaxNumber), chart.Unit),
+            data.Series.SelectMany(series => series.Values.Concat(series.Max)).Where(double.IsFinite).DefaultIfEmpty(double.NaN).Max(),
+            chart.Unit),
         FileName = $"{NonAlphanumeric().Replace(chart.Title, "-").Trim('-')}.csv",
     };
 
@@ -254,26 +256,34 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     }
 
     /// <summary>
-    /// A chart ends at its last complete step, which can be hours ago and before the first sample of a new line. If all charts are empty,
-    /// this method evaluates the duration of one step at a higher resolution.
+    /// Shortens the range to the lines if they cover only its last few steps. A chart ends at its last complete step, which can be hours
+    /// ago, so an empty chart can also have recent data.
     /// </summary>
     /// <returns>The result for a shorter range, or null if the original result applies.</returns>
     private async Task<(BoardFrame Frame, BoardQuery Request)?> FindRecentDataAsync(
         BoardFrame frame, List<Chart> charts, BoardQuery request, bool allLines)
     {
-        while (IsEmpty(frame) && request.ToMs % frame.StepMs >= TimeSpan.MillisecondsPerMinute)
+        (BoardFrame, BoardQuery)? result = null;
+        while (frame.Panels.All(panel => panel.Data.Error.Length == 0))
         {
-            request = new BoardQuery(request) { FromMs = Math.Max(0, request.ToMs - frame.StepMs) };
-            frame = await EvaluateAsync(charts, request, allLines).ConfigureAwait(false);
-            if (!IsEmpty(frame))
+            var ageMs = HasLines(frame) ? request.ToMs - FindFirstSample(frame) : request.ToMs % frame.StepMs;
+            var rangeMs = Math.Max(1, (long)Math.Ceiling((double)ageMs / TimeSpan.MillisecondsPerMinute)) * TimeSpan.MillisecondsPerMinute;
+            if (ageMs > MinVisibleSteps * frame.StepMs || 2 * rangeMs > request.ToMs - request.FromMs)
             {
-                return (frame, request);
+                break;
+            }
+
+            request = new BoardQuery(request) { FromMs = request.ToMs - rangeMs };
+            frame = await EvaluateAsync(charts, request, allLines).ConfigureAwait(false);
+            if (HasLines(frame))
+            {
+                result = (frame, request);
             }
         }
 
-        return null;
+        return result;
 
-        static bool IsEmpty(BoardFrame result) => result.Panels.All(panel => panel.Data is { Series.Count: 0, Error: "" });
+        static bool HasLines(BoardFrame candidate) => candidate.Panels.Any(panel => panel.Data.Series.Count > 0);
     }
 
     /// <summary>Shifts the range instead of adding <c>offset</c> to the selectors, which works for any expression.</summary>

@@ -59,21 +59,24 @@ public sealed class ExplorerTests
         Assert.Equal(expected, (await EvaluateAsync(new() { Metric = "shop_queue", Expression = expression })).Explorer.FirstSampleMs);
     }
 
-    [Fact]
-    public async Task A_metric_that_is_newer_than_the_last_step_is_shown_in_a_shorter_range()
+    [Theory]
+    [InlineData(1, 30, "2m")]
+    [InlineData(7, 1, "10m")]
+    [InlineData(299, 30, "8h")]
+    public async Task A_line_that_is_too_short_to_read_is_shown_in_a_shorter_range(int ageMinutes, int rangeDays, string expected)
     {
-        _firstSampleMs = NowMs - 60_000;
+        _firstSampleMs = NowMs - (ageMinutes * 60_000);
 
         var frame = await _explorer.EvaluateAsync(
-            new BoardQuery { Explorer = new() { Metric = "cpu" }, FromMs = NowMs - (30 * DayMs), ToMs = NowMs, Points = 300 });
+            new BoardQuery { Explorer = new() { Metric = "cpu" }, FromMs = NowMs - (rangeDays * DayMs), ToMs = NowMs, Points = 300 });
 
-        Assert.Equal(["showing only the last 6h, because there is no earlier data"], frame.Panels[0].Data.Warnings);
-        Assert.Equal(DayMs / 4, frame.Explorer.ShortenedRangeMs);
+        Assert.Equal([$"showing only the last {expected}, because there is no earlier data"], frame.Panels[0].Data.Warnings);
+        Assert.InRange(frame.Explorer.FirstSampleMs, NowMs - frame.Explorer.ShortenedRangeMs, _firstSampleMs);
         Assert.Equal(12, frame.Panels[0].Data.Series[7].Values[^1]);
     }
 
     [Theory]
-    [InlineData(NowMs - (2 * DayMs), true)]
+    [InlineData(NowMs - (3 * DayMs), true)]
     [InlineData(long.MaxValue, false)]
     public async Task A_long_range_is_kept_if_it_has_data_or_a_shorter_one_has_none(long firstSampleMs, bool hasData)
     {

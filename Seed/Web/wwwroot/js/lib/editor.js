@@ -19,6 +19,16 @@ const PRECONDITION_FAILED = 412;
  */
 export const toEntryName = text => text.trim().replace(/\s+/g, '-');
 
+/**
+ * The seed cannot reject these names, because browsers remove dot segments from a URL.
+ * @param {string} name
+ */
+export function rejectDotName(name) {
+  if (name === '.' || name === '..') {
+    throw new FieldError(NAME_FIELD, 'Name must contain a letter or digit.');
+  }
+}
+
 /** @param {ConfigEntry} entry */
 export function renderSource({ source, file, line, author }) {
   return source === 'file'
@@ -112,10 +122,7 @@ export async function openEditor({ kind, noun, title, entry, content, defaultNam
   const save = createSaver(kind, entry);
   const read = (/** @type {HTMLFormElement} */ form) => {
     const { [NAME_FIELD]: name = entry?.name, ...body } = readFields(form, entry?.body);
-    // The seed cannot reject these names, because browsers remove dot segments from a URL.
-    if (name === '.' || name === '..') {
-      throw new FieldError(NAME_FIELD, 'Name must contain a letter or digit.');
-    }
+    rejectDotName(name);
     return { name: entry || kind === 'users' ? name : toEntryName(name), body: transform(body, form) };
   };
   /** @type {ConfigEntry | null} */

@@ -176,6 +176,9 @@ export function createJoinPanel(fleet) {
       h('p', { class: 'notice info' }, `This seed accepts connections only from its own host. ${remedy}`),
       ...canAllow ? renderAddressForm(entry) : [],
     ]);
+    if (!isEnabled(entry)) {
+      setText(createButton, 'Create command for the seed host');
+    }
     currentAddress.hidden = !isEnabled(entry) || entry.source !== 'store';
     currentAddress.replaceChildren(renderAllowed(entry));
     return isEnabled(entry);

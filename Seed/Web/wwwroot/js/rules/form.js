@@ -2,7 +2,7 @@
 import { getErrorMessage } from '../lib/api.js';
 import { toFieldSpec } from '../lib/catalog.js';
 import { find, findAll, h, icon, setText } from '../lib/dom.js';
-import { toEntryName } from '../lib/editor.js';
+import { rejectDotName, toEntryName } from '../lib/editor.js';
 import { FieldError, NAME_FIELD, readFields, renderField } from '../lib/fields.js';
 import { showPageNotice } from '../lib/notices.js';
 import { SEVERITIES } from '../lib/states.js';
@@ -237,6 +237,7 @@ export class RuleForm {
     if (name === '') {
       throw new FieldError(NAME_FIELD, 'Name is required.');
     }
+    rejectDotName(name);
     try {
       const context = { baseline: this.#baseline, original: this.#original, wasRatio: this.#wasRatio, isRatio: this.#getUnit() === '1' };
       const body = toChanges(values, context);
