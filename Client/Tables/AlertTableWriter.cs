@@ -76,7 +76,7 @@ internal static class AlertTableWriter
 
         foreach (var receiverError in currentFrame.Troubles)
         {
-            yield return $"receiver {receiverError.Receiver} unreachable since {FormatTime(receiverError.SinceMs, clock)}: "
+            yield return $"receiver {receiverError.Receiver} failing since {FormatTime(receiverError.SinceMs, clock)}: "
                 + $"{receiverError.Error}";
         }
 

@@ -59,7 +59,8 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
             _revision = evaluator.Revision;
             _nextCheckMs = now.MonotonicMs + IntervalMs;
             var coverage = new RuleCoverage(evaluator);
-            var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics).Select(rule => coverage.GetWarning(rule)?.Text);
+            var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics)
+                .Select(rule => coverage.GetWarning(rule) is { } warning ? $"rule {rule.Name}: {warning.Detail}" : null);
             var finder = new UnmatchedNameFinder(evaluator.Rules, [.. evaluator.Subjects]);
             Report([.. finder.FindInRules(), .. metricWarnings.OfType<string>()]);
         }

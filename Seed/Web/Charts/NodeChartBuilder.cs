@@ -57,7 +57,7 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
             new("CPU", cores > 0 ? Quantity.FormatCount(cores, "core") : "", cpu, MetricStates.CpuMetric) { Stacked = true, Max = 1 },
             new("Memory", memorySize, memoryUsage, "system.memory.utilization") { Stacked = true, Max = memory },
             new("Disk I/O", "all disks", finder.SplitBy("system.disk.io", "direction", DiskDirections), "system.disk.io"),
-            GetFullest("File system usage", "system.filesystem.utilization", FilesystemRule, "mountpoint"),
+            GetFullest("File systems", "system.filesystem.utilization", FilesystemRule, "mountpoint"),
             GetFullest("ZFS pools", "hw.pool.utilization", ZfsPoolRule, "device"),
             GetFullest("Thin pools", "hw.thin_pool.utilization", ThinPoolRule, "device", "resource"),
             GetFullest("btrfs metadata", "system.filesystem.metadata.utilization", MetadataRule, "mountpoint"),

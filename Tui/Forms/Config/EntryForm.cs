@@ -61,8 +61,6 @@ internal abstract partial class EntryForm : ConfigChangeForm
         _name = new FormField("Name", "", "Letters, digits, '.', '-' and '_'. Spaces become hyphens")
         {
             IsApplicable = () => item is null,
-            Validate = _ => NodeName.IsValid(Name) ? null
-                : $"must be {NodeName.ExpectedFormat}{(ToName(Name) is { Length: > 0 } example ? $", such as {example}" : "")}",
         };
         FieldGroup.ShareText(AllSettings);
         Message = new FormMessage(item is { Source: ConfigItemSource.Default } ? "Built-in rule. Only your changes are stored." : "");
@@ -196,7 +194,9 @@ internal abstract partial class EntryForm : ConfigChangeForm
     protected override void OnRejected(AppState state, QueryRefused rejection)
     {
         var isNameTaken = Item is null && rejection.Reason == QueryRefusal.PreconditionFailed;
-        var field = isNameTaken ? _name : rejection.Field.Length > 0 ? FindField(HoconPath.Parse(rejection.Field)) : null;
+        var field = isNameTaken || (Item is null && rejection.IsInvalidName) ? _name
+            : rejection.Field.Length > 0 ? FindField(HoconPath.Parse(rejection.Field))
+            : null;
         if (field is { Error.Length: 0 })
         {
             var name = Name;
@@ -249,7 +249,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
         var request = new PutConfig
         {
             Kind = Kind.Name,
-            Name = NodeName.IsValid(Name) || Item is not null ? Name : Kind.Noun,
+            Name = Name.Length > 0 && _name.Error.Length == 0 ? Name : ToName(Kind.Noun),
             Body = ConfigJson.Serialize(CreateBody(field => field.Error.Length > 0 || field.FindError().Length > 0)),
             DryRun = true,
         };

@@ -51,7 +51,7 @@ public sealed class NodeViewModelTests
         Assert.Equal(selector, Assert.Single(Charts.GetAddedChart(selector).Series).Selector);
 
     [Theory]
-    [InlineData(AvailabilityState.AvailabilityDown, "CPU,Memory,Disk I/O,File system usage,Network")]
+    [InlineData(AvailabilityState.AvailabilityDown, "CPU,Memory,Disk I/O,File systems,Network")]
     [InlineData(AvailabilityState.AvailabilityUp, "")]
     [InlineData(AvailabilityState.AvailabilityJoining, "")]
     public void A_node_without_current_series_has_the_default_charts_unless_a_sample_is_expected(AvailabilityState state, string expected)

@@ -82,7 +82,8 @@ public sealed class EntryFormTests : EntryFormTestBase
         Set("Expected status codes", "200-299");
         Set("Quorum", "9");
 
-        var first = Run<PutConfig>("Save", new QueryRefused { Field = "status", Detail = "has invalid value" });
+        Assert.Equal("shop/eu", Run<PutConfig>("Save", new QueryRefused { IsInvalidName = true, Detail = "must not contain '/'" }).Name);
+        var first = Respond<PutConfig>(new QueryRefused { Field = "status", Detail = "has invalid value" });
         var second = Respond<PutConfig>(new QueryRefused { Field = "quorum", Detail = "is too large" });
         Respond<PutConfig>(new ConfigResult());
 
@@ -90,7 +91,7 @@ public sealed class EntryFormTests : EntryFormTestBase
         AssertBody("http = \"https://shop.example/\", quorum = 9", second);
         Assert.Equal("Correct these fields: Interval, Name, Expected status codes, Quorum", _state.Form!.Message.Text);
         Assert.Equal(("has invalid value", "is too large"), (GetField("Expected status codes").Error, GetField("Quorum").Error));
-        Assert.EndsWith("such as shop-eu", GetField("Name").Error, StringComparison.Ordinal);
+        Assert.Equal(("must not contain '/'", "check"), (GetField("Name").Error, first.Name));
         Assert.Empty(_state.PendingCommands);
     }
 

@@ -33,7 +33,7 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
             .. RuleLinter.LintRuleNames(file.Root, snapshot.GetAll(RulesDocument.RulesKey).Keys).Select(warning => warning.ToString()),
         ];
         var rules = _rules.GetAll(snapshot, file.Rules, warnings);
-        warnings.AddRange(rules.SelectMany(rule => rule.Value.Warnings).Select(warning => warning.Text));
+        warnings.AddRange(rules.SelectMany(rule => rule.Value.Warnings.Select(warning => $"{rule.Name}: {warning.Detail}")));
         var overridden = rules.Select(rule => rule.Name).ToHashSet();
         var schedules = _maintenance.GetAll(snapshot, file.Maintenance, warnings).Select(schedule => schedule.Value);
         var merged = _receivers.GetAll(snapshot, file.Receivers, warnings).Aggregate(

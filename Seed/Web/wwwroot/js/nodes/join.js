@@ -118,11 +118,11 @@ export function createJoinPanel(fleet) {
     const suggestions = getAddressSuggestions(entry);
     const field = renderField({
       path: 'address',
-      label: 'Address that agents connect to',
+      label: 'Seed address',
       required: true,
       options: suggestions,
-      hint: 'The seed will listen on all interfaces. Agents need a join token or a certificate. Allow the TCP port in the firewall, '
-        + 'or enter the https:// URL of this web UI to connect through it without opening the port.',
+      hint: 'Agents connect to this address, with a join token or a certificate. The seed will listen on all interfaces. '
+        + 'Allow the TCP port in the firewall, or enter the https:// URL of this web UI to connect through it without opening the port.',
     }, { address: suggestions[0] });
     const button = renderButton('Allow remote agents', async () => {
       await putEntry(KIND, ENTRY_NAME, readFields(field), { revision: entry.revision });
