@@ -77,6 +77,10 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Destination { get; init; }
 
+    /// <inheritdoc cref="ConfigItem.TestResult"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TestResult { get; init; }
+
     public static ConfigItemDto From(ConfigItem item) => new(
         item.Name,
         JsonElement.Parse(item.Body),
@@ -96,6 +100,7 @@ internal sealed record ConfigItemDto(
         Sentence = Json.NullIfEmpty(item.Sentence),
         Topic = Json.NullIfEmpty(item.Topic),
         Destination = Json.NullIfEmpty(item.Destination),
+        TestResult = Json.NullIfEmpty(item.TestResult),
     };
 
     public static ConfigItemDto FromRule(ConfigItem item) =>

@@ -13,6 +13,7 @@ namespace ClusterMonitor.Seed.Configuration;
 /// </summary>
 internal sealed class ConfigCommandHandler(
     ConfigService service,
+    ReceiverRequestHandler receivers,
     IConfigSource config,
     AlertingConfigService files,
     string rulesFile,
@@ -54,6 +55,7 @@ internal sealed class ConfigCommandHandler(
 
     public async Task<IMessage> TestAsync(TestReceiver request, Caller caller)
     {
+        var saved = request.Receiver.Length > 0 ? null : service.Find(RulesDocument.ReceiversKey, request.Name);
         var receiver = request.Receiver.Length > 0
             ? ReceiverSet.ReadStored(
                 request.Name, service.Preview(RulesDocument.ReceiversKey, request.Name, request.Receiver, caller), channels)
@@ -72,6 +74,11 @@ internal sealed class ConfigCommandHandler(
 
         var delivery = await receiver.TrySendAsync(notification, channels).ConfigureAwait(false);
         await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
+        if (saved is not null)
+        {
+            receivers.RecordTest(saved, delivery.Outcome == DeliveryOutcome.Delivered);
+        }
+
         if (delivery.Outcome == DeliveryOutcome.Delivered)
         {
             return new OperatorDone { Text = $"Test notification delivered: {receiver.Channel.Destination}" };

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
@@ -51,28 +50,6 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
 
         HoconObject? GetBody(string name) =>
             fileEntries.GetValueOrDefault(name) ?? (snapshot.Find(kind.Name, name) is { } entry ? ReadBody(entry) : null);
-    }
-
-    /// <summary>
-    /// Lists the receivers with their destinations. The host of a secret URL can be a credential, so only callers who can already see it
-    /// in the result of a test notification get it.
-    /// </summary>
-    public ConfigList ListReceivers(bool disabledOnly, Caller caller)
-    {
-        var kind = GetKind(RulesDocument.ReceiversKey);
-        var snapshot = store.Current;
-        var fileEntries = kind.GetFileEntries(snapshot);
-        var list = List(kind.Name, disabledOnly);
-        foreach (var item in list.Items)
-        {
-            var redacted = ConfigValueText.ParseBody(item.Body);
-            var settings = caller.Has(kind.WritePermission)
-                ? fileEntries.GetValueOrDefault(item.Name) ?? ReadStored(kind, item.Name, snapshot)
-                : null;
-            item.Destination = ReceiverDestination.Describe(redacted, settings ?? redacted);
-        }
-
-        return list;
     }
 
     public ConfigItem? Find(string kindName, string name) => Find(GetKind(kindName), name, store.Current);

@@ -29,7 +29,6 @@ internal sealed class ReceiverForm : EntryForm
             : "starttls";
         server.OnEdited += selectTls;
         tls.OnEdited += () => server.OnEdited -= selectTls;
-        server.Edit("localhost:25");
     }
 
     public override IReadOnlyList<FormAction> Actions => [new FormAction("Send test", SendTest), .. base.Actions];

@@ -23,7 +23,7 @@ public sealed class ChecksPageTests : WebUiTestBase
         await ClickButtonAsync("Add check");
         await FillAsync(("$name", "blog"), ("http", $"{website.Url}/"), ("every", "often"));
         await ClickAsync("dialog .primary");
-        await WaitForTextAsync("dialog .error", "Interval must be a duration");
+        await WaitForTextAsync("dialog .error", "Interval: must be a duration");
         await AssertAccessibleAsync();
         await FillAsync(("every", "1s"));
         await ClickAsync("dialog .primary");

@@ -27,8 +27,10 @@ internal static class ConfigServiceCollectionExtensions
             .AddSingleton<IConfigKind>(provider => new RulesKind(GetFiles(provider)))
             .AddSingleton<IConfigKind>(provider => new MaintenanceKind(GetFiles(provider)))
             .AddSingleton<IConfigKind>(provider => new ChecksKind(GetFiles(provider)))
+            .AddSingleton<ReceiverRequestHandler>()
             .AddSingleton(provider => new ConfigCommandHandler(
                 provider.GetRequiredService<ConfigService>(),
+                provider.GetRequiredService<ReceiverRequestHandler>(),
                 provider.GetRequiredService<IConfigSource>(),
                 GetFiles(provider),
                 options.RulesFile,
@@ -45,7 +47,7 @@ internal static class ConfigServiceCollectionExtensions
             {
                 ScrapeTargetCatalog.Kind => provider.GetRequiredService<ScrapeTargetRequestHandler>().ListAsync(request),
                 RulesDocument.ReceiversKey =>
-                    Task.FromResult<IMessage>(provider.GetRequiredService<ConfigService>().ListReceivers(request.DisabledOnly, caller)),
+                    Task.FromResult<IMessage>(provider.GetRequiredService<ReceiverRequestHandler>().List(request.DisabledOnly, caller)),
                 _ => provider.GetRequiredService<RuleRequestHandler>()
                     .AddStatusAsync(request, provider.GetRequiredService<ConfigService>().List(request.Kind, request.DisabledOnly)),
             })

@@ -52,7 +52,7 @@ internal static class RuleCommands
         verbs.AddSwitch("pause", "Pause a rule", enable: false);
         verbs.AddSwitch("resume", "Resume a paused rule", enable: true);
 
-        // These are the names before 0.5.0.
+        // Hidden aliases for backward compatibility.
         verbs.AddSwitch("disable", "Pause a rule", enable: false).Command.Hidden = true;
         verbs.AddSwitch("enable", "Resume a paused rule", enable: true).Command.Hidden = true;
 

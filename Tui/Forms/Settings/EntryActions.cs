@@ -37,15 +37,10 @@ internal static class EntryActions
     public static void Replace(AppState state, ConfigKind kind, ConfigItem item, HoconObject body, string successText) =>
         Send(state, CreateReplaceRequest(kind, item, body), successText);
 
-    /// <param name="onCompleted">Called with true if the notification was delivered.</param>
-    public static void TestReceiver(AppState state, string name, Action<bool> onCompleted)
+    public static void TestReceiver(AppState state, string name)
     {
         state.Notice = ($"sending a test notification to {name}", true);
-        state.SendCommand(new TestReceiver { Name = name }, (text, succeeded) =>
-        {
-            onCompleted(succeeded);
-            ShowResult(state, succeeded, text, succeeded ? "" : text);
-        });
+        state.SendCommand(new TestReceiver { Name = name }, (text, succeeded) => ShowResult(state, succeeded, text, succeeded ? "" : text));
     }
 
     public static void TestCheck(AppState state, string name)

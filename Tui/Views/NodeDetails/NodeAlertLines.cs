@@ -90,6 +90,6 @@ internal static class NodeAlertLines
     {
         AlertCategory.Acknowledged => "acknowledged",
         AlertCategory.Silenced => AlertFormatter.FormatMuteReason(alert),
-        _ => $"since {state.Clock.FormatShortTime(alert.SinceMs, stackalloc char[Quantity.BufferSize])}",
+        _ => $"started {state.Clock.FormatShortTime(alert.SinceMs, stackalloc char[Quantity.BufferSize])}",
     };
 }

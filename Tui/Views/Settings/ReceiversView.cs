@@ -6,9 +6,6 @@ namespace ClusterMonitor.Tui.Views.Settings;
 /// <summary>Lists the receivers of notifications with their delivery status.</summary>
 internal sealed class ReceiversView : EntryListView<LoadedEntry>
 {
-    /// <summary>Whether the last test succeeded. The seed does not keep test results, and a change of the receiver outdates them.</summary>
-    private readonly Dictionary<(string Name, string Revision), bool> _testResults = [];
-
     private Dictionary<string, ReceiverStatus> _statuses = [];
 
     public ReceiversView()
@@ -19,7 +16,7 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
             { new("RECEIVER", 10, 16, 40, 0), DrawName },
             { new("TYPE", 8, 10, 12, 2), (cell, row, _) => cell.DrawText(row.Format("type"), cell.DefaultStyle) },
             { new("STATE", 22, 22, 30, 1), DrawState },
-            { new("DESTINATION", 12, 40, 400, 3), (cell, row, _) => cell.DrawText(row.Destination, cell.MutedStyle) },
+            { new("DESTINATION", 24, 40, 400, 3), (cell, row, _) => cell.DrawText(row.Destination, cell.MutedStyle) },
             { new("SOURCE", 6, 6, 6, 4), (cell, row, _) => cell.DrawText(row.SourceKind, cell.MutedStyle) },
         };
         Keys = new KeyMap
@@ -31,7 +28,7 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
             },
             { "edit the receiver (also Enter)", ConfigKeys.CreateEditKey(ConfigKind.Receivers, () => Selected?.Name, 2) },
             { "", CreateKey(Key.Enter, "", 0, static (state, row) => ConfigEditor.Edit(state, ConfigKind.Receivers, row.Name)) },
-            { "send a test notification", CreateKey('T', "test", 3, Test) },
+            { "send a test notification", CreateKey('T', "test", 3, static (state, row) => EntryActions.TestReceiver(state, row.Name)) },
             { "pause or resume the receiver", ConfigKeys.CreatePauseKey(ConfigKind.Receivers, () => Selected?.Name, 4) },
             { "delete the receiver", ConfigKeys.CreateDeleteKey(ConfigKind.Receivers, () => Selected?.Name, 5) },
             { "", ListKeys },
@@ -62,22 +59,18 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
         ("Reports", row.Format("report")),
     ];
 
-    private void Test(AppState state, LoadedEntry row) =>
-        EntryActions.TestReceiver(state, row.Name, succeeded => _testResults[(row.Name, row.Item.Revision)] = succeeded);
-
     private ReceiverStatus? GetStatus(LoadedEntry row) => row.IsEnabled ? _statuses.GetValueOrDefault(row.Name) : null;
 
     private void DrawState(TableCell cell, LoadedEntry row, AppState state)
     {
-        var isTested = _testResults.TryGetValue((row.Name, row.Item.Revision), out var hasPassed);
         var (text, timeMs, color) = GetStatus(row) switch
         {
             _ when row.Item.Problem.Length > 0 => ("invalid", 0L, cell.Theme.Error),
             _ when !row.IsEnabled => ("paused", 0L, cell.Theme.Warning),
             { FailingSinceMs: > 0 } status => ("failing since", status.FailingSinceMs, cell.Theme.Error),
-            _ when isTested && !hasPassed => ("test failed", 0L, cell.Theme.Error),
+            _ when row.Item.TestResult == "failed" => ("test failed", 0L, cell.Theme.Error),
             { LastDeliveryMs: > 0 } status => ("delivered", status.LastDeliveryMs, cell.Theme.Success),
-            _ when isTested => ("test delivered", 0L, cell.Theme.Success),
+            _ when row.Item.TestResult == "delivered" => ("test delivered", 0L, cell.Theme.Success),
             _ => ("no alerts sent yet", 0L, cell.Theme.Muted),
         };
         cell.DrawText(timeMs > 0 ? $"{text} {state.Clock.FormatShortTime(timeMs, cell.Buffer)}" : text, cell.GetStyle(color));

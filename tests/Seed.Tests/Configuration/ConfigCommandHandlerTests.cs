@@ -57,6 +57,24 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     }
 
     [Fact]
+    public async Task Keeps_the_result_of_a_test_until_the_receiver_changes()
+    {
+        await using var failing = FakeHttpServer.WithResponse("500 Error");
+        await using var working = FakeHttpServer.WithResponse("200 OK");
+        Put("receivers", "chat", $"type = webhook, url = \"{failing.Url}/\"");
+        await GetTestErrorAsync("chat");
+        await TestAsync("chat", $"type = webhook, url = \"{working.Url}/\"", Operator);
+        Assert.Equal("failed", GetResult());
+
+        Put("receivers", "chat", $"type = webhook, url = \"{working.Url}/\"");
+        Assert.Equal("", GetResult());
+        await TestAsync("chat", "", Operator);
+        Assert.Equal("delivered", GetResult());
+
+        string GetResult() => Receivers.List(disabledOnly: false, Operator).Items[0].TestResult;
+    }
+
+    [Fact]
     public async Task Webhook_error_includes_the_status_code_but_not_the_response_text()
     {
         await using var server = FakeHttpServer.WithResponse("403 Inner words", "INNER-42");

@@ -99,8 +99,8 @@ public sealed class ConfigServiceTests : ConfigTestBase
     {
         Put("receivers", "chat", Webhook);
 
-        Assert.Equal("https://chat.example/<secret>", Service.ListReceivers(disabledOnly: false, Operator).Items[0].Destination);
-        Assert.Equal("(secret)", Service.ListReceivers(disabledOnly: false, new Caller("vic", Role.Viewer, "token")).Items[0].Destination);
+        Assert.Equal("https://chat.example/<secret>", Receivers.List(disabledOnly: false, Operator).Items[0].Destination);
+        Assert.Equal("(secret)", Receivers.List(disabledOnly: false, new Caller("vic", Role.Viewer, "token")).Items[0].Destination);
     }
 
     [Theory]

@@ -49,6 +49,8 @@ public abstract class ConfigTestBase : DataFolderTestBase
 
     private protected ConfigCommandHandler Handler => _provider.Value.GetRequiredService<ConfigCommandHandler>();
 
+    private protected ReceiverRequestHandler Receivers => _provider.Value.GetRequiredService<ReceiverRequestHandler>();
+
     private protected AlertingConfigService Files => _provider.Value.GetRequiredService<AlertingConfigService>();
 
     private protected RulesFile CreateRulesFile() => new(Folder.RulesFile, _ => null, NotificationTestData.CreateDependencies(), Store);

@@ -63,7 +63,7 @@ export function showTestResult(form, tone, ...content) {
 function getSubject(control, path) {
   const label = control.labels?.[0]?.textContent ?? control.name;
   const key = path.slice(control.name.length + 1);
-  return /^\d*$/.test(key) ? label : `${label}: ${key}`;
+  return /^\d*$/.test(key) ? label : `${label} (${key})`;
 }
 
 /**
@@ -84,7 +84,7 @@ export function showFormError(form, error, { focus = true } = {}) {
     return;
   }
   const detail = error instanceof ApiError ? error.detail : undefined;
-  message.replaceChildren(...renderMessage(detail ? `${getSubject(control, path)} ${detail}` : getErrorMessage(error)));
+  message.replaceChildren(...renderMessage(detail ? `${getSubject(control, path)}: ${detail}` : getErrorMessage(error)));
   message.hidden = false;
   control.setAttribute('aria-invalid', 'true');
   control.closest('details')?.setAttribute('open', '');

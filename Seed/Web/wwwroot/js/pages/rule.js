@@ -46,14 +46,11 @@ async function validate(fields, { name, body }, signal) {
       { body: { ...body, enabled: undefined }, signal });
     return result.warnings.map(text => {
       const warning = result.field_warnings?.find(candidate => candidate.text === text);
-      return fields.toFieldError(text, warning?.field ?? '', label => `${label}: ${warning?.detail}`);
+      return fields.toFieldError(text, warning?.field ?? '', warning?.detail);
     });
   } catch (error) {
-    if (!(error instanceof ApiError && error.status === BAD_REQUEST)) {
-      throw error;
-    }
-    const { message, field = '', detail } = error;
-    throw fields.toFieldError(message, field, detail ? label => `${label} ${detail}` : undefined);
+    const isInvalid = error instanceof ApiError && error.status === BAD_REQUEST;
+    throw isInvalid ? fields.toFieldError(error.message, error.field ?? '', error.detail) : error;
   }
 }
 

@@ -258,13 +258,13 @@ export class RuleForm {
    * Converts an API error or warning to a field error.
    * @param {string} message The complete message, which is used if no labeled field matches the path.
    * @param {string} path The path in the body.
-   * @param {(label: string) => string} [format] Returns the message for a field with the given label.
+   * @param {string} [detail] The message without the path.
    */
-  toFieldError(message, path, format) {
+  toFieldError(message, path, detail) {
     const field = getFieldName(path, this.#readValues());
     const control = field === '$other' ? null : this.#form.querySelector(`.field > [name="${CSS.escape(field)}"]`);
     const label = control?.parentElement?.querySelector('label')?.textContent?.replace(', %', '');
-    return new FieldError(field, label && format ? format(label) : message);
+    return new FieldError(field, label && detail ? `${label}: ${detail}` : message);
   }
 
   /**

@@ -9,7 +9,11 @@ import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } fr
 
 /** @typedef {{ name: string, last_delivery: string | null, error: string | null, failing_since: string | null, queued: number }} Status */
 /** @typedef {{ tone: string, label: string, detail?: string }} TestResult */
-/** @typedef {import('../lib/config.js').ConfigEntry & { destination?: string, status?: Status, test?: TestResult }} Row */
+/** @typedef {import('../lib/config.js').ConfigEntry & { destination?: string, test_result?: string }} Receiver */
+/** @typedef {Receiver & { status?: Status, test?: TestResult }} Row */
+
+/** @type {Record<string, TestResult>} */
+const TEST_RESULTS = { delivered: { tone: 'ok', label: 'Test delivered' }, failed: { tone: 'crit', label: 'Test failed' } };
 
 /** @param {Row} row */
 function renderDelivery(row) {
@@ -39,7 +43,7 @@ export function initTab(user) {
   let rows = [];
   const updateTable = createTable(card, renderRow);
   const getTestKey = (/** @type {Row} */ row) => `${row.name}/${row.revision}`;
-  const render = () => updateTable(rows.map(row => ({ ...row, test: tests.get(getTestKey(row)) })));
+  const render = () => updateTable(rows.map(row => ({ ...row, test: tests.get(getTestKey(row)) ?? TEST_RESULTS[row.test_result ?? ''] })));
 
   /** @param {Row} row */
   async function test(row) {
@@ -50,10 +54,10 @@ export function initTab(user) {
     render();
     try {
       showToast(await testReceiver(row.name));
-      tests.set(getTestKey(row), { tone: 'ok', label: 'Test delivered' });
+      tests.set(getTestKey(row), TEST_RESULTS.delivered);
     } catch (error) {
       const detail = (error instanceof ApiError && error.detail) || getErrorMessage(error);
-      tests.set(getTestKey(row), { tone: 'crit', label: 'Test failed', detail });
+      tests.set(getTestKey(row), { ...TEST_RESULTS.failed, detail });
     }
     render();
   }
