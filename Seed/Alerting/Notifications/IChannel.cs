@@ -51,6 +51,9 @@ internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, stri
     /// </summary>
     public IReadOnlyCollection<string> UnsavedSecretLabels { get; init; } = [];
 
+    /// <summary>Called with the name or address of each host that has accepted a notification or heartbeat.</summary>
+    public Action<string>? OnDelivered { get; init; }
+
     /// <exception cref="UserError">The egress settings are invalid.</exception>
     public ChannelDependencies WithSettings(MonitorSettings settings) =>
         this with { RestrictedEgressPolicy = CheckPermissions.FromSettings(settings).Egress ?? EgressPolicy.AllowAll };

@@ -86,7 +86,10 @@ internal static class ConfigServiceCollectionExtensions
     public static AlertingConfigService CreateAlertingConfig(this SeedOptions options, IConfigSource store) => new(
         options.RulesFile,
         options.Folder.ChecksFile,
-        new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings),
+        new ChannelDependencies(options.Time, options.GetEnvironmentVariable)
+        {
+            OnDelivered = host => _ = options.RemoteContacts.RecordDeliveryAsync(host),
+        }.WithSettings(options.Settings),
         store);
 
     private static AlertingConfigService GetFiles(IServiceProvider provider) => provider.GetRequiredService<AlertingConfigService>();

@@ -31,6 +31,8 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
 
     public int BlockSeconds { get; init; } = BlockLength.DefaultSeconds;
 
+    public RemoteContactTracker RemoteContacts { get; } = new(Time);
+
     public string RulesFile => Settings.GetOptionalString("monitor.seed.alerts.file") ?? Folder.RulesFile;
 
     /// <summary>Gets a value indicating whether this seed has joined a monitor or knows of other seeds.</summary>

@@ -42,6 +42,8 @@ internal sealed partial record EmailChannel(
     /// <summary>The policy that restricts which server addresses may be contacted, or null if there is no restriction.</summary>
     public EgressPolicy? EgressPolicy { get; init; }
 
+    public Action<string>? OnDelivered { get; init; }
+
     /// <summary>The timeout for the server greeting, capped at <see cref="StepTimeout"/>.</summary>
     public TimeSpan GreetingTimeout { get; init; } = TimeSpan.MaxValue;
 
@@ -79,6 +81,7 @@ internal sealed partial record EmailChannel(
                 dependencies.Clock)
             {
                 EgressPolicy = dependencies.ActiveEgressPolicy,
+                OnDelivered = dependencies.OnDelivered,
             };
     }
 

@@ -96,6 +96,7 @@ internal static class HttpNotificationSender
 
         if (response.IsSuccessStatusCode)
         {
+            dependencies.OnDelivered?.Invoke(request.RequestUri.IdnHost);
             var successBody = service.AllowsHtmlResponse ? "" : await TryReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
             return successBody.StartsWith('<')
                 ? DeliveryResult.Retry(

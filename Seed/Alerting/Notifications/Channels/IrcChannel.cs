@@ -28,6 +28,8 @@ internal sealed partial record IrcChannel(
     /// <summary>The egress policy, or null if the receiver is unrestricted.</summary>
     public EgressPolicy? EgressPolicy { get; init; }
 
+    public Action<string>? OnDelivered { get; init; }
+
     public string Destination => $"IRC {Target} at {Server}";
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
@@ -62,6 +64,7 @@ internal sealed partial record IrcChannel(
             dependencies.Clock)
         {
             EgressPolicy = dependencies.ActiveEgressPolicy,
+            OnDelivered = dependencies.OnDelivered,
         };
     }
 
@@ -74,6 +77,7 @@ internal sealed partial record IrcChannel(
                 session => session.SendLinesAsync(Target, FormatLines(notification), "said", cancellationToken),
                 cancellationToken)
                     .ConfigureAwait(false);
+            OnDelivered?.Invoke(Server.Host);
             return DeliveryResult.Delivered();
         }
         catch (IrcException e)

@@ -64,6 +64,7 @@ internal sealed partial class SmtpSession : SmtpClient
             failureDescription = "refused the message";
             await SendAsync(mail, ToMailbox(channel.From), recipients.Select(ToMailbox), cancellationToken).ConfigureAwait(false);
             DeliveredRecipients = _acceptedRecipients;
+            channel.OnDelivered?.Invoke(channel.Server.Host);
         }
         catch (SmtpCommandException e)
             when (_acceptedRecipients.Count == 0 && _rejectedRecipients.Count > 0 && e.ErrorCode != SmtpErrorCode.SenderNotAccepted)
