@@ -27,6 +27,18 @@ internal interface IChannel
     /// <summary>Whether the service keeps an alert open and escalates it until a resolved notification arrives.</summary>
     bool TracksIncidents => false;
 
+    /// <summary>Whether the service repeats or escalates an alert until it receives <see cref="NotificationKind.Acknowledged"/>.</summary>
+    bool AcceptsAcknowledgments => false;
+
+    /// <summary>Whether success only means that the service has queued the notification.</summary>
+    bool OnlyQueues => false;
+
+    /// <summary>
+    /// The distinct addresses that can fail independently. An attempt goes to <see cref="Notification.Recipient"/> only, and attempts for
+    /// different recipients run concurrently. A channel with a single destination has one recipient, whose address is empty.
+    /// </summary>
+    ImmutableArray<string> Recipients => [""];
+
     /// <summary>The file or program that the channel accesses before its first await, or null. Its mount may hang.</summary>
     string? LocalPath => null;
 

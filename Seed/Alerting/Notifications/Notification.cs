@@ -17,6 +17,9 @@ internal enum NotificationKind
 
     /// <summary>A weekly or monthly report, which contains no alerts.</summary>
     Report = 6,
+
+    /// <summary>The open alerts of an earlier notification were acknowledged. Only sent to services that escalate.</summary>
+    Acknowledged = 7,
 }
 
 /// <summary>
@@ -38,6 +41,12 @@ internal sealed record Notification(
     /// The maximum number of alerts in a notification. No channel displays more than this, so additional alerts are only counted.
     /// </summary>
     public const int MaxAlerts = 500;
+
+    /// <summary>One of the <see cref="IChannel.Recipients"/> of the receiver.</summary>
+    public string Recipient { get; init; } = "";
+
+    /// <summary>Whether the service has accepted an acknowledgment for this thread, and must start to escalate again.</summary>
+    public bool Reopens { get; init; }
 
     public int TruncatedAlertCount { get; init; }
 
