@@ -69,15 +69,42 @@ internal readonly struct AlertDto(AlertInfo alert)
     public string Cause => alert.Cause;
     public string Incident => alert.Incident;
     public bool Flapping => alert.Flapping;
+
+    /// <summary>Gets the receivers of which at least one recipient accepted a notification.</summary>
     public IEnumerable<string> Told => alert.Told;
 
     /// <summary>Gets whether the alert was resolved by a release that did not record its receivers.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? ToldUnknown => AlertFormatter.AreReceiversUnknown(alert) ? true : null;
 
+    /// <summary>Gets the outcome of the first notification for each receiver, failures first.</summary>
+    public IEnumerable<AlertDeliveryDto> Deliveries => AlertDeliveryDto.From(alert);
+
     public SortedList<string, string> Attributes => Json.ToSortedMap(alert.Attributes);
     public SortedList<string, string> Labels => Json.ToSortedMap(alert.Labels);
     public IEnumerable<ActionDto> Actions => alert.Actions.Select(a => new ActionDto(a));
+}
+
+internal readonly struct AlertDeliveryDto(AlertInfo alert, AlertDelivery delivery)
+{
+    public string Receiver => delivery.Receiver;
+
+    /// <summary>Gets the email addresses or phone numbers in this state. Empty if the state applies to the whole receiver.</summary>
+    public IEnumerable<string> Recipients => delivery.Recipients;
+
+    /// <summary>Gets the state: <c>sending</c>, <c>retrying</c>, <c>delivered</c>, <c>accepted</c> or <c>not-delivered</c>.</summary>
+    public string State => DeliveryFormatter.FormatState(delivery.State).Replace(' ', '-');
+
+    /// <summary>Gets the time of delivery, or else the time at which the notification became due.</summary>
+    public DateTimeOffset? Time => Json.ToTimestamp(delivery.TimeMs);
+
+    public string? Error => Json.NullIfEmpty(delivery.Error);
+
+    /// <summary>Gets the display text that precedes the time.</summary>
+    public string Label => DeliveryFormatter.FormatLabel(alert, delivery);
+
+    public static IEnumerable<AlertDeliveryDto> From(AlertInfo alert) =>
+        DeliveryFormatter.OrderByUrgency(alert).Select(delivery => new AlertDeliveryDto(alert, delivery));
 }
 
 internal readonly struct OperatorNoteDto(AlertWord note)

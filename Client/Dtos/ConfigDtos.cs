@@ -81,6 +81,10 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TestResult { get; init; }
 
+    /// <summary>Gets the delivery status of an enabled receiver. Only present in the output of <c>receiver list</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReceiverStatusDto? Delivery { get; init; }
+
     public static ConfigItemDto From(ConfigItem item) => new(
         item.Name,
         JsonElement.Parse(item.Body),

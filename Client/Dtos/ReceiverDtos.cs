@@ -1,12 +1,34 @@
+using ClusterMonitor.Client.Formatting;
+
 namespace ClusterMonitor.Client.Dtos;
 
-/// <param name="Queued">The number of notifications that are awaiting delivery.</param>
-internal sealed record ReceiverStatusDto(string Name, DateTimeOffset? LastDelivery, string? Error, DateTimeOffset? FailingSince, int Queued)
+/// <param name="Queued">The number of notifications that are awaiting delivery, counted once for each recipient.</param>
+/// <param name="OwedAlerts">The number of open alerts that at least one recipient is owed.</param>
+/// <param name="FailingRecipients">The failing email addresses or phone numbers. Empty if none or all of them are failing.</param>
+/// <param name="OnlyQueues">Whether the service only queues notifications, and does not report whether they arrive.</param>
+/// <param name="Label">The display text that precedes the time of the current failure, or else of the last delivery.</param>
+/// <param name="OwedText">The display text for the owed alerts and notifications, or null if there are none.</param>
+internal sealed record ReceiverStatusDto(
+    string Name,
+    DateTimeOffset? LastDelivery,
+    string? Error,
+    DateTimeOffset? FailingSince,
+    int Queued,
+    int OwedAlerts,
+    IEnumerable<string> FailingRecipients,
+    bool OnlyQueues,
+    string Label,
+    string? OwedText)
 {
     public static ReceiverStatusDto From(ReceiverStatus status) => new(
         status.Name,
         Json.ToTimestamp(status.LastDeliveryMs),
         Json.NullIfEmpty(status.Error),
         Json.ToTimestamp(status.FailingSinceMs),
-        status.Queued);
+        status.Queued,
+        status.OwedAlerts,
+        status.FailingRecipients,
+        status.OnlyQueues,
+        ReceiverStatusFormatter.FormatLabel(status),
+        Json.NullIfEmpty(ReceiverStatusFormatter.FormatOwed(status)));
 }

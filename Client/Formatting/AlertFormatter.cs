@@ -81,8 +81,9 @@ internal static class AlertFormatter
     public static long GetListedDurationMs(AlertInfo alert) => GetDurationMs(alert) ?? alert.ResolvedMs - alert.SinceMs;
 
     public static bool AreReceiversUnknown(AlertInfo alert) =>
-        alert is { State: AlertState.Resolved, ReceiversRecorded: false, Told.Count: 0 };
+        alert is { State: AlertState.Resolved, ReceiversRecorded: false, Told.Count: 0, Deliveries.Count: 0 };
 
+    /// <summary>Describes an alert without deliveries. Seeds before 0.6.0 report only the names of the receivers.</summary>
     public static string FormatReceivers(AlertInfo alert)
     {
         if (AreReceiversUnknown(alert))

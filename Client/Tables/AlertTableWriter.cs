@@ -5,6 +5,8 @@ namespace ClusterMonitor.Client.Tables;
 /// <summary>Writes alerts as human-readable tables.</summary>
 internal static class AlertTableWriter
 {
+    private const int MaxIdsPerError = 5;
+
     public static void WriteTable(
         ProgramContext context, IReadOnlyList<AlertInfo> alerts, AlertsFrame? currentFrame, Clock clock, bool isFiltered = false)
     {
@@ -19,17 +21,14 @@ internal static class AlertTableWriter
                 clock.FormatLongTime(a.SinceMs, buffer).ToString(),
                 a.Node,
                 a.Rule,
-                FormatSummary(a),
+                FormatSummary(a, clock),
             }).ToList();
             ReportTableWriter.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "SUMMARY"], rows);
         }
 
-        if (currentFrame is not null)
+        foreach (var line in GetDeliveryErrors(alerts).Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)))
         {
-            foreach (var line in GetFooterLines(currentFrame, clock))
-            {
-                context.Out.WriteLine(ControlCharEscaper.Escape(line));
-            }
+            context.Out.WriteLine(ControlCharEscaper.Escape(line));
         }
 
         if (alerts.Count == 0 && isFiltered)
@@ -51,10 +50,33 @@ internal static class AlertTableWriter
         }
     }
 
-    private static string FormatSummary(AlertInfo alert)
+    private static string FormatSummary(AlertInfo alert, Clock clock)
     {
         var text = AlertFormatter.HasRecoveryText(alert) ? $"{alert.FiredText}; resolved: {alert.Text}" : alert.Text;
+        if (alert.Deliveries.Count > 0)
+        {
+            var outcomes = DeliveryFormatter.OrderByUrgency(alert).Select(d => DeliveryFormatter.FormatOutcome(alert, d, clock));
+            return string.Join("; ", outcomes.Prepend(text));
+        }
+
         return alert.State == AlertState.Resolved ? $"{text}; {AlertFormatter.FormatReceivers(alert)}" : text;
+    }
+
+    /// <summary>Lists each error once, because errors are long and many alerts share them.</summary>
+    private static IEnumerable<string> GetDeliveryErrors(IEnumerable<AlertInfo> alerts)
+    {
+        var idsByError =
+            from alert in alerts
+            from delivery in alert.Deliveries
+            where delivery.Error.Length > 0
+            group alert.Id by (Target: DeliveryFormatter.FormatTarget(alert, delivery), delivery.State, delivery.Error);
+        foreach (var ids in idsByError)
+        {
+            var (target, state, error) = ids.Key;
+            var omitted = ids.Count() > MaxIdsPerError ? $" and {ids.Count() - MaxIdsPerError} more" : "";
+            yield return $"{string.Join(", ", ids.Take(MaxIdsPerError))}{omitted} to {target}: "
+                + $"{DeliveryFormatter.FormatState(state)}: {error}";
+        }
     }
 
     private static string FormatStatus(AlertInfo alert) => alert switch

@@ -7,7 +7,7 @@ internal static class AckCommand
     public static void AddTo(ProgramCommand parent)
     {
         var command = parent.AddCommand("ack", "Acknowledge an alert to stop repeat notifications and escalation");
-        var id = new Argument<string>("ID") { Description = "Alert ID (a17) or alert group ID (i3)" };
+        var id = new Argument<string>("ID") { Description = "Alert ID (a17), alert group ID (i3) or range within a group (i3:a7-a9)" };
         var reason = new Option<string>(
             "--reason")
         { HelpName = "TEXT", Description = "Reason for acknowledging the alert", DefaultValueFactory = _ => "" };

@@ -30,8 +30,16 @@ internal static class AlertHistoryQuery
         var matches = view.Filter(candidates, new AlertFilter(query.Node, query.Filter))
             .OrderBy(a => query.ChangedOnly ? GetLastChangeMs(a, query.ToMs) : a.FiredMs)
             .ToList();
-        var response = new AlertsAnswer { Omitted = Math.Max(0, matches.Count - limit) };
-        response.Alerts.Add(matches.Skip(response.Omitted).Select(view.ToView));
+        var newestFirst = matches.TakeLast(limit).Reverse().Select(view.ToView).ToList();
+
+        // Outputs and reports request more alerts. They need all of them, and their responses do not leave the seed.
+        if (limit <= DefaultLimit)
+        {
+            newestFirst = [.. newestFirst.Take(DeliveryBudget.GetMaxAlerts(newestFirst))];
+            DeliveryBudget.RemoveExcessDetails(newestFirst);
+        }
+
+        var response = new AlertsAnswer { Omitted = matches.Count - newestFirst.Count, Alerts = { Enumerable.Reverse(newestFirst) } };
         response.Deeds.Add(
             view.AuditEntries.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || d.AlertId == query.Id)

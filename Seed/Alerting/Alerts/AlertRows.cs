@@ -18,9 +18,15 @@ internal static class AlertRows
         var byState = alerts.ToLookup(a => a.State is AlertState.Pending or AlertState.Resolved ? a.State : AlertState.Firing);
         List<AlertInfo> rows = [];
         List<AlertInfo> omitted = [];
-        Add(Prioritize([.. byState[AlertState.Firing]], MaxOpenAlerts), MaxOpenAlerts);
+
+        // With dozens of receivers, fewer rows fit in a frame. Pending alerts have no deliveries.
+        var maxWithDeliveries = DeliveryBudget.GetMaxAlerts(byState[AlertState.Firing].Concat(byState[AlertState.Resolved]));
+        var maxResolved = Math.Min(MaxResolvedAlerts, maxWithDeliveries / ((MaxOpenAlerts + MaxResolvedAlerts) / MaxResolvedAlerts));
+        var maxOpen = Math.Min(MaxOpenAlerts, maxWithDeliveries - maxResolved);
+        Add(Prioritize([.. byState[AlertState.Firing]], maxOpen), maxOpen);
         Add(Prioritize([.. byState[AlertState.Pending]], MaxPendingAlerts), MaxPendingAlerts);
-        Add([.. byState[AlertState.Resolved]], MaxResolvedAlerts);
+        Add([.. byState[AlertState.Resolved]], maxResolved);
+        DeliveryBudget.RemoveExcessDetails(rows);
 
         foreach (var (group, count) in omitted.CountBy(GetGroup))
         {

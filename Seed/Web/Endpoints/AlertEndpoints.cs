@@ -28,7 +28,7 @@ internal static class AlertEndpoints
         routes.PostCommand<ReasonRequest>(
             Permission.Operate,
             "/alerts/{name}/acknowledge",
-            "Acknowledge an alert",
+            "Acknowledge an alert (a17), an alert group (i3) or a range within a group (i3:a7-a9)",
             (name, body, userName) => new AckAlert { Id = name, Why = body.Why ?? "", Who = userName });
         routes.PostCommand<ReasonRequest>(
             Permission.Operate,

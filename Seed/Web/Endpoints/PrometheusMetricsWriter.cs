@@ -18,7 +18,11 @@ internal sealed class PrometheusMetricsWriter
 
     /// <param name="applications">The sample lines of application series by metric name.</param>
     public static string Write(
-        FleetState fleet, IEnumerable<ServiceInfo> checkInfos, Dictionary<string, StringBuilder> applications, Credential credential)
+        FleetState fleet,
+        IEnumerable<ServiceInfo> checkInfos,
+        IEnumerable<ReceiverStatus> receivers,
+        Dictionary<string, StringBuilder> applications,
+        Credential credential)
     {
         var writer = new PrometheusMetricsWriter();
         writer.WriteSeedMetrics(fleet.Seed);
@@ -36,6 +40,7 @@ internal sealed class PrometheusMetricsWriter
         writer.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
         writer.WriteAvailabilityMetrics("node", [.. expectedNodes.Select(r => (r.Name, r.Status))]);
         writer.WriteAvailabilityMetrics("service", [.. checks.Where(s => s.Standing is not null).Select(s => (s.Name, s.Standing))]);
+        writer.WriteReceiverMetrics([.. receivers.OrderBy(r => r.Name, StringComparer.Ordinal)]);
         writer.WriteNodeMetrics(rows);
         writer.WriteApplicationMetrics(applications);
         return writer._builder.Append("# EOF\n").ToString();
@@ -107,6 +112,42 @@ internal sealed class PrometheusMetricsWriter
                     {
                         WriteSample(metric, value, (labelName, name), ("window", window));
                     }
+                }
+            }
+        }
+    }
+
+    private void WriteReceiverMetrics(IReadOnlyList<ReceiverStatus> receivers)
+    {
+        WriteGauges(
+            "clustermonitor_receiver_failing",
+            "",
+            "Whether at least one recipient of the receiver is failing (1) or none is (0).",
+            status => ReceiverStatusFormatter.IsFailing(status) ? 1 : 0);
+        WriteGauges(
+            "clustermonitor_receiver_owed_alerts",
+            "",
+            "Number of open alerts that at least one recipient of the receiver is owed.",
+            status => status.OwedAlerts);
+        WriteGauges(
+            "clustermonitor_receiver_owed_notifications",
+            "",
+            "Number of notifications that are awaiting delivery, counted once for each recipient.",
+            status => status.Queued);
+        WriteGauges(
+            "clustermonitor_receiver_last_success_time_seconds",
+            "seconds",
+            "Time at which the receiver last accepted a notification since unix epoch in seconds.",
+            status => status.LastDeliveryMs > 0 ? status.LastDeliveryMs / 1000.0 : null);
+
+        void WriteGauges(string name, string unit, string help, Func<ReceiverStatus, double?> getValue)
+        {
+            WriteMetadata(name, unit, help);
+            foreach (var status in receivers)
+            {
+                if (getValue(status) is { } value)
+                {
+                    WriteSample(name, value, ("receiver", status.Name));
                 }
             }
         }

@@ -11,6 +11,9 @@ internal static class ReceiverEndpoints
     /// <summary>Longer than the default receiver timeout (usually 30 s), but shorter than the web UI and nginx timeouts (60 s).</summary>
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(55);
 
+    /// <summary>Well below the default scrape timeout of Prometheus (10 s).</summary>
+    private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(3);
+
     public static void Map(ApiRoutes routes)
     {
         routes.Get(Permission.Read, "/receiver-types", "List the receiver types that can be stored, with their fields", async request =>
@@ -23,6 +26,28 @@ internal static class ReceiverEndpoints
             "/receivers/{name}/test",
             "Send a test notification. Pass a receiver definition to test it without saving, or {} to test the configured receiver",
             TestAsync);
+    }
+
+    /// <summary>Returns no receivers if the caller has a scope or the status is unavailable, so that the series are absent.</summary>
+    public static async Task<IEnumerable<ReceiverStatus>> ReadStatusForMetricsAsync(ApiRequest request)
+    {
+        if (request.Caller.Scope is not null)
+        {
+            return [];
+        }
+
+        // ReadMetrics grants access to these metrics but does not permit the query.
+        var query = new CallerRequest(request.Caller with { Permissions = Permission.Read }, new ReceiverStatusQuery());
+        try
+        {
+            var response = await request.Router.AskAsync<object>(query, request.RequestAborted, MetricsTimeout).ConfigureAwait(false);
+            return (response as ReceiverStatusList)?.Items ?? [];
+        }
+        catch (AskTimeoutException)
+        {
+            // The other metrics are needed most when alerting has stalled.
+            return [];
+        }
     }
 
     private static async Task<CommandResultDto> TestAsync(ApiRequest request, JsonElement body)

@@ -258,10 +258,11 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         var checks = await CheckListReader
             .ReadAsync(new ChecksPull(), pull => router.AskAsync<object>(new CallerRequest(reader, pull), context.RequestAborted))
             .ConfigureAwait(false) as ChecksFrame;
+        var receivers = await ReceiverEndpoints.ReadStatusForMetricsAsync(request).ConfigureAwait(false);
         var contentType = context.Request.Headers.Accept.ToString().Contains("openmetrics", StringComparison.Ordinal)
             ? "application/openmetrics-text; version=1.0.0"
             : "text/plain; version=0.0.4";
-        var text = PrometheusMetricsWriter.Write(fleet, checks?.Services ?? [], applications, request.Credential);
+        var text = PrometheusMetricsWriter.Write(fleet, checks?.Services ?? [], receivers, applications, request.Credential);
         await new CompressedResponse($"{contentType}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(context)
             .ConfigureAwait(false);
     }

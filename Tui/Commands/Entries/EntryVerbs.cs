@@ -51,7 +51,12 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
 
     /// <param name="write">Writes the entries unless JSON is requested.</param>
     public void AddList(Action<EntrySession, List<LoadedEntry>> write, params Symbol[] options) =>
-        Add("list", $"List {kind.Noun}s", [Json, .. options], session => ListAsync(session, write));
+        AddList(session => session.ListAsync(), write, options);
+
+    /// <param name="write">Writes the entries unless JSON is requested.</param>
+    public void AddList<T>(Func<EntrySession, Task<List<T>>> load, Action<EntrySession, List<T>> write, params Symbol[] options)
+        where T : LoadedEntry =>
+        Add("list", $"List {kind.Noun}s", [Json, .. options], session => ListAsync(session, load, write));
 
     public void WriteTable(EntrySession session, List<LoadedEntry> entries)
     {
@@ -62,9 +67,10 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
             entries.ConvertAll(entry => Array.ConvertAll(columns, column => column.GetText(entry))));
     }
 
-    private async Task<int> ListAsync(EntrySession session, Action<EntrySession, List<LoadedEntry>> write)
+    private async Task<int> ListAsync<T>(EntrySession session, Func<EntrySession, Task<List<T>>> load, Action<EntrySession, List<T>> write)
+        where T : LoadedEntry
     {
-        var entries = await session.ListAsync().ConfigureAwait(false);
+        var entries = await load(session).ConfigureAwait(false);
 
         // The seed refuses the request while its alerts are loading. The list is still useful without the warnings.
         if (kind.Name == "routes" && await session.Link.AskAsync<object>(new AlertsPull()).ConfigureAwait(false) is AlertsFrame alerts)

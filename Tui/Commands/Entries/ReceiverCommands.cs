@@ -9,21 +9,12 @@ internal static class ReceiverCommands
     /// <summary>Exceeds the seed's 2-minute timeout for commands, so that the seed's error is reported.</summary>
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(130);
 
-    private static readonly EntryKind Kind = new(
-        "receivers",
-        "receiver",
-        "timeout=10s",
-        new("STATE", entry => entry.IsEnabled ? "enabled" : "paused"),
-        new("TYPE", entry => entry.Format("type")),
-        new("DESTINATION", entry => entry.Destination))
-    {
-        AddUsage = "TYPE",
-    };
+    private static readonly EntryKind Kind = new("receivers", "receiver", "timeout=10s") { AddUsage = "TYPE" };
 
     public static void AddTo(ProgramCommand root, ISeedHostReceivers? seedHost)
     {
         var verbs = new EntryVerbs(root, Kind);
-        verbs.AddList();
+        ReceiverListCommand.AddTo(verbs);
         verbs.AddShow();
         AddAddCommands(verbs, seedHost);
         verbs.AddEdit();

@@ -59,5 +59,5 @@ internal class LoadedEntry(ConfigItem item)
         };
     }
 
-    public ConfigItemDto ToDto() => ConfigItemDto.From(item) with { Body = JsonElement.Parse(ConfigJson.Serialize(Settings)) };
+    public virtual ConfigItemDto ToDto() => ConfigItemDto.From(item) with { Body = JsonElement.Parse(ConfigJson.Serialize(Settings)) };
 }

@@ -31,6 +31,15 @@ internal static class AlertDetailPanel
 
         DrawLine(FormatStatus(alert, state), new Style(theme.Text));
         DrawLine(FormatNotificationStatus(alert, state), new Style(theme.Text));
+
+        // The deliveries take precedence over the labels, which are also in the full text.
+        var freeRows = area.Bottom - y - Math.Min(1, alert.Actions.Count);
+        var deliveryRows = freeRows > DeliveryLines.GetPreferredHeight(alert) ? freeRows - 1 : freeRows;
+        foreach (var (text, isFailure) in DeliveryLines.Arrange(alert, state.Clock, area.Width - 2, deliveryRows))
+        {
+            DrawLine(text, new Style(isFailure ? theme.Error : theme.Text));
+        }
+
         if (alert.Actions is [.., var action])
         {
             DrawLine(ActionWords.Sentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Error));
@@ -80,7 +89,11 @@ internal static class AlertDetailPanel
             parts.Add(suppression);
         }
 
-        parts.Add(AlertFormatter.FormatReceivers(alert));
+        if (alert.Deliveries.Count == 0)
+        {
+            parts.Add(AlertFormatter.FormatReceivers(alert));
+        }
+
         return string.Join("; ", parts);
     }
 

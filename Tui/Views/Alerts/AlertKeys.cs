@@ -120,6 +120,12 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
 
     private static bool IsActive(AlertInfo alert) => alert is { State: not AlertState.Resolved, Id.Length: > 0 };
 
+    private static IEnumerable<AlertInfo> GetGroupMembers(AppState state, List<AlertInfo> alerts)
+    {
+        var groupIds = alerts.Select(alert => alert.Incident).Where(id => id.Length > 0).ToHashSet(StringComparer.Ordinal);
+        return state.Alerts.Alerts.Where(alert => IsActive(alert) && groupIds.Contains(alert.Incident));
+    }
+
     private string FormatOmittedWarning(string outcome)
     {
         var count = countOmitted?.Invoke() ?? 0;
@@ -134,9 +140,12 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
         if (GetActiveTargets(state, "acknowledge") is [_, ..] alerts)
         {
             var undo = alerts.TrueForAll(alert => alert.Acknowledged is not null);
-            var ids = alerts
-                .Where(alert => undo || alert.Acknowledged is null)
-                .Select(alert => includeGroup && alert.Incident.Length > 0 ? alert.Incident : alert.Id);
+
+            // A group ID covers only the alerts that have been announced, so it is sent only if the list may lack some members.
+            var sendsGroupIds = includeGroup && state.Alerts.Omitted.Any(group => AlertListState.IsOpen(group.State));
+            var ids = (includeGroup ? alerts.Concat(GetGroupMembers(state, alerts)) : alerts)
+                .Where(alert => undo == (alert.Acknowledged is not null))
+                .Select(alert => sendsGroupIds && alert.Incident.Length > 0 ? alert.Incident : alert.Id);
             var warning = FormatOmittedWarning(includeGroup ? "may be in other groups" : "skipped");
             Send(state, [.. ids.Distinct().Select(id => new AckAlert { Id = id, Undo = undo })], warning);
         }

@@ -29,6 +29,9 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
 
     public int OmittedCount { get; private set; }
 
+    /// <summary>Gets the largest number of rows that the deliveries of a listed alert need.</summary>
+    public int MaxDeliveryHeight { get; private set; }
+
     public string Filter { get; set; } = "";
 
     public void SelectCategory(AlertCategory category)
@@ -73,6 +76,7 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
             rows.RemoveAll(a => AlertListState.GetCategory(a) != AlertCategory.History);
         }
 
+        MaxDeliveryHeight = rows.Select(DeliveryLines.GetPreferredHeight).DefaultIfEmpty().Max();
         rows.Sort(Compare);
         SetRows(rows);
     }

@@ -84,7 +84,17 @@ internal sealed class AlertTextView : IView
                 yield return ($"resolved: {alert.Text}", text);
             }
 
-            yield return (AlertDetailPanel.FormatNotificationStatus(alert, state), muted);
+            if (AlertDetailPanel.FormatNotificationStatus(alert, state) is { Length: > 0 } status)
+            {
+                yield return (status, muted);
+            }
+
+            foreach (var delivery in DeliveryFormatter.OrderByUrgency(alert))
+            {
+                var style = DeliveryFormatter.IsFailure(delivery) ? new Style(theme.Error) : muted;
+                yield return (DeliveryFormatter.Format(alert, delivery, state.Clock), style);
+            }
+
             yield return (AlertDetailPanel.FormatLabels(alert), muted);
         }
     }

@@ -18,15 +18,9 @@ internal sealed class AlertsTable
             (cell, alert, state) => cell.DrawText(FormatStartTime(cell, alert.SinceMs, state.Clock), cell.MutedStyle)
         },
         { new("TARGET", 8, 16, 26, 0), DrawTarget },
-        {
-            new("SUMMARY", 20, 70, 400, 1),
-            (cell, alert, _) => cell.DrawText(FormatSummary(alert), alert.State == AlertState.Firing ? cell.DefaultStyle : cell.MutedStyle)
-        },
+        { new("SUMMARY", 20, 70, 400, 1), (cell, alert, _) => DrawSummary(cell, alert, list.Category) },
         { new("RULE", 22, 22, 26, 5, MinTableWidth: 126), (cell, alert, _) => cell.DrawText(alert.Rule, cell.MutedStyle) },
-        {
-            new("", 8, 14, 40, 4, MinTableWidth: 96),
-            (cell, alert, state) => cell.DrawText(FormatNote(alert, list.Category, state), cell.MutedStyle)
-        },
+        { new("", 14, 24, 40, 4, MinTableWidth: 96), (cell, alert, state) => DrawNote(cell, alert, list.Category, state) },
     };
 
     public void Draw(Screen screen, Rect area, AlertList list, AppState state, Theme theme)
@@ -61,6 +55,31 @@ internal sealed class AlertsTable
             ? cell.FormatTime(timeMs, clock)
             : Durations.WriteAgo(clock.GetAge(timeMs), cell.Buffer);
 
+    private static bool IsDeliveryInNote(AlertInfo alert, AlertCategory category) =>
+        category == AlertCategory.Firing && alert is { State: AlertState.Firing, Flapping: false };
+
+    private static void DrawNote(TableCell cell, AlertInfo alert, AlertCategory category, AppState state)
+    {
+        var isFailure = IsDeliveryInNote(alert, category) && alert.Deliveries.Any(DeliveryFormatter.IsFailure);
+        cell.DrawText(FormatNote(alert, category, state), isFailure ? cell.GetStyle(cell.Theme.Error) : cell.MutedStyle);
+    }
+
+    /// <summary>Failed deliveries precede the summary unless the last column shows them.</summary>
+    private void DrawSummary(TableCell cell, AlertInfo alert, AlertCategory category)
+    {
+        if (alert.Deliveries.Any(DeliveryFormatter.IsFailure) && !(_table[NoteColumn].IsVisible && IsDeliveryInNote(alert, category)))
+        {
+            var failures = DeliveryFormatter.OrderByUrgency(alert).Where(DeliveryFormatter.IsFailure);
+            var text = $"[{DeliveryFormatter.Summarize(alert, failures)}]";
+            var (x, width) = cell.Position;
+            var usedWidth = Math.Min(DisplayWidth.GetTextWidth(text), width * 3 / 5);
+            cell.Screen.DrawField(x, cell.Y, text, usedWidth, cell.GetStyle(cell.Theme.Error));
+            cell = cell with { Position = new ColumnPosition(x + usedWidth + 1, width - usedWidth - 1) };
+        }
+
+        cell.DrawText(FormatSummary(alert), alert.State == AlertState.Firing ? cell.DefaultStyle : cell.MutedStyle);
+    }
+
     private string FormatSummary(AlertInfo alert)
     {
         var summary = alert.State == AlertState.Resolved
@@ -74,7 +93,7 @@ internal sealed class AlertsTable
 
     private static string GetNoteTitle(AlertCategory category) => category switch
     {
-        AlertCategory.Firing => "NOTIFIED",
+        AlertCategory.Firing => "DELIVERY",
         AlertCategory.Acknowledged => "BY",
         AlertCategory.Silenced => "REASON",
         _ => "RESOLVED",
@@ -93,7 +112,8 @@ internal sealed class AlertsTable
                 $"after {Durations.Say(AlertFormatter.GetListedDurationMs(alert))}, {alert.Ended}",
             _ when alert.State != AlertState.Firing => AlertFormatter.FormatState(alert.State),
             _ when alert.Flapping => "flapping",
-            _ => string.Join(", ", alert.Told),
+            _ when alert.Deliveries.Count > 0 => DeliveryFormatter.Summarize(alert, DeliveryFormatter.OrderByUrgency(alert)),
+            _ => alert.Told.Count > 0 ? AlertFormatter.FormatReceivers(alert) : "",
         };
     }
 }

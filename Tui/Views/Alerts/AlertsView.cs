@@ -12,6 +12,7 @@ namespace ClusterMonitor.Tui.Views.Alerts;
 internal sealed class AlertsView : IView
 {
     private const int DetailHeight = 6;
+    private const int MaxDetailHeight = 10;
     private const int MinHeightForDetail = 16;
 
     /// <summary>The minimum number of rows required to show a chart next to the alert details.</summary>
@@ -190,7 +191,7 @@ internal sealed class AlertsView : IView
 
         if (body.Height >= MinHeightForDetail)
         {
-            var (list, detail) = body.SplitTop(body.Height - (body.Height >= MinHeightForChart ? ChartHeight : DetailHeight));
+            var (list, detail) = body.SplitTop(body.Height - (body.Height >= MinHeightForChart ? ChartHeight : GetDetailHeight()));
             _table.Draw(screen, list, _list, state, theme);
             AlertDetailPanel.Draw(screen, detail, _list.Selected!, state, theme);
         }
@@ -199,6 +200,9 @@ internal sealed class AlertsView : IView
             _table.Draw(screen, body, _list, state, theme);
         }
     }
+
+    /// <summary>The height is the same for all rows, so that the list does not move with the selection.</summary>
+    private int GetDetailHeight() => Math.Clamp(DetailHeight + _list.MaxDeliveryHeight - 1, DetailHeight, MaxDetailHeight);
 
     private void RefreshList(AppState state) =>
         _list.Refresh(state.FilteredAlerts.Select(state.Alerts, "", _list.Filter), state.LiveFleet.Status);

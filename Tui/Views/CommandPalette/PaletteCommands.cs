@@ -200,7 +200,7 @@ internal static class PaletteCommands
         var (id, reason) = text.Split(' ', 2) is [var first, var rest] ? (first, rest) : (text, "");
         if (id.Length == 0)
         {
-            return "expected an alert ID (a17) or alert group ID (i3)";
+            return "expected an alert ID (a17), group ID (i3) or range (i3:a7-a9)";
         }
 
         state.SendCommand(new AckAlert { Id = id, Why = reason, Undo = undo });

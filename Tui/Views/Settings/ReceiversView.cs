@@ -16,7 +16,8 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
             { new("RECEIVER", 10, 16, 40, 0), DrawName },
             { new("TYPE", 8, 10, 12, 2), (cell, row, _) => cell.DrawText(row.Format("type"), cell.DefaultStyle) },
             { new("STATE", 22, 22, 30, 1), DrawState },
-            { new("DESTINATION", 24, 40, 400, 3), (cell, row, _) => cell.DrawText(row.Destination, cell.MutedStyle) },
+            { new("OWED", 9, 9, 12, 2), DrawOwedAlerts },
+            { new("DESTINATION", 18, 40, 400, 3), (cell, row, _) => cell.DrawText(row.Destination, cell.MutedStyle) },
             { new("SOURCE", 6, 6, 6, 4), (cell, row, _) => cell.DrawText(row.SourceKind, cell.MutedStyle) },
         };
         Keys = new KeyMap
@@ -51,8 +52,9 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
 
     protected override IEnumerable<(string Label, string Text)> GetDetails(LoadedEntry row, AppState state) =>
     [
+        ("Owed", GetStatus(row) is { } status ? ReceiverStatusFormatter.FormatOwed(status) : ""),
+        ("Failing", string.Join(", ", GetStatus(row)?.FailingRecipients ?? [])),
         ("Error", GetStatus(row)?.Error ?? ""),
-        ("Queued", GetStatus(row) is { Queued: > 0 } status ? Quantity.Say(status.Queued, "{notification}") : ""),
         ("Type", row.Format("type")),
         ("Destination", row.Destination),
         ("Quiet hours", string.Join(", ", SettingText.GetTerms(row.Settings.Find(["quiet"])))),
@@ -63,16 +65,27 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
 
     private void DrawState(TableCell cell, LoadedEntry row, AppState state)
     {
-        var (text, timeMs, color) = GetStatus(row) switch
+        var status = GetStatus(row);
+        var (text, color) = status switch
         {
-            _ when row.Item.Problem.Length > 0 => ("invalid", 0L, cell.Theme.Error),
-            _ when !row.IsEnabled => ("paused", 0L, cell.Theme.Warning),
-            { FailingSinceMs: > 0 } status => ("failing since", status.FailingSinceMs, cell.Theme.Error),
-            _ when row.Item.TestResult == "failed" => ("test failed", 0L, cell.Theme.Error),
-            { LastDeliveryMs: > 0 } status => ("delivered", status.LastDeliveryMs, cell.Theme.Success),
-            _ when row.Item.TestResult == "delivered" => ("test delivered", 0L, cell.Theme.Success),
-            _ => ("no alerts sent yet", 0L, cell.Theme.Muted),
+            _ when row.Item.Problem.Length > 0 => ("invalid", cell.Theme.Error),
+            _ when !row.IsEnabled => ("paused", cell.Theme.Warning),
+            not null when ReceiverStatusFormatter.IsFailing(status) => (FormatStatus(), cell.Theme.Error),
+            _ when row.Item.TestResult == "failed" => ("test failed", cell.Theme.Error),
+            { LastDeliveryMs: > 0 } => (FormatStatus(), cell.Theme.Success),
+            _ when row.Item.TestResult == "delivered" => ($"test {ReceiverStatusFormatter.FormatSuccess(status)}", cell.Theme.Success),
+            _ => (FormatStatus(), cell.Theme.Muted),
         };
-        cell.DrawText(timeMs > 0 ? $"{text} {state.Clock.FormatShortTime(timeMs, cell.Buffer)}" : text, cell.GetStyle(color));
+        cell.DrawText(text, cell.GetStyle(color));
+
+        string FormatStatus() => status is null ? "unknown" : ReceiverStatusFormatter.Format(status, state.Clock);
+    }
+
+    private void DrawOwedAlerts(TableCell cell, LoadedEntry row, AppState state)
+    {
+        if (GetStatus(row) is { OwedAlerts: > 0 } status)
+        {
+            cell.DrawText(Quantity.FormatCount(status.OwedAlerts, "alert"), cell.GetStyle(cell.Theme.Warning));
+        }
     }
 }

@@ -285,6 +285,23 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
     }
 
     [Fact]
+    public async Task Metrics_expose_the_status_of_receivers_and_no_success_time_before_the_first_success()
+    {
+        var lines = (await Http.GetStringAsync(GetUrl("/metrics"))).Split('\n');
+        Assert.Equal(
+            [
+                """clustermonitor_receiver_failing{receiver="chat"} 0""",
+                """clustermonitor_receiver_failing{receiver="ops"} 1""",
+                """clustermonitor_receiver_owed_alerts{receiver="chat"} 0""",
+                """clustermonitor_receiver_owed_alerts{receiver="ops"} 3""",
+                """clustermonitor_receiver_owed_notifications{receiver="chat"} 0""",
+                """clustermonitor_receiver_owed_notifications{receiver="ops"} 2""",
+                """clustermonitor_receiver_last_success_time_seconds{receiver="ops"} 1766094540.122""",
+            ],
+            lines.Where(line => line.StartsWith("clustermonitor_receiver_", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Metrics_expose_availability_only_for_subjects_with_data()
     {
         var lines = (await Http.GetStringAsync(GetUrl("/metrics"))).Split('\n');

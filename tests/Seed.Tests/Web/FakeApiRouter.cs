@@ -239,6 +239,18 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Flapping = true,
             Acknowledged = annotation,
             Told = { "oncall" },
+            Deliveries =
+            {
+                new AlertDelivery { Receiver = "oncall", State = DeliveryState.Delivered },
+                new AlertDelivery
+                {
+                    Receiver = "ops",
+                    Recipients = { "bob@example.org" },
+                    State = DeliveryState.Retrying,
+                    TimeMs = NowMs,
+                    Error = "HTTP 500",
+                },
+            },
             Labels = { ["role"] = "db" },
             Attributes = { ["mountpoint"] = "/var" },
         };
@@ -427,7 +439,17 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Items =
             {
                 new ReceiverStatus { Name = "chat" },
-                new ReceiverStatus { Name = "ops", LastDeliveryMs = NowMs - 1, Error = "HTTP 500", FailingSinceMs = NowMs, Queued = 2 },
+                new ReceiverStatus
+                {
+                    Name = "ops",
+                    LastDeliveryMs = NowMs - 1,
+                    Error = "HTTP 500",
+                    FailingSinceMs = NowMs,
+                    Queued = 2,
+                    OwedAlerts = 3,
+                    FailingRecipients = { "bob@example.org" },
+                    OnlyQueues = true,
+                },
             },
         });
         var fleetToken = new JoinTokenInfo { Id = "0a1b2c3d", Role = "agent", State = "active", NamePattern = "web-*", Fleet = true };

@@ -50,6 +50,9 @@ internal static class SampleAlerts
         frame.Alerts.Add(CreateAlert("a15", "clock-skew", 3, Severity.Info, "clock skew relative to the seed is 1.7 s", 500_000, "", ""));
         frame.Alerts.Add(
             CreateAlert("a16", "cpu-busy", 18, Severity.Warning, "sustained high CPU usage (99 %)", 700_000, "system.cpu.utilization", ""));
+        frame.Alerts[0].Deliveries.Add(CreateDelivery("ops-mail", DeliveryState.Delivered, frame.Alerts[0]));
+        frame.Alerts[1].Deliveries.Add(CreateDelivery("ops-mail", DeliveryState.Delivered, frame.Alerts[1]));
+        frame.Alerts[1].Deliveries.Add(CreateDelivery("pager", DeliveryState.Retrying, frame.Alerts[1], "HTTP 503: service unavailable"));
         frame.Alerts[3].State = AlertState.Pending;
         frame.Alerts[3].FiredMs = 0;
         frame.Alerts[4].State = AlertState.Unknown;
@@ -92,6 +95,9 @@ internal static class SampleAlerts
 
         return response;
     }
+
+    private static AlertDelivery CreateDelivery(string receiver, DeliveryState state, AlertInfo alert, string error = "") =>
+        new() { Receiver = receiver, State = state, TimeMs = alert.FiredMs + 2_000, Error = error };
 
     private static AlertInfo CreateAlert(
         string id, string rule, int node, Severity severity, string text, long agoMs, string metric, string attribute)

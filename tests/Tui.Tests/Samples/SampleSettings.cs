@@ -85,7 +85,10 @@ internal static class SampleSettings
         ListConfig list => new ConfigList { Items = { List(list.Kind) } },
         ReceiverStatusQuery => new ReceiverStatusList
         {
-            Items = { new ReceiverStatus { Name = "chat", Error = "HTTP 404", FailingSinceMs = NowMs - 600_000, Queued = 2 } },
+            Items =
+            {
+                new ReceiverStatus { Name = "chat", Error = "HTTP 404", FailingSinceMs = NowMs - 600_000, Queued = 2, OwedAlerts = 3 },
+            },
         },
         MaintenanceQuery => new PlannedMaintenances
         {

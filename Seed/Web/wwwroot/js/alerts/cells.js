@@ -15,6 +15,9 @@ import { getStartTime, getSummary, isCheckAlert } from './model.js';
 /** This rule is built into the seed and has no config entry. */
 const RECEIVER_FAILURE_RULE = 'receiver-broken';
 
+/** @type {Record<string, string>} */
+const DELIVERY_TONES = { retrying: 'crit', 'not-delivered': 'crit', delivered: 'ok', accepted: 'ok' };
+
 liveEvents.addEventListener('message', () =>
   findAll('[data-since]').forEach(element => setText(element, formatDuration(now() - Number(element.dataset.since)))));
 
@@ -58,13 +61,25 @@ export function renderRule({ rule, node, node_id: nodeId }) {
 }
 
 /**
- * Renders the rule and the notified receivers inline, for narrow screens where those columns are hidden.
+ * Renders one line for each delivery. Returns no lines if the alert has neither deliveries nor receivers.
+ * @param {Alert} alert
+ */
+export function renderDeliveries({ deliveries, told, told_unknown: isUnknown }) {
+  if (deliveries.length === 0) {
+    const text = isUnknown ? 'Receivers not recorded' : told.length > 0 && `Notified ${told.join(', ')}`;
+    return text ? [h('span', { class: 'sub' }, text)] : [];
+  }
+  return deliveries.map(({ state, label, time, error }) => h('span', { class: 'sub delivery' },
+    h('span', { class: `status ${DELIVERY_TONES[state] ?? 'info'}` }, time ? `${label} ${formatDateTime(time, true)}` : label),
+    error && `: ${error}`));
+}
+
+/**
+ * Renders the rule and the deliveries inline, for narrow screens where those columns are hidden.
  * @param {Alert} alert
  */
 export function renderCompactDetails(alert) {
-  return h('span', { class: 'sub only-compact' },
-    'Rule ', renderRule(alert), alert.told.length > 0 && ` · Notified ${alert.told.join(', ')}`,
-    alert.told_unknown === true && ' · Receivers not recorded');
+  return h('span', { class: 'sub only-compact' }, 'Rule ', renderRule(alert), renderDeliveries(alert));
 }
 
 /** @param {Alert} alert */

@@ -25,7 +25,8 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {string} cause The alert that inhibits this one.
  * @property {string} incident The ID of the alert group.
  * @property {boolean} flapping
- * @property {string[]} told The receivers that were notified.
+ * @property {string[]} told The receivers that accepted a notification.
+ * @property {Delivery[]} deliveries Failures are first. Empty if a seed before 0.6.0 sent the notifications.
  * @property {boolean} [told_unknown] Whether the alert was resolved by a release that did not record its receivers.
  * @property {string} metric
  * @property {Record<string, string>} attributes
@@ -33,6 +34,7 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {{ text: string }[]} actions
  */
 
+/** @typedef {{ state: string, label: string, time: string | null, error: string | null }} Delivery */
 /** @typedef {{ rule?: string, node?: string, labels?: Record<string, string> }} Matchers */
 /** @typedef {Matchers & { id: string, alert: string, until: string, who: string | null, why: string | null }} Silence */
 /** @typedef {'firing' | 'pending' | 'silenced' | 'resolved'} Category */

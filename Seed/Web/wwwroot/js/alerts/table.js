@@ -3,7 +3,9 @@ import { pluralize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
 import { showErrorToast } from '../lib/notices.js';
 import { getPageUrl } from '../lib/url.js';
-import { renderCompactDetails, renderDuration, renderRule, renderSeverity, renderSummary, renderTarget } from './cells.js';
+import {
+  renderCompactDetails, renderDeliveries, renderDuration, renderRule, renderSeverity, renderSummary, renderTarget,
+} from './cells.js';
 import { acknowledge, sendCommand } from './commands.js';
 import { getAlertKey } from './model.js';
 
@@ -140,7 +142,7 @@ export class AlertTable {
         renderSummary(alert), renderCompactDetails(alert)),
       h('td', { class: 'p3' }, renderRule(alert)),
       h('td', { class: 'num' }, renderDuration(alert)),
-      h('td', { class: 'quiet p3' }, alert.told_unknown ? 'Not recorded' : alert.told.join(', ') || '–'),
+      h('td', { class: 'deliveries p3' }, renderDeliveries(alert)),
       h('td', { class: 'p2' }, alert.id && h('a', { class: 'quiet', href: getPageUrl('alerts', { id: alert.id }, null) }, alert.id)),
       h('td', { class: 'num fit p2' }, isSelectable(alert)
         && [renderButton(label, toggle), renderButton('Mute', () => this.#onSilence(alert))]));

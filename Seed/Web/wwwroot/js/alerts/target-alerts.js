@@ -1,6 +1,6 @@
 import { h } from '../lib/dom.js';
 import { getPageUrl } from '../lib/url.js';
-import { renderCompactDetails, renderDuration, renderRule, renderSeverity, renderSummary } from './cells.js';
+import { renderCompactDetails, renderDeliveries, renderDuration, renderRule, renderSeverity, renderSummary } from './cells.js';
 import { compareAlerts, isOpen } from './model.js';
 
 const MAX_ROWS = 10;
@@ -20,6 +20,7 @@ export function renderTargetAlerts(alerts, consumers, omitted = []) {
       h('td', { class: 'wrap' }, renderSummary(alert),
         consumers?.get(alert.id)?.map(line => h('p', { class: 'consumers' }, line)), renderCompactDetails(alert)),
       h('td', { class: 'p3' }, renderRule(alert)),
+      h('td', { class: 'deliveries p3' }, renderDeliveries(alert)),
       h('td', { class: 'num p2' }, renderDuration(alert)),
       h('td', { class: 'num fit' },
         h('a', { class: 'btn sm', href: getPageUrl('alerts', { id: alert.id }, null), 'aria-label': `View alert ${alert.id}` },

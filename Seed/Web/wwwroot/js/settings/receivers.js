@@ -7,7 +7,19 @@ import { formatDateTime } from '../lib/time.js';
 import { openReceiverEditor, testReceiver } from '../receivers/editor.js';
 import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } from './table.js';
 
-/** @typedef {{ name: string, last_delivery: string | null, error: string | null, failing_since: string | null, queued: number }} Status */
+/**
+ * An item of /api/v1/receivers.
+ * @typedef {object} Status
+ * @property {string} name
+ * @property {string} label The text that precedes the time of the current failure, or else of the last delivery.
+ * @property {string | null} last_delivery
+ * @property {string | null} failing_since
+ * @property {string[]} failing_recipients
+ * @property {string | null} error
+ * @property {string | null} owed_text
+ * @property {boolean} only_queues
+ */
+
 /** @typedef {{ tone: string, label: string, detail?: string }} TestResult */
 /** @typedef {import('../lib/config.js').ConfigEntry & { destination?: string, test_result?: string }} Receiver */
 /** @typedef {Receiver & { status?: Status, test?: TestResult }} Row */
@@ -15,16 +27,26 @@ import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } fr
 /** @type {Record<string, TestResult>} */
 const TEST_RESULTS = { delivered: { tone: 'ok', label: 'Test delivered' }, failed: { tone: 'crit', label: 'Test failed' } };
 
+/** @param {Status} status */
+function renderStatus(status) {
+  const { label, error, failing_since: failingSince, failing_recipients: recipients, owed_text: owed } = status;
+  const time = failingSince ?? status.last_delivery;
+  const tone = failingSince ? 'crit' : time ? 'ok' : 'off';
+  return h('div', { class: 'delivery' },
+    h('span', { class: `status ${tone}` }, label[0].toUpperCase() + label.slice(1), time && ` ${formatDateTime(time)}`),
+    error && ` ${error}`,
+    recipients.length > 0 && h('span', { class: 'sub delivery' }, `Failing: ${recipients.join(', ')}`),
+    owed && h('span', { class: 'sub delivery' }, `Owed: ${owed}`));
+}
+
 /** @param {Row} row */
 function renderDelivery(row) {
-  const { error, failing_since: failingSince, last_delivery: lastDelivery, queued } = row.status ?? {};
-  const [tone, label] = !isEnabled(row) ? ['off', 'Paused']
-    : failingSince ? ['crit', `Failing since ${formatDateTime(failingSince)}`]
-      : lastDelivery ? ['ok', `Delivered ${formatDateTime(lastDelivery)}`] : ['off', 'No alerts sent yet'];
+  const { status, test } = row;
+  const testLabel = test?.tone === 'ok' && status?.only_queues ? 'Test accepted' : test?.label;
   return [
-    h('div', {}, h('span', { class: `status ${tone}` }, label), isEnabled(row) && error && ` ${error}`,
-      queued ? h('span', { class: 'quiet' }, ` · ${queued} queued`) : null),
-    row.test && h('div', {}, h('span', { class: `status ${row.test.tone}` }, row.test.label), row.test.detail && ` ${row.test.detail}`),
+    isEnabled(row) && status ? renderStatus(status)
+      : h('div', {}, h('span', { class: 'status off' }, isEnabled(row) ? 'Unknown' : 'Paused')),
+    test && h('div', {}, h('span', { class: `status ${test.tone}` }, testLabel), test.detail && ` ${test.detail}`),
   ];
 }
 

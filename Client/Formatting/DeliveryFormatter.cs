@@ -1,0 +1,69 @@
+namespace ClusterMonitor.Client.Formatting;
+
+/// <summary>Formats the outcome of an alert's notifications consistently across all views.</summary>
+internal static class DeliveryFormatter
+{
+    public static bool IsFailure(AlertDelivery delivery) => delivery.State is DeliveryState.Retrying or DeliveryState.NotDelivered;
+
+    /// <summary>Returns the deliveries with failures first, so that truncation cannot hide a failure behind a success.</summary>
+    public static IEnumerable<AlertDelivery> OrderByUrgency(AlertInfo alert) => alert.Deliveries.OrderBy(delivery => delivery.State switch
+    {
+        DeliveryState.Retrying => 0,
+        DeliveryState.NotDelivered => 1,
+        DeliveryState.Delivered or DeliveryState.Accepted => 3,
+        _ => 2,
+    });
+
+    public static string FormatState(DeliveryState state) => state switch
+    {
+        DeliveryState.Sending => "sending",
+        DeliveryState.Retrying => "retrying",
+        DeliveryState.Delivered => "delivered",
+        DeliveryState.Accepted => "accepted",
+        DeliveryState.NotDelivered => "not delivered",
+        _ => "unknown",
+    };
+
+    /// <summary>Returns the receiver, followed by the recipients if the delivery does not apply to all of them.</summary>
+    public static string FormatTarget(AlertInfo alert, AlertDelivery delivery)
+    {
+        if (delivery.Recipients.Count > 0)
+        {
+            return $"{delivery.Receiver} ({string.Join(", ", delivery.Recipients)})";
+        }
+
+        // The seed omits the recipients for scoped callers and in very long lists.
+        var isPartial = alert.Deliveries.Count(other => other.Receiver == delivery.Receiver) > 1;
+        return isPartial ? $"{delivery.Receiver} (some recipients)" : delivery.Receiver;
+    }
+
+    /// <summary>Returns the text that precedes the time of a delivery, for example <c>ops: retrying since</c>.</summary>
+    public static string FormatLabel(AlertInfo alert, AlertDelivery delivery)
+    {
+        var suffix = delivery.State switch
+        {
+            _ when delivery.TimeMs == 0 => "",
+            DeliveryState.Sending or DeliveryState.Retrying => " since",
+            DeliveryState.NotDelivered => ", due at",
+            _ when alert.ResolvedMs > 0 && delivery.TimeMs > alert.ResolvedMs => " after the alert resolved, at",
+            _ => " at",
+        };
+        return $"{FormatTarget(alert, delivery)}: {FormatState(delivery.State)}{suffix}";
+    }
+
+    /// <summary>Formats a delivery without its error, for example <c>ops: retrying since 18:02:07</c>.</summary>
+    public static string FormatOutcome(AlertInfo alert, AlertDelivery delivery, Clock clock)
+    {
+        var label = FormatLabel(alert, delivery);
+        return delivery.TimeMs > 0 ? $"{label} {clock.FormatLongTime(delivery.TimeMs, stackalloc char[Quantity.BufferSize])}" : label;
+    }
+
+    public static string Format(AlertInfo alert, AlertDelivery delivery, Clock clock) =>
+        FormatOutcome(alert, delivery, clock) + (delivery.Error.Length > 0 ? $": {delivery.Error}" : "");
+
+    /// <summary>Lists the receivers by state, for example <c>retrying: ops; delivered: chat, mail</c>.</summary>
+    public static string Summarize(AlertInfo alert, IEnumerable<AlertDelivery> deliveries) => string.Join(
+        "; ",
+        deliveries.GroupBy(delivery => delivery.State, delivery => FormatTarget(alert, delivery))
+            .Select(targets => $"{FormatState(targets.Key)}: {string.Join(", ", targets)}"));
+}

@@ -1,0 +1,46 @@
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+/// <summary>Lays out the deliveries of an alert in a limited number of rows.</summary>
+internal static class DeliveryLines
+{
+    /// <summary>Returns the number of rows that leaves room for the start of each error.</summary>
+    public static int GetPreferredHeight(AlertInfo alert) => alert.Deliveries.Sum(delivery => delivery.Error.Length > 0 ? 2 : 1);
+
+    /// <summary>Gives each delivery a row and wraps errors onto the spare rows. The last row summarizes those that do not fit.</summary>
+    public static IEnumerable<(string Text, bool IsFailure)> Arrange(AlertInfo alert, Clock clock, int width, int height)
+    {
+        List<AlertDelivery> deliveries = [.. DeliveryFormatter.OrderByUrgency(alert)];
+        var listedCount = deliveries.Count <= height ? deliveries.Count : Math.Max(0, height - 1);
+        var spareRows = Math.Max(0, height - deliveries.Count);
+        var remainingFailures = deliveries.Count(DeliveryFormatter.IsFailure);
+        foreach (var delivery in deliveries.Take(listedCount))
+        {
+            var isFailure = DeliveryFormatter.IsFailure(delivery);
+            var extraRows = isFailure ? (int)Math.Ceiling((double)spareRows / remainingFailures--) : spareRows;
+            var lines = Wrap(DeliveryFormatter.Format(alert, delivery, clock), width, 1 + extraRows);
+            spareRows -= lines.Count - 1;
+            foreach (var line in lines)
+            {
+                yield return (line, isFailure);
+            }
+        }
+
+        if (deliveries[listedCount..] is [var first, ..] rest)
+        {
+            yield return (DeliveryFormatter.Summarize(alert, rest), DeliveryFormatter.IsFailure(first));
+        }
+    }
+
+    /// <summary>The last line contains all remaining text, so that it is drawn with an ellipsis.</summary>
+    private static List<string> Wrap(string text, int width, int maxLines)
+    {
+        const string Indent = "  ";
+        var lines = TextWrapper.Wrap(text, Math.Max(1, width - Indent.Length));
+        if (lines.Count > maxLines)
+        {
+            lines = [.. lines.Take(maxLines - 1), string.Join(' ', lines.Skip(maxLines - 1))];
+        }
+
+        return [.. lines.Select((line, i) => i == 0 ? line : Indent + line)];
+    }
+}
