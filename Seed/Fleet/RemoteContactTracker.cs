@@ -22,8 +22,7 @@ internal sealed class RemoteContactTracker(TimeProvider clock)
     }
 
     /// <summary>Records a contact with a host that is known not to be the seed's own.</summary>
-    public void RecordContact(TimeSpan age = default) =>
-        Record(clock.GetTimestamp() - (long)(age.TotalSeconds * clock.TimestampFrequency));
+    public void RecordContact() => Record(clock.GetTimestamp());
 
     /// <summary>Records that a host has accepted a message, unless it is the seed's own host.</summary>
     public async Task RecordDeliveryAsync(string host)
@@ -48,9 +47,10 @@ internal sealed class RemoteContactTracker(TimeProvider clock)
             return false;
         }
 
-        return addresses.Any(IPAddress.IsLoopback) || NetworkInterface.GetAllNetworkInterfaces()
-            .SelectMany(adapter => adapter.GetIPProperties().UnicastAddresses)
-            .Any(own => addresses.Contains(own.Address));
+        return addresses.Any(address => IPAddress.IsLoopback(address) || LocalAddressResolver.IsWildcard(address.ToString()))
+            || NetworkInterface.GetAllNetworkInterfaces()
+                .SelectMany(adapter => adapter.GetIPProperties().UnicastAddresses)
+                .Any(own => addresses.Contains(own.Address));
     }
 
     private void Record(long timestamp)

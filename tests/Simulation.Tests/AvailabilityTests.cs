@@ -1,4 +1,3 @@
-using Akka.Actor;
 using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.Common;
 using ClusterMonitor.Seed.Fleet;
@@ -32,14 +31,14 @@ public sealed class AvailabilityTests
         fleet.Run(TimeSpan.FromSeconds(20));
 
         var query = new StateTimelinesQuery(0, scenarios.NowMs, UseHistoricalIdentity: true);
-        var nodes = Ask<StateTimelines>(fleet, SeedPaths.Membership, query).Timelines;
-        var checks = Ask<StateTimelines>(fleet, SeedPaths.Checks, query).Timelines;
+        var nodes = fleet.Seed.Ask<StateTimelines>(SeedPaths.Membership, query).Timelines;
+        var checks = fleet.Seed.Ask<StateTimelines>(SeedPaths.Checks, query).Timelines;
         var names = nodes.Concat(checks).Select(timeline => timeline.Name).Where(name => name != Fleet.LocalAgent);
         Assert.Equal(fleet.AgentHosts.Append(OutageScenarios.Site), names.Order());
         var differences = nodes.Concat(checks).SelectMany(timeline => FindDifferences(timeline, scenarios)).ToList();
         Assert.True(differences.Count == 0, string.Join('\n', differences));
 
-        foreach (var node in Ask<FleetStatus>(fleet, SeedPaths.Membership, new FleetStatusQuery(query.ToMs)).Nodes)
+        foreach (var node in fleet.Seed.Ask<FleetStatus>(SeedPaths.Membership, new FleetStatusQuery(query.ToMs)).Nodes)
         {
             var spans = nodes.Single(timeline => timeline.Id == node.NodeId).Spans;
             var component = ComponentUptimeCalculator.BuildHistory(spans, minUp: 1, query.ToMs).ToIntervals(query.ToMs);
@@ -65,24 +64,5 @@ public sealed class AvailabilityTests
             yield return $"{scenarios.Played.Last(s => s.FromMs <= outage.ToMs).Scenario}: {timeline.Name} has unexpected {outage}";
             yield return string.Join('\n', timeline.Spans.Where(s => s.ToMs > outage.FromMs - 30_000 && s.FromMs < outage.ToMs + 30_000));
         }
-    }
-
-    private static T Ask<T>(Fleet fleet, string actor, object query)
-    {
-        var receiver = new ResponseReceiver();
-        fleet.Seed.GetActor(actor).Tell(query, receiver);
-        fleet.Run(TimeSpan.FromMilliseconds(1));
-        return Assert.IsType<T>(receiver.Response);
-    }
-
-    private sealed class ResponseReceiver : MinimalActorRef
-    {
-        public object? Response { get; private set; }
-
-        public override ActorPath Path => ActorRefs.Nobody.Path;
-
-        public override IActorRefProvider Provider => throw new NotSupportedException();
-
-        protected override void TellInternal(object message, IActorRef sender) => Response = message;
     }
 }

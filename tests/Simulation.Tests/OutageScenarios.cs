@@ -179,8 +179,8 @@ internal sealed class OutageScenarios(Fleet fleet)
         fleet.Seed.Process.Resume();
     }
 
-    /// <summary>The seed runs intermittently, leaving some of its sockets unread.</summary>
-    private void SeedIsStarved() => WithoutNetwork(AllAgents[1..], () =>
+    /// <summary>The seed runs intermittently. <see cref="CombinationTests"/> adds real outages to this.</summary>
+    private void SeedIsStarved()
     {
         for (var i = 0; i < 8; i++)
         {
@@ -189,7 +189,7 @@ internal sealed class OutageScenarios(Fleet fleet)
             fleet.Seed.Process.Resume();
             Wait(1, 5);
         }
-    });
+    }
 
     /// <summary>A crash and a hang are outages at any load.</summary>
     private void SeedIsSlow()

@@ -1,11 +1,17 @@
 using System.Diagnostics;
 using System.Globalization;
 using ClusterMonitor.Simulation;
+using ClusterMonitor.Simulation.Combinations;
 
 // Usage: dotnet run --project tests/Simulation -- --seed N [--count C] [--agents M] [--faults K] [--sabotage KIND] [--trace] [--messages
-// AGENT]
+// AGENT] [--combinations]
 var firstSeed = GetIntOption("--seed", 1);
 var count = GetIntOption("--count", 1);
+if (args.Contains("--combinations"))
+{
+    return CombinationCommand.Run(firstSeed, count, args.Contains("--trace"));
+}
+
 var sabotage = Enum.Parse<Sabotage>(GetOption("--sabotage") ?? nameof(Sabotage.None));
 var failed = 0;
 for (var randomSeed = firstSeed; randomSeed < firstSeed + count; randomSeed++)

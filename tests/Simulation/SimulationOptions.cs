@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerting.Notifications;
+
 namespace ClusterMonitor.Simulation;
 
 /// <summary>The parameters of one simulation run.</summary>
@@ -5,6 +7,9 @@ namespace ClusterMonitor.Simulation;
 /// <param name="Sabotage">The defect to inject.</param>
 internal sealed record SimulationOptions(int RandomSeed, int Agents = 3, int Faults = 12, Sabotage Sabotage = Sabotage.None)
 {
+    /// <summary>Gets a function that returns the receiver's channel, or null to use <see cref="Fleet.NotificationChannel"/>.</summary>
+    public Func<Fleet, IChannel>? CreateChannel { get; init; }
+
     public string ReplayCommand =>
         $"dotnet run --project tests/Simulation -- --seed {RandomSeed} --agents {Agents} --faults "
             + $"{Faults}{(Sabotage == Sabotage.None ? "" : $" --sabotage {Sabotage}")}";

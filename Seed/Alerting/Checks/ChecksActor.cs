@@ -28,6 +28,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     private AgentMesh? _mesh;
     private ChecksEngine _engine;
     private long _publishedVersion;
+    private long? _lastTickMonotonicMs;
     private bool _haveStatesChanged;
     private LoadedChecks _config = LoadedChecks.Empty;
     private IReadOnlyList<string> _seedsWithDifferentConfig = [];
@@ -81,7 +82,8 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
 
     protected override void PostStop() => _subscribers.RespondToAll();
 
-    private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _failureLog, _mesh);
+    private ChecksEngine CreateEngine() =>
+        new(State, _settings.SeedName, _settings.LocalNodeName, _failureLog, _mesh) { RemoteContacts = _dependencies.RemoteContacts };
 
     /// <summary>
     /// Rejects queries while the journal is being recovered. Updates are dropped because agents and the membership actor resend them.
@@ -237,11 +239,15 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             _engine.Assigner.SetMesh(_mesh);
         }
 
+        // Measured here, because this tick can run before membership has reported the pause.
+        var now = Now;
+        var hasPaused = now.MonotonicMs - _lastTickMonotonicMs > AvailabilityTracker.StallThresholdMs;
+        _lastTickMonotonicMs = now.MonotonicMs;
         try
         {
-            foreach (var service in _pushes?.Tick(Now) ?? [])
+            foreach (var service in _pushes?.Tick(now, hasPaused) ?? [])
             {
-                _engine.Refresh(service, Now);
+                _engine.Refresh(service, now);
             }
         }
         catch (UserError e)
@@ -249,7 +255,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             _log.Warning("Failed to register push checks: {Error}", e.Message);
         }
 
-        if (_onDemandChecks.CompleteDueRuns(Now) | _engine.Tick(Now))
+        if (_onDemandChecks.CompleteDueRuns(Now) | _engine.Tick(now, hasPaused))
         {
             PublishAssignments();
         }

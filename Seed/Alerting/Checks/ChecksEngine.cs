@@ -21,6 +21,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private readonly HashSet<MonitoredService> _changedServices = [];
     private long _lastRemovalVersion = 1;
     private bool _isSeedBehind;
+    private long? _lastTickMonotonicMs;
 
     public IReadOnlyDictionary<string, MonitoredService> Services => _services;
 
@@ -29,6 +30,9 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
     public ulong ConfigHash { get; private set; } = ComputeHash([]);
+
+    /// <summary>Receives the probes that show that the seed is not cut off.</summary>
+    public RemoteContactTracker? RemoteContacts { get; init; }
 
     public CheckAssigner Assigner => field ??= new(_services, _locations, mesh);
 
@@ -208,22 +212,14 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     }
 
     /// <summary>Performs time-based processing. Returns true if the agent assignments must be republished.</summary>
-    public bool Tick(ClockReading now)
+    /// <param name="hasPaused">Whether the seed was not running since the previous tick.</param>
+    public bool Tick(ClockReading now, bool hasPaused = false)
     {
+        var unobservedMs = hasPaused || _isSeedBehind ? now.MonotonicMs - _lastTickMonotonicMs ?? 0 : 0;
+        _lastTickMonotonicMs = now.MonotonicMs;
         foreach (var service in _services.Values)
         {
-            foreach (var locationState in service.LocationStates.Where(v => v.IsStale(service.Check, now)).ToList())
-            {
-                if (_isSeedBehind)
-                {
-                    locationState.MarkOverdue(now);
-                    Refresh(service, now);
-                }
-                else
-                {
-                    ExcludeLocation(service, locationState, now);
-                }
-            }
+            ExpireLocations(service, unobservedMs, now);
         }
 
         foreach (var (name, failure) in _isolation.TakeExcused())
@@ -292,6 +288,27 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private static ulong ComputeHash(IReadOnlyList<Check> checks) =>
         StableHash.Compute(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
 
+    private void ExpireLocations(MonitoredService service, long unobservedMs, ClockReading now)
+    {
+        foreach (var locationState in service.LocationStates)
+        {
+            locationState.ExtendTimeout(unobservedMs, now);
+        }
+
+        foreach (var locationState in service.LocationStates.Where(v => v.IsLate(service.Check, now)).ToList())
+        {
+            if (locationState.IsStale(service.Check, now))
+            {
+                ExcludeLocation(service, locationState, now);
+            }
+            else if (_isSeedBehind && !locationState.IsOverdue)
+            {
+                locationState.IsOverdue = true;
+                Refresh(service, now);
+            }
+        }
+    }
+
     private void RecordResult(MonitoredService service, string nodeId, CheckResult result, ClockReading now)
     {
         if (service.LocationStates.Find(v => v.Location.NodeId == nodeId) is not { } locationState)
@@ -304,7 +321,11 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         locationState.Location = _locations.Find(nodeId) ?? locationState.Location;
         if (locationState.RecordResult(result, service.Check, now))
         {
-            _isolation.RecordProbe(service, result, now.WallMs);
+            if (_isolation.IsContradictedBy(service, result, now.WallMs))
+            {
+                RemoteContacts?.RecordContact();
+            }
+
             if (locationState.Status == PlaceSays.NotDone && !result.Inconclusive)
             {
                 ExcludeLocation(service, locationState, now);

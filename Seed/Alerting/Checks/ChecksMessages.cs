@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Alerting.Checks;
@@ -54,4 +55,7 @@ internal sealed record ChecksDependencies(
 
     /// <summary>The store that holds the state of push checks, or null if they are not evaluated.</summary>
     public ConfigStore? Store { get; init; }
+
+    /// <inheritdoc cref="ChecksEngine.RemoteContacts"/>
+    public RemoteContactTracker? RemoteContacts { get; init; }
 }

@@ -16,7 +16,7 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
     private static readonly AvailabilityState[] ObservedStates =
         [AvailabilityUp, AvailabilitySuspect, AvailabilityJoining, AvailabilityUnreachable, AvailabilityDown];
 
-    public SeedImpairments Impairments { get; } = new(localNodeName);
+    public SeedImpairments Impairments { get; } = new(state, localNodeName);
 
     public ShutdownReviewer Shutdowns { get; } = new(state);
 
@@ -43,6 +43,18 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
         {
             BackdateLateDetection(node, change, now, effects);
         }
+
+        if (change.From == AvailabilityUnknown && node is { IsDevice: false, IsEphemeral: false }
+            && FindAbsenceStartMs(node, change, now) is { } fromMs && fromMs < change.TimeMs)
+        {
+            var outage = new StateInterval(AvailabilityDown, fromMs, change.TimeMs, AvailabilityEvaluator.NotSeenReason);
+            new CorrectionRecorder(state, now, effects).Replace(node, [AvailabilityUnknown], outage);
+        }
+
+        if (change is { From: AvailabilityUnreachable or AvailabilityDown or AvailabilityUnknown, To: AvailabilityUp } && !node.IsDevice)
+        {
+            Impairments.RecordReturn(node, now);
+        }
     }
 
     public void ReviewSamples(NodeRecord node, IEnumerable<SampledPeriod> sampled, ClockReading now, MembershipEffects effects)
@@ -54,10 +66,10 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
         }
     }
 
-    public void Tick(bool areAllNodesHealthy, SeedLoad load, ClockReading now, MembershipEffects effects)
+    public void Tick(bool areAllNodesHealthy, SeedLoad load, long? remoteContactMs, ClockReading now, MembershipEffects effects)
     {
         var previous = Impairments.Condition;
-        Impairments.Update(state.Nodes.Values, areAllNodesHealthy, load, now);
+        Impairments.Update(areAllNodesHealthy, load, remoteContactMs, now);
         if (Impairments.Condition != previous)
         {
             effects.AddSeedEvent(Impairments.Condition);
@@ -77,6 +89,22 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
                 effects.MarkStatusChanged(id);
             }
         }
+    }
+
+    /// <summary>Returns the time from which an unknown node was missing although the seed could observe it, if it was.</summary>
+    private long? FindAbsenceStartMs(NodeRecord node, StateChanged change, ClockReading now)
+    {
+        if (change.To == AvailabilityDown)
+        {
+            return now.ToWallMs(Math.Max(node.Observations.MonitoredSinceMonotonicMs, Impairments.AdmittedMonotonicMs));
+        }
+
+        // An outage from before the gap has continued if the node returns much later than the other agents.
+        return change.To == AvailabilityUp
+            && node.History.Transitions is [.., { From: AvailabilityUnreachable or AvailabilityDown } gap, _]
+            && Impairments.Periods is [.., var period] && period.ToMs >= gap.TimeMs
+                ? Math.Max(period.ReconnectDeadlineMs, now.ToWallMs(Impairments.ObservingSinceMonotonicMs))
+                : null;
     }
 
     private void BackdateLateDetection(NodeRecord node, StateChanged change, ClockReading now, MembershipEffects effects)

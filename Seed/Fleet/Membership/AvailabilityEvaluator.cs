@@ -6,6 +6,7 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 internal static class AvailabilityEvaluator
 {
     public const string ShutdownReason = "agent shut down";
+    public const string NotSeenReason = "not seen since monitoring resumed";
 
     public static string GetPeerReason(string seed) => $"reporting to seed {seed}";
 
@@ -103,9 +104,9 @@ internal static class AvailabilityEvaluator
         var elapsedMs = now.MonotonicMs - node.MonitoredSinceMonotonicMs;
         if (node.EvaluatedState == AvailabilityUnknown)
         {
-            return elapsedMs < timing.ReturnGraceMs
+            return elapsedMs < Math.Min(timing.ReturnGraceMs, node.MaxReconnectMs)
                 ? (AvailabilityUnknown, node.EvaluatedReason)
-                : (AvailabilityDown, "not seen since monitoring resumed");
+                : (AvailabilityDown, NotSeenReason);
         }
 
         return elapsedMs < FailureDetectionTimeouts.FailoverGraceMs

@@ -22,7 +22,8 @@ internal sealed partial class AvailabilityTracker
     /// <summary>
     /// Evaluates the timeouts of all nodes. <paramref name="evidence"/> provides the time of the last frame on each link.
     /// </summary>
-    public MembershipEffects Tick(IPeerActivityProvider evidence, ClockReading now)
+    /// <param name="remoteIdleMs">The time since the seed last reached a host other than its agents, or null if it never has.</param>
+    public MembershipEffects Tick(IPeerActivityProvider evidence, ClockReading now, long? remoteIdleMs = null)
     {
         var effects = BeginUpdate(now);
         if (evidence.AreAgentReconnectsDelayed)
@@ -31,9 +32,7 @@ internal sealed partial class AvailabilityTracker
         }
 
         var load = evidence.Load;
-        var backlog = load.IsBehind
-            ? new NodeInput.MonitoringResumed(now.MonotonicMs - _lastTickMonotonicMs, load.DelaysConnections)
-            : null;
+        var backlog = load.IsBehind ? new NodeInput.MonitoringResumed(now.MonotonicMs - _lastTickMonotonicMs) : null;
         _lastTickMonotonicMs = now.MonotonicMs;
         AreAllNodesHealthy = true;
         foreach (var node in state.Nodes.Values)
@@ -59,7 +58,7 @@ internal sealed partial class AvailabilityTracker
             RemoveMemberIfDead(unknownMember, null, evidence, now, effects);
         }
 
-        Corrector.Tick(AreAllNodesHealthy, load, now, effects);
+        Corrector.Tick(AreAllNodesHealthy, load, now.WallMs - remoteIdleMs, now, effects);
         return effects;
     }
 

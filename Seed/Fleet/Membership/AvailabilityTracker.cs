@@ -11,7 +11,7 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 internal sealed partial class AvailabilityTracker(MembershipState state, NodeStateMachine stateMachine)
 {
     /// <summary>A gap between updates longer than this indicates that the seed process stalled.</summary>
-    private const long StallThresholdMs = 1_500;
+    public const long StallThresholdMs = 1_500;
 
     /// <summary>A stall longer than this is recorded as a seed outage.</summary>
     private const long SeedOutageThresholdMs = 10_000;
@@ -58,6 +58,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var isTakeover = activeSinceMs <= state.LastSeedActivityMs && now.WallMs - state.LastSeedActivityMs < MaxFailoverMs;
         NodeInput outage = new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
         _lastActivity = now;
+        _lastTickMonotonicMs = now.MonotonicMs;
         Corrector.Impairments.ObservingSinceMonotonicMs = now.MonotonicMs;
         _grace.Start(state.Nodes.Count);
         _offlinePeriod = (state.LastSeedActivityMs, now.WallMs);
@@ -296,17 +297,34 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         if (elapsedMs > StallThresholdMs)
         {
             Corrector.Impairments.RecordPause(elapsedMs, now.WallMs);
-            NodeInput input = elapsedMs > SeedOutageThresholdMs
-                ? new NodeInput.SeedOffline(Math.Min(_lastActivity.WallMs, now.WallMs - elapsedMs), now.WallMs)
-                : new NodeInput.MonitoringResumed(elapsedMs);
+            _lastTickMonotonicMs += elapsedMs;
             foreach (var node in state.Nodes.Values)
             {
-                ApplyInput(node, input, now, effects);
+                ApplyPause(node, elapsedMs, now, effects);
             }
         }
 
         _lastActivity = now;
         return effects;
+    }
+
+    private void ApplyPause(NodeRecord node, long durationMs, ClockReading now, MembershipEffects effects)
+    {
+        var observed = node.Observations;
+        if (durationMs <= SeedOutageThresholdMs
+            || observed is { EvaluatedState: AvailabilityState.AvailabilityUnknown, IsAwaitingContact: true, IsDevice: false })
+        {
+            // The time of the last contact may be outdated. The next tick evaluates the timeouts after it has read the link's idle time.
+            node.Observations = stateMachine.UpdateObservations(observed, new NodeInput.MonitoringResumed(durationMs), now);
+            return;
+        }
+
+        var wasLost = observed.EvaluatedState is AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown;
+        var outage = new NodeInput.SeedOffline(Math.Min(_lastActivity.WallMs, now.WallMs - durationMs), now.WallMs)
+        {
+            MaxReconnectMs = wasLost ? stateMachine.Timing.UnreachableAfterMs : durationMs,
+        };
+        ApplyInput(node, outage, now, effects);
     }
 
     private MembershipEffects ApplyInputByAddress(Address address, NodeInput input, ClockReading now)

@@ -21,16 +21,18 @@ internal static class ImpairmentReviewer
     {
         List<SeedImpairment> confirmed = [];
         var covered = sampled.SelectMany(period => ToSeedClock(node, period)).ToList();
-        foreach (var impairment in impairments)
+        foreach (var impairment in impairments.Where(candidate => !candidate.IsDisproved))
         {
-            var fromMs = impairment.FromMs - SeedImpairments.MarginMs;
+            var (fromMs, toMs) = GetExplainedRange(node, impairment);
+
+            // The samples before the backlog have arrived live, and a gap that is too short to be an outage is ignored.
+            var lostMs = impairment.FromMs + LinkFailureDetector.MaxIdleMs;
             var overlapping = covered.FindAll(period => period.ToMs > fromMs
-                && (period.FromMs <= impairment.FromMs || period.FromMs < impairment.ToMs - AgentStartupMs));
+                && (period.FromMs <= lostMs || period.FromMs < impairment.ToMs - AgentStartupMs));
             foreach (var period in overlapping)
             {
-                var toMs = Math.Min(period.ToMs, GetEndMs(node, impairment));
-                var reason = $"no data: {impairment.Reason}";
-                var excused = new StateInterval(AvailabilityUnknown, Math.Max(period.FromMs, fromMs), toMs, reason);
+                var startMs = period.FromMs <= lostMs ? fromMs : period.FromMs;
+                var excused = new StateInterval(AvailabilityUnknown, startMs, Math.Min(period.ToMs, toMs), $"no data: {impairment.Reason}");
                 corrections.Replace(node, OutageStates, excused);
             }
 
@@ -45,13 +47,23 @@ internal static class ImpairmentReviewer
         return confirmed;
     }
 
-    /// <summary>Returns the time until which an impairment can explain the absence of a node.</summary>
-    private static long GetEndMs(NodeRecord node, SeedImpairment impairment)
+    /// <summary>Returns the range in which an impairment can explain the absence of a node.</summary>
+    private static (long FromMs, long ToMs) GetExplainedRange(NodeRecord node, SeedImpairment impairment)
     {
-        var endMs = impairment.ToMs + SeedImpairments.MarginMs;
-        var recoveredMs = node.History.GetLastRecoveryMs(impairment.ToMs + SeedImpairments.ReconnectGraceMs);
-        var wasAbsent = !node.History.GetIntervals(endMs, recoveredMs).Any(interval => interval.State == AvailabilityUp);
-        return wasAbsent ? Math.Max(endMs, recoveredMs) : endMs;
+        // A node that was already lost had another reason to stay away, so it gets no time to reconnect.
+        if (node.History.GetTransitionAt(impairment.FromMs - 1)?.To is AvailabilityUnreachable or AvailabilityDown)
+        {
+            return (impairment.FromMs, impairment.ToMs);
+        }
+
+        // The link can still break just after the impairment. An outage that starts later is a new one.
+        var deadlineMs = impairment.ReconnectDeadlineMs;
+        var recovery = node.History.GetIntervals(Math.Min(impairment.ToMs + SeedImpairments.MarginMs, deadlineMs), deadlineMs)
+            .Where(interval => interval.State == AvailabilityUp)
+            .Min(interval => (long?)interval.FromMs);
+
+        // An outage that was detected late starts at the last heartbeat.
+        return (impairment.FromMs - LinkFailureDetector.MaxIdleMs, recovery ?? deadlineMs);
     }
 
     /// <summary>

@@ -56,6 +56,7 @@ internal sealed partial class MembershipActor
             SeedIncarnation = _settings.SeedIncarnation,
             Started = isStartup,
             ShutdownsReviewedMs = State.ShutdownsReviewedMs,
+            RemoteContactMs = State.RemoteContactMs,
             DepartureCutoffMs = State.GetDepartureCutoffMs(Now.WallMs),
         };
         State.Apply(heartbeat);

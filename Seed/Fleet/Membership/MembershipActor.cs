@@ -140,7 +140,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         _tracker.SetTiming(_settings.GetTiming());
         var wasBehind = _tracker.Corrector.Impairments.Condition.IsBehind;
-        ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now));
+        ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now, _dependencies.RemoteContacts?.IdleMs));
         UpdateAssignedLabels();
         PublishToPeers();
         _retirement.Tick(_peers);

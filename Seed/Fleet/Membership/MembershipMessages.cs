@@ -52,6 +52,9 @@ internal sealed record MembershipDependencies(
 
     public Func<IEnumerable<EnrolledAgent>> GetEnrolledAgents { get; init; } = () => [];
 
+    /// <summary>The contacts of the seed with hosts other than its agents, or null if they are not tracked.</summary>
+    public RemoteContactTracker? RemoteContacts { get; init; }
+
     public required SeedProblemRegistry Problems { get; init; }
 
     /// <summary>The unwritten events, which outlive the actor. If null, the actor has its own buffer.</summary>

@@ -48,6 +48,9 @@ internal sealed class MembershipState : IEventSourcedState
     /// <summary>The time of the last review by <see cref="ShutdownReviewer"/>, or 0 if there has been none.</summary>
     public long ShutdownsReviewedMs { get; set; }
 
+    /// <summary>The first time that the seed reached another host after it last lost all its agents, or 0 if it never has.</summary>
+    public long RemoteContactMs { get; set; }
+
     long IEventSourcedState.LatestTimeMs => LastSeedActivityMs;
 
     /// <summary>
@@ -139,6 +142,7 @@ internal sealed class MembershipState : IEventSourcedState
                 break;
             case SeedWatched heartbeat:
                 ShutdownsReviewedMs = Math.Max(ShutdownsReviewedMs, heartbeat.ShutdownsReviewedMs);
+                RemoteContactMs = heartbeat.RemoteContactMs;
                 UpdateLastSeedActivity(heartbeat.TimeMs);
                 if (heartbeat.DepartureCutoffMs != 0)
                 {
@@ -166,6 +170,7 @@ internal sealed class MembershipState : IEventSourcedState
             LastWatchedMs = LastSeedActivityMs,
             DepartureCutoffMs = _departureCutoffMs,
             ShutdownsReviewedMs = ShutdownsReviewedMs,
+            RemoteContactMs = RemoteContactMs,
         };
         _formerRecords.RemoveAll(node => node.UntilMs < nowMs - AvailabilityHistory.RetentionMs);
         var histories = _nodes.Values.Concat(_formerRecords).Select(node => node.History);
@@ -187,6 +192,7 @@ internal sealed class MembershipState : IEventSourcedState
     {
         LastSeedActivityMs = snapshot.LastWatchedMs;
         ShutdownsReviewedMs = snapshot.ShutdownsReviewedMs;
+        RemoteContactMs = snapshot.RemoteContactMs;
         _departureCutoffMs = snapshot.DepartureCutoffMs;
         foreach (var savedNode in snapshot.Nodes)
         {

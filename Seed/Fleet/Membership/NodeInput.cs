@@ -35,12 +35,15 @@ internal abstract record NodeInput
     /// <summary>
     /// Indicates that the seed process was briefly suspended or starved of CPU. The pause does not count toward node timeouts.
     /// </summary>
-    /// <param name="HasRejectedAgents">Whether the seed turned away agents that tried to connect.</param>
-    internal sealed record MonitoringResumed(long PauseDurationMs, bool HasRejectedAgents = false) : NodeInput;
+    internal sealed record MonitoringResumed(long PauseDurationMs) : NodeInput;
 
     /// <summary>Indicates that no seed could observe the node during the specified wall-clock interval.</summary>
     /// <param name="Reason">The reason, or null if no seed was running.</param>
-    internal sealed record SeedOffline(long FromMs, long ToMs, string? Reason = null) : NodeInput;
+    internal sealed record SeedOffline(long FromMs, long ToMs, string? Reason = null) : NodeInput
+    {
+        /// <summary>Gets the limit on the node's time to reconnect, in addition to the configured one.</summary>
+        public long MaxReconnectMs { get; init; } = long.MaxValue;
+    }
 
     /// <summary>Indicates that another seed took over evaluation of the node without a gap in monitoring.</summary>
     internal sealed record OwnershipTransferred : NodeInput;

@@ -98,8 +98,11 @@ internal sealed record NodeObservations
     /// <summary>Whether the node was known before a seed outage or failover and has not made contact since.</summary>
     public bool IsAwaitingContact { get; init; }
 
-    /// <summary>The monotonic time since which the node has been monitored without interruption.</summary>
+    /// <summary>The monotonic time at which the node's timeouts started, moved forward by each later pause of the seed.</summary>
     public long MonitoredSinceMonotonicMs { get; init; } = UnsetTimestamp;
+
+    /// <summary>The <see cref="NodeInput.SeedOffline.MaxReconnectMs"/> of the last seed outage.</summary>
+    public long MaxReconnectMs { get; init; } = long.MaxValue;
 
     /// <summary>The start of the maintenance window, as Unix time in milliseconds.</summary>
     public long MaintenanceFromMs { get; init; }

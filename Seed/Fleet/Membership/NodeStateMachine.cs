@@ -155,7 +155,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         var hasLeft = observations.EvaluatedState == AvailabilityState.AvailabilityLeft;
         var reason = outage.Reason
             ?? $"no data: seed offline from {TimestampFormat.Format(outage.FromMs)} to {TimestampFormat.Format(outage.ToMs)} UTC";
-        var updated = ResetContact(observations, now);
+        var updated = ResetContact(observations, now) with { MaxReconnectMs = outage.MaxReconnectMs };
         if (hasLeft)
         {
             return new NodeTransition(updated, null);
@@ -236,27 +236,21 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         _ => current,
     };
 
-    /// <summary>
-    /// Restarts the timeouts of available nodes and extends the timeouts of unavailable nodes by the duration of the pause.
-    /// </summary>
+    /// <summary>Subtracts a pause from all timeouts. If it restarted them, repeated pauses would hide an outage.</summary>
     private static NodeObservations ApplyPause(NodeObservations current, NodeInput.MonitoringResumed pause, ClockReading now)
     {
-        var durationMs = pause.PauseDurationMs;
-        if (current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable
-            or AvailabilityState.AvailabilityDown)
+        var isUnavailable = current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable
+            or AvailabilityState.AvailabilityDown;
+        return current with
         {
-            return current with
-            {
-                MonitoredSinceMonotonicMs = current.InactiveSinceMonotonicMs + durationMs,
-                EvaluatedSinceMonotonicMs = current.EvaluatedSinceMonotonicMs + durationMs,
-            };
-        }
+            MonitoredSinceMonotonicMs = Postpone(current.InactiveSinceMonotonicMs),
+            EvaluatedSinceMonotonicMs = isUnavailable ? Postpone(current.EvaluatedSinceMonotonicMs) : current.EvaluatedSinceMonotonicMs,
+            DisconnectedMonotonicMs = Postpone(current.DisconnectedMonotonicMs),
+            ReconnectedMonotonicMs = Postpone(current.ReconnectedMonotonicMs),
+        };
 
-        // If every short delay restarted the time to reconnect, a seed that is often briefly behind would never report the outage.
-        var isShortDelay = durationMs < FailureDetectionTimeouts.FailoverGraceMs && !pause.HasRejectedAgents;
-        return isShortDelay && current is { EvaluatedState: AvailabilityState.AvailabilityUnknown, IsDevice: false }
-            ? current with { MonitoredSinceMonotonicMs = Math.Min(now.MonotonicMs, current.MonitoredSinceMonotonicMs + durationMs) }
-            : current with { MonitoredSinceMonotonicMs = now.MonotonicMs };
+        long Postpone(long startMs) =>
+            startMs == NodeObservations.UnsetTimestamp ? startMs : Math.Min(now.MonotonicMs, startMs + pause.PauseDurationMs);
     }
 
     /// <summary>

@@ -51,7 +51,7 @@ internal sealed class ReconnectGrace
         var onlyAppliesTimeouts = input switch
         {
             NodeInput.LinkOpened or NodeInput.LinkClosed => !node.IsSameAgentProcess,
-            NodeInput.Tick or NodeInput.MonitoringResumed => node is { IsDevice: false, EvaluatedState: AvailabilitySuspect },
+            NodeInput.Tick => node is { IsDevice: false, EvaluatedState: AvailabilitySuspect },
             _ => false,
         };
         return onlyAppliesTimeouts && Covers(node, now);

@@ -2,38 +2,28 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
-/// <summary>A period in which the seed may have been unable to observe a running node. Times are in Unix milliseconds.</summary>
-internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason)
-{
-    /// <summary>Gets the lost agents that have not yet shown that they kept running, or null if this is not an isolation.</summary>
-    public HashSet<string>? UnconfirmedNodeIds { get; init; }
-}
-
 /// <summary>
 /// Decides when the seed could not observe its nodes, because it was cut off, paused or behind. No other component makes this decision.
 /// </summary>
 /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
-internal sealed class SeedImpairments(string localNodeName)
+internal sealed class SeedImpairments(MembershipState state, string localNodeName)
 {
     /// <summary>Events that are at most this far apart are assumed to have the same cause.</summary>
     public const long MarginMs = 10_000;
 
-    /// <summary>The time that agents have to reconnect after an impairment.</summary>
+    /// <summary>The longest time that agents have to reconnect after an impairment.</summary>
     public const long ReconnectGraceMs = 60_000;
 
     public const string OverloadReason = "the seed was overloaded";
 
     private const string PauseReason = "the seed was suspended or starved of CPU";
 
-    /// <summary>The minimum total duration of consecutive pauses that can cause false outages.</summary>
-    private const long MinPausedMs = 5_000;
-
     private const long MinReportedPauseMs = 30_000;
     private const long WarningLifetimeMs = 300_000;
     private const int MaxPeriods = 100;
 
     private readonly List<SeedImpairment> _periods = [];
-    private SeedImpairment? _pauses;
+    private long _lastPauseEndMs;
     private long _pausedMs;
     private (long EndMs, long DurationMs)? _lastLongPause;
 
@@ -46,6 +36,9 @@ internal sealed class SeedImpairments(string localNodeName)
 
     /// <summary>Gets the monotonic time since which the seed has been running and keeping up.</summary>
     public long ObservingSinceMonotonicMs { get; set; }
+
+    /// <summary>Gets the monotonic time at which an agent last returned while the seed was still admitting the others.</summary>
+    public long AdmittedMonotonicMs { get; private set; } = NodeObservations.UnsetTimestamp;
 
     /// <summary>Returns a warning after long pauses, or an empty string. Pauses cause no state change for rules to alert on.</summary>
     public string GetWarning(long nowMs) => _lastLongPause is var (endMs, durationMs) && nowMs - endMs is >= 0 and < WarningLifetimeMs
@@ -63,10 +56,9 @@ internal sealed class SeedImpairments(string localNodeName)
         }
 
         // A seed that is only behind still detects activity on every open link, so overload does not explain an outage.
-        var period = _periods.FindLast(p => p.Reason != OverloadReason);
-        return period is not null && Math.Abs(nowMs - period.ToMs) <= MarginMs && departure.TimeMs >= period.FromMs - MarginMs
-            ? period.Reason
-            : "";
+        var period = _periods.FindLast(p => p.Reason != OverloadReason && Math.Abs(nowMs - p.ToMs) <= MarginMs
+            && departure.TimeMs >= p.FromMs - (p.UnconfirmedNodeIds is null ? 0 : MarginMs) && departure.TimeMs <= p.ReconnectDeadlineMs);
+        return period?.Reason ?? "";
     }
 
     public void RecordPause(long durationMs, long nowMs)
@@ -77,28 +69,31 @@ internal sealed class SeedImpairments(string localNodeName)
             return;
         }
 
-        if (_pauses is null || Math.Abs(nowMs - durationMs - _pauses.ToMs) > MarginMs)
-        {
-            _pauses = new SeedImpairment(nowMs - durationMs, nowMs, PauseReason);
-            _pausedMs = 0;
-        }
-
-        _pauses = _pauses with { ToMs = nowMs };
-        _pausedMs += durationMs;
-        if (_pausedMs >= MinPausedMs)
-        {
-            Add(_pauses);
-        }
-
+        Add(new SeedImpairment(nowMs - durationMs, nowMs, PauseReason));
+        _pausedMs = durationMs + (Math.Abs(nowMs - durationMs - _lastPauseEndMs) <= MarginMs ? _pausedMs : 0);
+        _lastPauseEndMs = nowMs;
         if (_pausedMs >= MinReportedPauseMs)
         {
             _lastLongPause = (nowMs, _pausedMs);
         }
     }
 
-    /// <summary>Updates <see cref="Condition"/>, and extends the periods that are ongoing.</summary>
-    public void Update(IEnumerable<NodeRecord> nodes, bool areAllNodesHealthy, SeedLoad load, ClockReading now)
+    /// <summary>Extends the latest impairment while the agents that it has disconnected keep returning.</summary>
+    public void RecordReturn(NodeRecord node, ClockReading now)
     {
+        if (_periods is [.., var period] && node.History.FindLastDeparture()?.TimeMs >= period.FromMs
+            && FailureDetectionTimeouts.AreAgentsReconnecting(now.WallMs - period.ToMs, now.WallMs - period.AdmittedMs, state.Nodes.Count))
+        {
+            _periods[^1] = period with { AdmittedMs = now.WallMs };
+            AdmittedMonotonicMs = now.MonotonicMs;
+        }
+    }
+
+    /// <summary>Updates <see cref="Condition"/>, and extends the periods that are ongoing.</summary>
+    /// <param name="remoteContactMs">The time at which the seed last reached a host other than its agents, if it has.</param>
+    public void Update(bool areAllNodesHealthy, SeedLoad load, long? remoteContactMs, ClockReading now)
+    {
+        var nodes = state.Nodes.Values;
         if (load.IsBehind)
         {
             ObservingSinceMonotonicMs = now.MonotonicMs;
@@ -114,16 +109,20 @@ internal sealed class SeedImpairments(string localNodeName)
         long? isolatedSinceMs = null;
         if (HasLostAllAgents)
         {
-            var fromMs = lost.Min(agent => agent.Departure.TimeMs);
+            // A node becomes suspect some time after its last heartbeat.
+            var departure = lost.Select(agent => agent.Departure).MaxBy(change => change.TimeMs)!;
+            var fromMs = departure.TimeMs - (departure.To == AvailabilitySuspect ? LinkFailureDetector.MaxIdleMs : 0);
+            var reachedMs = FindFirstContactMs(departure.TimeMs, remoteContactMs, now);
             Add(new SeedImpairment(fromMs, now.WallMs, SeedCondition.IsolationReason)
             {
                 UnconfirmedNodeIds = [.. lost.Select(agent => agent.Node.Hello.NodeId)],
+                ReachedMs = reachedMs,
             });
 
             // After a restart, the agents are unknown until they have had time to connect.
             var silentCount = lost.Count(
                 agent => agent.Node.Observations.State != AvailabilityUnknown && !WasClosedByPeer(agent.Departure));
-            isolatedSinceMs = silentCount > 1 ? Condition.IsolatedSinceMs ?? fromMs : null;
+            isolatedSinceMs = silentCount > 1 && reachedMs is null ? Condition.IsolatedSinceMs ?? fromMs : null;
         }
 
         Condition = new SeedCondition
@@ -132,6 +131,17 @@ internal sealed class SeedImpairments(string localNodeName)
             BacklogMs = load.DelayMs,
             UnobservedCount = load.IsBehind ? nodes.Count(node => node.IsStale || node.Observations.State == AvailabilityUnknown) : 0,
         };
+    }
+
+    /// <summary>The first contact is kept in the state, because a notification is not sent again after a restart.</summary>
+    private long? FindFirstContactMs(long lostMs, long? lastContactMs, ClockReading now)
+    {
+        if (state.RemoteContactMs <= lostMs || state.RemoteContactMs > now.WallMs)
+        {
+            state.RemoteContactMs = lastContactMs > lostMs ? lastContactMs.Value : 0;
+        }
+
+        return state.RemoteContactMs > 0 ? state.RemoteContactMs : null;
     }
 
     /// <summary>A connection closed by the peer indicates that the seed was reachable.</summary>
@@ -168,10 +178,13 @@ internal sealed class SeedImpairments(string localNodeName)
     {
         // Periods in the future were recorded while the clock was ahead.
         _periods.RemoveAll(other => other.ToMs > period.ToMs + MarginMs);
-        if (_periods.FindLast(other => other.Reason == period.Reason) is { } last && period.FromMs <= last.ToMs)
+
+        // The time between pauses was observed, so they are not merged.
+        if (period.Reason != PauseReason
+            && _periods.FindLast(other => other.Reason == period.Reason) is { } last && period.FromMs <= last.ToMs)
         {
             _periods.Remove(last);
-            period = period with { FromMs = Math.Min(last.FromMs, period.FromMs) };
+            period = period with { FromMs = Math.Min(last.FromMs, period.FromMs), ReachedMs = last.ReachedMs ?? period.ReachedMs };
         }
 
         _periods.Add(period);

@@ -9,22 +9,25 @@ internal sealed class BackfillTracker
     /// <summary>Above this limit, the oldest periods are dropped, and any downtime recorded for them is not corrected.</summary>
     private const int MaxPeriods = 100;
 
-    private readonly List<SampledPeriod> _periods = [];
-    private bool _isCollecting;
+    /// <summary>A link that survives an interruption delivers the delayed samples as live ones, and they can span two blocks.</summary>
+    private const int LiveBlocksAfterLoss = 2;
 
-    public void OnContactLost() => _isCollecting = true;
+    private readonly List<SampledPeriod> _periods = [];
+    private int _remainingLiveBlocks;
+
+    public void OnContactLost() => _remainingLiveBlocks = LiveBlocksAfterLoss;
 
     /// <param name="liveCount">The number of the block's samples that have also arrived live since contact was lost.</param>
     /// <returns>The collected periods once the blocks have caught up with the live samples; otherwise, none.</returns>
     public IReadOnlyList<SampledPeriod> Add(BlockOffered block, int liveCount)
     {
         var isLive = liveCount >= block.Samples;
-        if (isLive && !_isCollecting)
+        if (isLive && _remainingLiveBlocks == 0)
         {
             return [];
         }
 
-        _isCollecting = !isLive;
+        _remainingLiveBlocks = isLive ? _remainingLiveBlocks - 1 : 1;
         var samples = SampleBlock.Open(block.Block.Memory);
         for (var i = 0; i < samples.Count; i++)
         {
@@ -38,7 +41,7 @@ internal sealed class BackfillTracker
 
         // The last period stays, because the next block continues it.
         SampledPeriod[] collected = [.. _periods];
-        _periods.RemoveRange(0, _isCollecting ? _periods.Count - 1 : _periods.Count);
+        _periods.RemoveRange(0, _remainingLiveBlocks > 0 ? _periods.Count - 1 : _periods.Count);
         return collected;
     }
 

@@ -212,6 +212,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Problems = context.Problems,
                 Peers = context.Peers,
                 SeedEventSubscribers = alertsAndChecks,
+                RemoteContacts = options.RemoteContacts,
                 GetEnrolledAgents = () => GetEnrolledAgents(trust, options.Time.GetUtcNow()),
                 JournalSubscribers = new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.JournalSubscriber),
             };
@@ -246,6 +247,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Problems = context.Problems,
                 PendingEvents = context.Retained.GetPendingEvents(SeedPaths.Checks, settings.Persistence),
                 Store = provider.GetService<ConfigStore>(),
+                RemoteContacts = options.RemoteContacts,
             };
             return Props.Create(() => new ChecksActor(settings, dependencies));
         });

@@ -55,6 +55,7 @@ internal sealed class SeedProgram : ILinkEndpoint
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
         var identity = new SeedIdentity(Host, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
         var services = CreateServices(incarnation, random);
+        RemoteContacts = services.GetRequiredService<SeedOptions>().RemoteContacts;
         _monitoring = StartActor(
             MonitoringSupervisor.CreateProps(parent => new MonitoringScope(services, CreateContext(parent, identity, random)), Health),
             SeedPaths.Monitoring);
@@ -88,6 +89,7 @@ internal sealed class SeedProgram : ILinkEndpoint
     public SimulatedProcess Process { get; }
     public SimulatedCluster Cluster { get; }
     public IActorRef Nodes { get; }
+    public RemoteContactTracker RemoteContacts { get; }
     public MonitoringHealth Health { get; } = new(() => TimeSpan.FromSeconds(60));
 
     /// <summary>Gets the supervisor and all actors below it, keyed by their path relative to the parent of the supervisor.</summary>
@@ -95,6 +97,15 @@ internal sealed class SeedProgram : ILinkEndpoint
         new(GetDescendants(_monitoring).ToDictionary(actor => string.Join('/', actor.Path.Elements.Skip(2))), StringComparer.Ordinal);
 
     public IActorRef GetActor(string name) => SupervisedActors[$"{SeedPaths.Supervisor}/{name}"];
+
+    /// <summary>Sends a query to an actor, and runs the simulation until it has responded.</summary>
+    public T Ask<T>(string actor, object query)
+    {
+        var receiver = new ResponseReceiver();
+        GetActor(actor).Tell(query, receiver);
+        _fleet.Run(TimeSpan.FromMilliseconds(1));
+        return (T)(receiver.Response ?? throw new InvalidOperationException($"The actor {actor} did not respond to {query}."));
+    }
 
     public void OnLinkStateChanged(Link link, bool isOpen, string reason)
     {
@@ -160,6 +171,8 @@ internal sealed class SeedProgram : ILinkEndpoint
             timing = timing with { UnreachableAfterMs = timing.UnreachableAfterMs + 2_000 };
         }
 
+        var channel = _fleet.Options.CreateChannel?.Invoke(_fleet) ?? _fleet.NotificationChannel;
+
         // The snapshot intervals are short so that every run exercises snapshots.
         return new ServiceCollection()
             .AddSingleton(options)
@@ -177,11 +190,12 @@ internal sealed class SeedProgram : ILinkEndpoint
             {
                 GetAssignedLabels = () => AssignedLabels.Empty,
                 LocalNodeName = Fleet.LocalAgent,
+                SharedDatabaseSinceMs = _fleet.SharedDatabaseSinceMs,
                 Persistence = new() { EventsPerSnapshot = 20 },
             })
             .AddSingleton(new RetirementDependencies(_fleet.Retirement, _fleet.GetPool, () => Fleet.RetireAfter, () => []))
             .AddSingleton(new ChecksSettings(Host, incarnation, Fleet.LocalAgent) { Persistence = new() { EventsPerSnapshot = 20 } })
-            .AddSingleton<IAlertingConfigSource>(new SimulatedAlertingConfig(_fleet.NotificationChannel, options.GetEnvironmentVariable))
+            .AddSingleton<IAlertingConfigSource>(new SimulatedAlertingConfig(channel, options.GetEnvironmentVariable))
             .AddSingleton<INodeJournal>(new UnsupportedNodeJournal())
             .BuildServiceProvider();
     }
@@ -216,6 +230,17 @@ internal sealed class SeedProgram : ILinkEndpoint
     private IActorRef StartActor(Props props, string name) => _fleet.System.StartActor(Process, props, _prefix + name);
 
     private ActorSelection SelectActor(string name) => new(_monitoring, $"{SeedPaths.Supervisor}/{name}");
+
+    private sealed class ResponseReceiver : MinimalActorRef
+    {
+        public object? Response { get; private set; }
+
+        public override ActorPath Path => ActorRefs.Nobody.Path;
+
+        public override IActorRefProvider Provider => throw new NotSupportedException();
+
+        protected override void TellInternal(object message, IActorRef sender) => Response = message;
+    }
 
     private sealed class LinkEvidence(Fleet fleet, Dictionary<Address, Link> links) : IPeerActivityProvider
     {

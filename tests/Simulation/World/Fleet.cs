@@ -72,6 +72,9 @@ internal sealed class Fleet
     /// <summary>How far the seed is behind. While it delays connections, agents cannot connect at all.</summary>
     public SeedLoad SeedLoad { get; set; }
 
+    /// <summary>The time since which the next seed process has shared its database, so that it takes over instead of restarting.</summary>
+    public long? SharedDatabaseSinceMs { get; set; }
+
     /// <summary>The number of faults that are still active.</summary>
     public int PendingFaults { get; set; }
 

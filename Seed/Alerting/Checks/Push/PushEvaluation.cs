@@ -90,6 +90,7 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
     /// <summary>A run that was due during an outage is skipped. Any other outage extends the deadline by its duration.</summary>
     private static long GetDeadlineMs(PushSettings push, int retries, long lastMs, IReadOnlyList<SeedOutage> outages)
     {
+        var hasSkippedRun = false;
         var dueMs = push.GetNextDueMs(lastMs);
         var deadlineMs = AddRetriesAndGrace(dueMs);
         foreach (var outage in outages)
@@ -99,8 +100,10 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
                 continue;
             }
 
-            if (Affects(outage, dueMs))
+            // The margin applies only once. Otherwise, repeated outages would skip every run of a frequent job.
+            if (hasSkippedRun ? outage.FromMs <= dueMs && dueMs <= outage.ToMs : Affects(outage, dueMs))
             {
+                hasSkippedRun = true;
                 dueMs = push.GetNextDueMs(outage.ToMs);
                 deadlineMs = Math.Max(deadlineMs, AddRetriesAndGrace(dueMs));
             }

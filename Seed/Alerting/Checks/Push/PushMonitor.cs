@@ -68,9 +68,18 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
     }
 
     /// <summary>Updates <see cref="MonitoredService.Push"/>, and returns the checks for which it has changed.</summary>
+    /// <param name="hasPaused">Whether the seed was not running since the previous tick. A long pause is recorded as an outage.</param>
     /// <exception cref="UserError">Too many changes are waiting for the database.</exception>
-    public List<MonitoredService> Tick(ClockReading now)
+    public List<MonitoredService> Tick(ClockReading now, bool hasPaused = false)
     {
+        if (hasPaused && now.WallMs - _lastTickMs is > 0 and <= MaxTickGapMs and var pauseMs)
+        {
+            foreach (var service in _services.Where(candidate => candidate.Push is not null))
+            {
+                service.PushPausedMs += pauseMs;
+            }
+        }
+
         if (isLeader is false)
         {
             _unrecordedOutage = null;
@@ -160,10 +169,16 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
 
         var start = snapshot.Find<PushReport>(PushEntries.Starts, name);
         var result = snapshot.Find<PushReport>(PushEntries.Results, name);
-        service.Push = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, nowMs);
-        if (service.Push.Status.DeadlineMs >= nowMs)
+        if (result?.TimeMs > Math.Max(active.SinceMs, service.Push?.Status.LastMs ?? 0))
         {
-            _nextDeadlineMs = Math.Min(_nextDeadlineMs, service.Push.Status.DeadlineMs);
+            service.PushPausedMs = 0;
+        }
+
+        var observedMs = nowMs - service.PushPausedMs;
+        service.Push = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, observedMs);
+        if (service.Push.Status.DeadlineMs >= observedMs)
+        {
+            _nextDeadlineMs = Math.Min(_nextDeadlineMs, service.Push.Status.DeadlineMs + service.PushPausedMs);
         }
     }
 

@@ -9,8 +9,8 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 internal sealed record EndedFailure(long FromMs, long LastProbeMs, long ToMs);
 
 /// <summary>
-/// Selects the check failures that were caused by the seed's own network. Their downtime is removed ("excused") only if no probe reached
-/// another host at the time, and membership has confirmed that the lost agents kept running.
+/// Selects the check failures that were caused by the seed's own network. Their downtime is removed ("excused") only if it ended with
+/// the isolation, and membership has confirmed that the lost agents kept running.
 /// </summary>
 internal sealed class IsolationReviewer(string localNodeName)
 {
@@ -19,8 +19,8 @@ internal sealed class IsolationReviewer(string localNodeName)
 
     private readonly List<Isolation> _isolations = [];
 
-    /// <summary>Gets a value indicating whether the seed appears to be cut off, and no probe has contradicted that.</summary>
-    public bool IsIsolated => _isolations is [.., { ToMs: null, ReachedMs: null }];
+    /// <summary>Gets a value indicating whether the seed appears to be cut off.</summary>
+    public bool IsIsolated => _isolations is [.., { ToMs: null }];
 
     public void Apply(SeedCondition condition, long nowMs)
     {
@@ -40,21 +40,19 @@ internal sealed class IsolationReviewer(string localNodeName)
     public bool MayExplain(MonitoredService service) => IsIsolated && HasRemoteTarget(service)
         && service.Reviewer?.FailingSinceMs >= _isolations[^1].FromMs - SeedImpairments.MarginMs;
 
+    /// <summary>Returns whether a probe has reached another host while the seed appears to be cut off.</summary>
     /// <param name="result">The result as the agent reported it. An error response also shows that the network works.</param>
-    public void RecordProbe(MonitoredService service, CheckResult result, long nowMs)
+    public bool IsContradictedBy(MonitoredService service, CheckResult result, long nowMs)
     {
         var startMs = nowMs - ((result.Phases?.AllUs ?? 0) / 1_000);
-        if (IsIsolated && startMs >= _isolations[^1].DetectedMs && HasRemoteTarget(service)
-            && (result.Outcome == CheckOutcome.Good || result.Status > 0))
-        {
-            _isolations[^1].ReachedMs = startMs;
-        }
+        return IsIsolated && startMs >= _isolations[^1].DetectedMs && HasRemoteTarget(service)
+            && (result.Outcome == CheckOutcome.Good || result.Status > 0);
     }
 
     public void Add(MonitoredService service, EndedFailure failure)
     {
         var isolation = _isolations.FindLast(candidate => failure.FromMs >= candidate.FromMs - SeedImpairments.MarginMs);
-        if (isolation is not null && HasRemoteTarget(service) && failure.LastProbeMs <= (isolation.ReachedMs ?? isolation.ToMs))
+        if (isolation is not null && HasRemoteTarget(service) && failure.LastProbeMs <= isolation.ToMs)
         {
             isolation.Failures[service.Check.Name] = failure;
         }
@@ -97,9 +95,6 @@ internal sealed class IsolationReviewer(string localNodeName)
     private sealed record Isolation(long FromMs, long DetectedMs)
     {
         public long? ToMs { get; set; }
-
-        /// <summary>Gets or sets the start of the first probe that reached another host.</summary>
-        public long? ReachedMs { get; set; }
 
         public bool IsConfirmed { get; set; }
 

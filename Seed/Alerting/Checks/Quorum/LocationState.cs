@@ -13,6 +13,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
 
     private int _consecutiveFailures;
     private long _lastReportMonotonicMs = now.MonotonicMs;
+    private long _unobservedMs;
     private long _probeStartMonotonicMs;
     private long _recoveryMonotonicMs = long.MinValue;
 
@@ -37,8 +38,8 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>The recent failures that outlasted the check's retries and have ended, with times on the seed's clock.</summary>
     public IReadOnlyList<ProbeRun> EndedFailures { get; private set; } = [];
 
-    /// <summary>Gets a value indicating whether a result is overdue, and may still be waiting in the seed's backlog.</summary>
-    public bool IsOverdue { get; private set; }
+    /// <summary>Gets or sets a value indicating whether a result is overdue, and may still be waiting in the seed's backlog.</summary>
+    public bool IsOverdue { get; set; }
 
     public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
 
@@ -49,6 +50,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool RecordResult(CheckResult result, Check check, ClockReading currentTime)
     {
         _lastReportMonotonicMs = currentTime.MonotonicMs;
+        _unobservedMs = 0;
         IsOverdue = false;
         result = Interpret(result, check);
         if (LastResult is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
@@ -91,12 +93,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         return true;
     }
 
-    /// <summary>Gives the location more time to report, because the seed is behind.</summary>
-    public void MarkOverdue(ClockReading currentTime)
-    {
-        IsOverdue = true;
-        _lastReportMonotonicMs = currentTime.MonotonicMs;
-    }
+    /// <summary>Subtracts time in which the seed was paused or behind from the time that the location has been silent.</summary>
+    public void ExtendTimeout(long durationMs, ClockReading currentTime) =>
+        _unobservedMs = Math.Min(_unobservedMs + durationMs, currentTime.MonotonicMs - _lastReportMonotonicMs);
 
     /// <summary>Adds the latest result to <see cref="RecentProbes"/>.</summary>
     public void CountLastResult(Check check, bool isCheckUp) => RecentProbes.Add(
@@ -107,8 +106,12 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool WasHealthyDuringLastProbeOf(LocationState other) =>
         Status == PlaceSays.Good && _recoveryMonotonicMs < other._probeStartMonotonicMs;
 
+    /// <summary>Returns true if the latest result is too old, which may be the seed's fault.</summary>
+    public bool IsLate(Check check, ClockReading currentTime) => currentTime.MonotonicMs - _lastReportMonotonicMs > check.MaxResultAgeMs;
+
     /// <summary>Returns true if the location has stopped reporting, so that the check should be reassigned.</summary>
-    public bool IsStale(Check check, ClockReading currentTime) => currentTime.MonotonicMs - _lastReportMonotonicMs > check.MaxResultAgeMs;
+    public bool IsStale(Check check, ClockReading currentTime) =>
+        currentTime.MonotonicMs - _lastReportMonotonicMs - _unobservedMs > check.MaxResultAgeMs;
 
     /// <summary>
     /// Redacts a result for viewers. The revision of an SNMP check is a hash that could be used to brute-force the community string.

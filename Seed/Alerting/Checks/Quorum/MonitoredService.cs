@@ -35,6 +35,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The latest evaluation of a push check, or null if there is none yet.</summary>
     public PushEvaluation? Push { get; set; }
 
+    /// <summary>The total length of the seed's short pauses since the last push, which does not count toward the deadline.</summary>
+    public long PushPausedMs { get; set; }
+
     /// <summary>The reason why the latest result or push could not be processed, or null.</summary>
     public string? Error { get; set; }
 

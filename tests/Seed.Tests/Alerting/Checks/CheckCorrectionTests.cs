@@ -75,7 +75,6 @@ public sealed class CheckCorrectionTests
     [InlineData("https://shop.example/", "timed out", 0, true, 0)]
     [InlineData("https://shop.example/", "timed out", 0, false, 60_000)]
     [InlineData("https://shop.example/", "timed out", 1, true, 70_000)]
-    [InlineData("https://shop.example/", "HTTP 502", 0, true, 60_000)]
     [InlineData("http://127.0.0.1/", "timed out", 0, true, 60_000)]
     public void A_failure_is_excused_only_if_it_fits_a_confirmed_isolation(
         string url, string reason, int laterFailures, bool isConfirmed, long expectedMs)
@@ -133,22 +132,22 @@ public sealed class CheckCorrectionTests
     }
 
     [Theory]
-    [InlineData("other.example", 50_000)]
-    [InlineData("localhost", 0)]
-    public void Reaching_another_host_disproves_an_isolation(string otherHost, long expectedMs)
+    [InlineData("other.example", CheckOutcome.Good, "", true)]
+    [InlineData("other.example", CheckOutcome.Bad, "HTTP 502", true)]
+    [InlineData("other.example", CheckOutcome.Bad, "timed out", false)]
+    [InlineData("localhost", CheckOutcome.Good, "", false)]
+    public void A_probe_that_reaches_another_host_during_an_isolation_is_reported(
+        string otherHost, CheckOutcome outcome, string reason, bool expected)
     {
-        var checks = $"shop {{ tcp = \"shop.example:80\", retries = 0 }}, other {{ tcp = \"{otherHost}:80\", every = 5m }}";
+        var checks = $"shop {{ tcp = \"shop.example:80\", retries = 0 }}, other {{ http = \"http://{otherHost}/\", every = 5m }}";
         var scenario = new ChecksScenario(checks, "seed").ProbeSuccessfully(2);
-        var fromMs = scenario.Now.WallMs;
-        scenario.SetCondition(new SeedCondition { IsolatedSinceMs = fromMs }).Fail(2);
+        scenario.SetCondition(new SeedCondition { IsolatedSinceMs = scenario.Now.WallMs }).Fail(2);
         Assert.Equal(SeedCondition.IsolationReason, scenario.Shop.ToStatusChange(scenario.Now.WallMs).SeedImpairment);
 
         var task = scenario.Engine.Services["other"].Check.Task;
-        scenario.Engine.Apply(ChecksScenario.CreateReport("id-seed", task, scenario.Now.WallMs, CheckOutcome.Good, "", 1, 0), scenario.Now);
-        scenario.Fail(3).SetCondition(SeedCondition.Normal).ProbeSuccessfully();
-        scenario.Engine.Apply(new SeedIsolationConfirmed(fromMs, scenario.Now.WallMs));
+        scenario.Engine.Apply(ChecksScenario.CreateReport("id-seed", task, scenario.Now.WallMs, outcome, reason, 1, 0), scenario.Now);
 
-        Assert.Equal(expectedMs, GetTotals(scenario.Advance()).UnavailableMs);
+        Assert.Equal(expected, scenario.RemoteContacts.IdleMs is not null);
     }
 
     [Fact]

@@ -145,6 +145,19 @@ public sealed class ChecksEngineTests
     }
 
     [Fact]
+    public void Pauses_of_the_seed_are_subtracted_from_the_silence_of_a_location()
+    {
+        var scenario = new ChecksScenario("shop { tcp = \"shop.example:80\" }", "a").ProbeSuccessfully();
+        var timeoutMs = scenario.Shop.Check.MaxResultAgeMs;
+
+        scenario.Advance(timeoutMs / 2).Advance(2 * timeoutMs, hasPaused: true).Advance(timeoutMs / 2);
+        Assert.Equal(AvailabilityUp, scenario.State);
+
+        scenario.Advance(5_000, hasPaused: true).Advance(100);
+        Assert.Equal(AvailabilityUnknown, scenario.State);
+    }
+
+    [Fact]
     public void Overdue_results_make_a_check_unknown_while_the_seed_is_behind_without_excluding_its_agents()
     {
         var scenario = new ChecksScenario(ShopConfig, "paris", "oslo").ProbeSuccessfully();

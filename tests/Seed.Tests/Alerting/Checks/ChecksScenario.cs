@@ -13,7 +13,7 @@ internal sealed class ChecksScenario
 
     public ChecksScenario(string checks, params string[] agents)
     {
-        Engine = new ChecksEngine(ChecksState, "seed", "seed", new FailureLog(text => LogError(text)));
+        Engine = CreateEngine();
         foreach (var agent in agents)
         {
             SetNodeState(agent, AvailabilityUp);
@@ -23,6 +23,9 @@ internal sealed class ChecksScenario
     }
 
     public Action<string> LogError { get; set; } = text => Assert.Fail(text);
+
+    /// <summary>The probes that have reached another host while the seed appeared to be cut off.</summary>
+    public RemoteContactTracker RemoteContacts { get; } = new(new ManualTimeProvider(DateTimeOffset.UnixEpoch));
 
     public ChecksState ChecksState { get; private set; } = new();
     public ChecksEngine Engine { get; private set; }
@@ -98,7 +101,7 @@ internal sealed class ChecksScenario
         _consecutiveCounts.Clear();
         Now = new ClockReading(Now.WallMs + offlineMs, 1_000);
         ChecksState = recovered;
-        Engine = new ChecksEngine(ChecksState, "seed", "seed", new FailureLog(text => LogError(text)));
+        Engine = CreateEngine();
         Engine.Start(Now);
         return LoadChecks(checks);
     }
@@ -127,10 +130,10 @@ internal sealed class ChecksScenario
     }
 
     /// <summary>Advances the clock without reporting any results.</summary>
-    public ChecksScenario Advance(long ms = 0)
+    public ChecksScenario Advance(long ms = 0, bool hasPaused = false)
     {
         Now = new ClockReading(Now.WallMs + ms, Now.MonotonicMs + ms);
-        Engine.Tick(Now);
+        Engine.Tick(Now, hasPaused);
         Events.AddRange(Engine.DrainEvents());
         return this;
     }
@@ -167,4 +170,7 @@ internal sealed class ChecksScenario
 
         return this;
     }
+
+    private ChecksEngine CreateEngine() =>
+        new(ChecksState, "seed", "seed", new FailureLog(text => LogError(text))) { RemoteContacts = RemoteContacts };
 }

@@ -74,6 +74,17 @@ public sealed class PushEvaluationTests
         Assert.Equal(At(next), Read($"cron = \"{cron}\", zone = Europe/Berlin").Push!.GetNextDueMs(At(last)));
 
     [Fact]
+    public void Repeated_outages_delay_the_deadline_of_a_frequent_job_but_do_not_cancel_it()
+    {
+        var lastMs = At("03-01 02:00");
+        var outages = Enumerable.Range(0, 100).Select(i => lastMs + (i * 85_000)).Select(ms => new SeedOutage(ms, ms + 35_000)).ToList();
+
+        var evaluation = PushEvaluation.Create(Read("every = 2m, grace = 30s"), 0, null, new(lastMs), outages, lastMs + 900_000);
+
+        Assert.Equal(AvailabilityDown, evaluation.State);
+    }
+
+    [Fact]
     public void A_run_that_was_due_during_an_outage_does_not_use_a_retry()
     {
         var failure = new PushReport(At("03-05 02:00"), Failures: 1, LastSuccessMs: At("03-01 02:00"));

@@ -64,6 +64,22 @@ public sealed class PushMonitorTests : DataFolderTestBase
     }
 
     [Fact]
+    public void Short_pauses_of_the_seed_extend_the_deadline_until_the_next_push()
+    {
+        Advance(650);
+        _time.Advance(TimeSpan.FromSeconds(20));
+        Assert.Empty(_monitor.Tick(_checks.Advance(20_000).Now, hasPaused: true));
+        Advance(10);
+        Assert.Equal(AvailabilityJoining, _checks.State);
+        Advance(1);
+        Assert.Equal(AvailabilityDown, _checks.State);
+
+        Push(Token);
+        Advance(661);
+        Assert.Equal(AvailabilityDown, _checks.State);
+    }
+
+    [Fact]
     public void The_URL_survives_an_edit_and_a_pause_and_the_pause_is_not_counted()
     {
         var token = Token;

@@ -58,9 +58,9 @@ public sealed class SeedImpairmentTests
     }
 
     [Theory]
-    [InlineData(false, AvailabilityDown)]
-    [InlineData(true, AvailabilityUnknown)]
-    public void Short_backlogs_after_a_restart_hide_an_outage_only_if_agents_are_rejected(bool rejectsAgents, AvailabilityState expected)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Backlogs_after_a_restart_are_subtracted_from_the_time_to_reconnect(bool rejectsAgents)
     {
         Close("a", willReconnect: false);
         Run(5);
@@ -76,7 +76,104 @@ public sealed class SeedImpairmentTests
             Run(10);
         }
 
-        Assert.Equal(expected, Status.State);
+        Assert.Equal(AvailabilityDown, Status.State);
+    }
+
+    [Theory]
+    [InlineData(1_700, 3)]
+    [InlineData(4_000, 3)]
+    [InlineData(12_000, 12)]
+    public void Repeated_pauses_are_subtracted_from_the_timeout(int pauseMs, int rounds)
+    {
+        Silence("a");
+
+        for (var round = 0; round < rounds; round++)
+        {
+            Pause(pauseMs);
+            Run(1);
+        }
+
+        Assert.Equal(UptimeCategory.Unavailable, AvailabilityCalculator.Categorize(Status.State));
+        Assert.Equal(AvailabilityUp, _state.Find("b")!.Observations.State);
+    }
+
+    [Theory]
+    [InlineData(20, 6, 41)] // The node was already silent, so only the pause is excused.
+    [InlineData(20, 12, 34)]
+    [InlineData(0, 6, 38)] // The node has another 6 s to reconnect.
+    public void A_pause_excuses_an_outage_only_in_proportion(int offsetSeconds, int pauseSeconds, int expectedSeconds)
+    {
+        Silence("a");
+        Run(offsetSeconds);
+        Pause(pauseSeconds * 1000);
+        Run(50 - offsetSeconds - pauseSeconds);
+        Connect("a");
+
+        Backfill("a", new SampledPeriod(StartMs, _now.WallMs));
+
+        Assert.Equal(expectedSeconds, GetDownSeconds("a"));
+    }
+
+    [Fact]
+    public void The_time_to_reconnect_includes_the_admission_of_the_other_agents()
+    {
+        string[] names = ["a", "b", .. Enumerable.Range(1, 10).Select(i => $"n{i}")];
+        Array.ForEach(names, Connect);
+        Array.ForEach(names, Silence);
+        Run(6);
+
+        foreach (var name in names)
+        {
+            Connect(name);
+            Run(2);
+        }
+
+        Backfill(names[^1], new SampledPeriod(StartMs, _now.WallMs));
+        Assert.Equal(0, GetDownSeconds(names[^1]));
+    }
+
+    [Theory]
+    [InlineData(15, false, 117)]
+    [InlineData(15, true, 117)]
+    [InlineData(115, false, 0)] // The seed's network has just returned.
+    public void Reaching_another_host_disproves_an_isolation_that_continues(int contactSeconds, bool isRestarted, int expectedSeconds)
+    {
+        Silence("a");
+        Silence("b");
+        Run(contactSeconds);
+        Assert.NotNull(_tracker.Corrector.Impairments.Condition.IsolatedSinceMs);
+
+        _tracker.Tick(_links, _now, remoteIdleMs: 0);
+        Assert.Null(_tracker.Corrector.Impairments.Condition.IsolatedSinceMs);
+        if (isRestarted)
+        {
+            StartSeed();
+        }
+
+        Run(120 - contactSeconds);
+        Connect("a");
+        Connect("b");
+        Backfill("a", new SampledPeriod(StartMs, _now.WallMs));
+
+        Assert.Equal(expectedSeconds, GetDownSeconds("a"));
+    }
+
+    [Fact]
+    public void An_outage_from_before_a_restart_continues_if_the_node_returns_long_after_the_others()
+    {
+        Connect("c");
+        Silence("a");
+        Run(13);
+        StartSeed();
+        _sampling.Clear();
+        Run(2);
+        Connect("b");
+        Connect("c");
+        Run(18);
+
+        Connect("a");
+
+        Assert.Equal(10 + 16, GetDownSeconds("a"));
     }
 
     [Fact]
@@ -257,7 +354,7 @@ public sealed class SeedImpairmentTests
 
     private void StartSeed()
     {
-        _state.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        _state.Apply(new SeedWatched { TimeMs = _now.WallMs, RemoteContactMs = _state.RemoteContactMs });
         _tracker = new AvailabilityTracker(_state, new NodeStateMachine("seed", FailureDetectionTimeouts.CreateDefault(20_000)));
         _tracker.Start(_now);
     }
@@ -294,6 +391,14 @@ public sealed class SeedImpairmentTests
         Connect("b");
         Run(5);
         return lostMs;
+    }
+
+    /// <summary>The agents that are sampling keep their links.</summary>
+    private void Pause(int durationMs)
+    {
+        _now = new ClockReading(_now.WallMs + durationMs, _now.MonotonicMs + durationMs);
+        _links.NowMs = _now.MonotonicMs;
+        _tracker.Tick(_links, _now);
     }
 
     private void SendSample(string name) => _tracker.HandleSample(NodeSampledFactory.Create(name, 1, _now.WallMs, 0), _links, _now);

@@ -1,0 +1,37 @@
+namespace ClusterMonitor.Seed.Fleet.Membership;
+
+/// <summary>A period in which the seed may have been unable to observe a running node. Times are in Unix milliseconds.</summary>
+internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason)
+{
+    /// <summary>Gets the lost agents that have not yet shown that they kept running, or null if this is not an isolation.</summary>
+    public HashSet<string>? UnconfirmedNodeIds { get; init; }
+
+    /// <summary>Gets the time at which the seed first reached another host during an isolation, or null if it has not.</summary>
+    public long? ReachedMs { get; init; }
+
+    /// <summary>Gets the time until which the seed was admitting the agents that it had lost.</summary>
+    public long AdmittedMs { get; init; } = ToMs;
+
+    /// <summary>Gets the time by which a running agent has reconnected. It has as long as the impairment and the admission took.</summary>
+    public long ReconnectDeadlineMs => AdmittedMs + Math.Min(AdmittedMs - FromMs, SeedImpairments.ReconnectGraceMs);
+
+    /// <summary>Gets a value indicating whether all agents stayed away although the seed's network was working.</summary>
+    public bool IsDisproved
+    {
+        get
+        {
+            if (ReachedMs is not { } reachedMs)
+            {
+                return false;
+            }
+
+            // The contact may have ended the isolation. After a minute without a seed, an agent needs longer, because it restarts its
+            // actor system with a backoff.
+            var durationMs = reachedMs - FromMs;
+            var reconnectMs = durationMs < SeedImpairments.ReconnectGraceMs
+                ? Math.Min(durationMs, SeedImpairments.MarginMs)
+                : SeedImpairments.ReconnectGraceMs;
+            return ToMs - reachedMs > reconnectMs;
+        }
+    }
+}
