@@ -86,6 +86,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
         Receive<MachineAction>(actions.Forward);
         Receive<RemediationStarted>(actions.Forward);
+        Receive<ReceiverTested>(tested => dependencies.Alerts.Tell(new AlertsSaid { Tested = tested }));
         Receive<RefusedPeer>(refused => membership.Tell(new PeerRejected(refused.Name, refused.Who, refused.Reason)));
         Receive<AlertsQuery>(_ => Sender.Path.Address.HasGlobalScope, QueryAlertsForRemote);
         var checks = dependencies.Checks;

@@ -43,7 +43,7 @@ internal sealed class AlertCommitter(
 
         void Dispatch()
         {
-            notifications.Send(events.OfType<PagePlanned>());
+            notifications.Release(events);
             onCommitted?.Invoke();
         }
     }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Queries;
@@ -11,7 +12,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts;
 /// <summary>
 /// Implements the core alerting logic without depending on clocks, files or actors. Converts node and receiver updates into events,
 /// including notifications. The events are applied to the state immediately and must then be written to the journal. The engine consists of
-/// <see cref="Evaluation.RuleEvaluator"/>, <see cref="AlertLifecycle"/> and <see cref="NotificationPlanner"/>.
+/// <see cref="RuleEvaluator"/>, <see cref="AlertLifecycle"/>, <see cref="NotificationPlanner"/> and <see cref="DeliveryScheduler"/>.
 /// </summary>
 internal sealed class AlertEngine
 {
@@ -19,19 +20,24 @@ internal sealed class AlertEngine
     private const long TextIntervalMs = 5_000;
     private const long TextIntervalPerAlertMs = 20;
 
-    private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
     private readonly LagTracker _lag = new();
     private readonly FailureLog _failureLog;
+    private readonly Random _random;
     private NotificationPlanner _planner = null!;
+    private DeliveryScheduler _deliveries = null!;
+    private ReceiverFailureMonitor _receiverFailures = null!;
     private InhibitionExtender _inhibitions = null!;
     private bool _hasChanges;
+    private bool _isPlanOutdated;
     private long _nextTextUpdateMs;
     private long _nextTimerCheckpointMs;
 
-    public AlertEngine(AlertsState state, ClockReading now, FailureLog failureLog)
+    /// <param name="random">The source of retry jitter.</param>
+    public AlertEngine(AlertsState state, ClockReading now, FailureLog failureLog, Random random)
     {
+        _random = random;
         _failureLog = failureLog;
         Resume(state, now);
     }
@@ -41,33 +47,33 @@ internal sealed class AlertEngine
     public RuleEvaluator Evaluator { get; private set; } = null!;
     public AlertSuppressions Suppressions { get; private set; } = null!;
 
-    public IReadOnlyCollection<ReceiverTrouble> ReceiverErrors => _receiverErrors.Values;
-
-    /// <summary>The reason why no notification can be delivered, or null if at least one receiver is healthy.</summary>
+    /// <summary>The reason why no notification can be delivered, or null if at least one recipient is reachable.</summary>
     public string? NotificationBlockedReason => Evaluator.Rules switch
     {
         { Receivers.IsEmpty: true, PausedReceivers.IsEmpty: false } => "all receivers are paused",
         { Receivers.IsEmpty: true } => "no receivers are configured",
-        var rules when rules.Receivers.Keys.All(_receiverErrors.ContainsKey) => "all receivers are unreachable",
+        var rules when !rules.Receivers.Keys.Any(IsReachable) => "all receivers are unreachable",
         _ => null,
     };
 
     private bool HasRemediations => Evaluator.Rules.Rules.Any(r => r.Remediation is not null);
 
-    /// <summary>Resumes from the given state. The current rules and receiver errors are preserved.</summary>
+    /// <summary>Resumes from the given state. The current rules are preserved.</summary>
     public void Resume(AlertsState state, ClockReading now)
     {
         var rules = Evaluator?.Rules ?? RuleSet.Empty;
         State = state;
         Lifecycle = new AlertLifecycle(state);
-        _planner = new NotificationPlanner(state, Lifecycle);
+        _deliveries = new DeliveryScheduler(state, Lifecycle, _random);
+        _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle, _deliveries);
+        _planner = new NotificationPlanner(state, Lifecycle, _deliveries, _receiverFailures);
         Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _failureLog);
         _inhibitions = new InhibitionExtender(state, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert))?.RecoveryStartMs);
         Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
         _nextTextUpdateMs = now.MonotonicMs + TextIntervalMs;
         RefreshSuppressions(now);
-        _hasChanges = true;
+        _hasChanges = _isPlanOutdated = true;
     }
 
     /// <summary>Marks firing metric alerts as unknown after a seed outage, until new samples confirm or resolve them.</summary>
@@ -83,7 +89,7 @@ internal sealed class AlertEngine
         }
     }
 
-    /// <summary>Resolves alerts whose rule or receiver was removed, or whose rule no longer applies to the node.</summary>
+    /// <summary>Resolves alerts whose rule was removed, or whose rule no longer applies to the node.</summary>
     public void ResolveOrphanedAlerts(ClockReading now)
     {
         var rules = Evaluator.Rules;
@@ -94,12 +100,6 @@ internal sealed class AlertEngine
                 ResolveAfterRuleChange(alert, now);
             }
         }
-
-        ResolveWhere(
-            a => a.Rule == Rule.ReceiverFailureRuleName
-                && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute, "")),
-            "receiver removed",
-            now);
     }
 
     public void Apply(NodeSampleReceived sampled, ClockReading now)
@@ -184,55 +184,56 @@ internal sealed class AlertEngine
         _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.
     }
 
-    public void PlanReports(ClockReading now) => ReportPlanner.Plan(State, Lifecycle, Evaluator.Rules, now);
+    public void PlanReports(ClockReading now) => _hasChanges |= ReportPlanner.Plan(State, Lifecycle, Evaluator.Rules, now);
 
     public IMessage ExecuteCommand(IMessage request, ClockReading now)
     {
         _hasChanges = true;
+        _isPlanOutdated |= request is SetSilence;
         return request switch
         {
-            AckAlert ack => Lifecycle.Acknowledge(ack, now),
+            AckAlert ack => Lifecycle.Acknowledge(ack, IsAnnounced, now),
             SetSilence set => CreateSilence(set, now),
             EndSilence end => Lifecycle.ExpireSilence(end, now),
             _ => throw new ArgumentException($"unsupported command: {request.Descriptor.Name}", nameof(request)),
         };
     }
 
-    /// <summary>Removes a delivered or permanently failed notification from the state and updates the receiver's health.</summary>
-    public void Apply(NotificationCompleted ended, ClockReading now)
+    /// <summary>Prepares to send the notifications that an earlier process or another seed has planned.</summary>
+    public void TakeOverDeliveries(ClockReading now)
     {
-        if (State.PendingNotifications.ContainsKey(ended.Key))
-        {
-            var deliveredMs = ended.Delivered ? now.WallMs : 0;
-            Lifecycle.Emit(new PageTaken { Key = ended.Key, MessageId = ended.MessageId, DeliveredMs = deliveredMs }, now);
-        }
+        _receiverFailures.AdoptLegacyAlerts(Evaluator.Rules, now);
+        _deliveries.TakeOver(Evaluator.Rules);
+    }
 
-        if (ended.Delivered)
+    /// <inheritdoc cref="DeliveryScheduler.Add"/>
+    public void AddNotification(OwedNotification notification, bool isNew, ClockReading now)
+    {
+        _deliveries.Add(notification, isNew, now);
+        _hasChanges |= State.Notifications.Log.Failures.ContainsKey(RecipientId.Of(notification.Planned));
+    }
+
+    /// <summary>Starts no attempt while the planner has yet to see a restart, a mute or a change of the rules.</summary>
+    public IReadOnlyList<IReadOnlyList<OwedNotification>> StartDueAttempts(ClockReading now) =>
+        _isPlanOutdated || !ReferenceEquals(Suppressions.Rules, Evaluator.Rules) ? [] : _deliveries.StartDueAttempts(Suppressions, now);
+
+    public void Apply(AttemptCompleted completed, ClockReading now)
+    {
+        var failure = State.Notifications.Log.Failures.GetValueOrDefault(completed.Recipient);
+        _hasChanges |= _deliveries.Apply(completed, now) || _planner.IsAwaitingResult;
+        if (failure is { IsConfirmed: true } && !State.Notifications.Log.Failures.ContainsKey(completed.Recipient))
         {
-            MarkReceiverRecovered(ended.Receiver, now);
-        }
-        else if (Evaluator.Rules.Receivers.ContainsKey(ended.Receiver))
-        {
-            MarkReceiverFailed(ended.Receiver, ended.Detail, now.WallMs, now);
+            // After a restart, an alert without a recorded failure would be taken for one of an earlier release.
+            _receiverFailures.Update(Evaluator.Rules, now);
         }
     }
 
-    /// <summary>Records a receiver failure and raises an alert that is routed to the other receivers.</summary>
-    public void MarkReceiverFailed(string receiver, string error, long sinceMs, ClockReading now)
+    public void Apply(ReceiverTested tested, ClockReading now)
     {
-        _receiverErrors[receiver] = new ReceiverTrouble { Receiver = receiver, Error = error, SinceMs = sinceMs };
-        Lifecycle.FireReceiverFailure(receiver, error, sinceMs, now);
+        _deliveries.Configure(Evaluator.Rules, now);
+        _deliveries.Apply(tested, now);
+        _receiverFailures.Update(Evaluator.Rules, now);
         _hasChanges = true;
-    }
-
-    public void MarkReceiverRecovered(string receiver, ClockReading now)
-    {
-        _hasChanges |= _receiverErrors.Remove(receiver);
-        if (State.Find(AlertLifecycle.GetReceiverFailureKey(receiver)) is { } failureAlert)
-        {
-            Lifecycle.Resolve(failureAlert, "receiver recovered", now);
-            _hasChanges = true;
-        }
     }
 
     /// <summary>Resolves alerts that have no evaluated condition, such as those whose series disappeared while the seed was down.</summary>
@@ -309,8 +310,14 @@ internal sealed class AlertEngine
             }
         }
 
+        _deliveries.Configure(Evaluator.Rules, now);
+        _receiverFailures.Update(Evaluator.Rules, now);
+        var eventCount = Lifecycle.EventCount;
         _planner.Plan(RefreshSuppressions(now), now);
-        _hasChanges = false;
+        _isPlanOutdated = false;
+
+        // A notification that was withdrawn may have been the last one that a failing recipient was owed.
+        _hasChanges = Lifecycle.EventCount > eventCount && State.Notifications.Log.Failures.Count > 0;
     }
 
     public AlertSuppressions RefreshSuppressions(ClockReading now) => Suppressions = new AlertSuppressions(
@@ -345,6 +352,15 @@ internal sealed class AlertEngine
 
         return response;
     }
+
+    private bool IsReachable(string receiver) =>
+        Evaluator.Rules.GetRecipients(receiver).Any(address => _deliveries.IsReachable(new RecipientId(receiver, address)));
+
+    /// <summary>A program can acknowledge a webhook's notification before it has answered the request.</summary>
+    private bool IsAnnounced(AlertInfo alert) => State.Notifications.GetNotifiedReceivers(alert.Id).Any()
+        || State.Notifications.GetGroups(alert.Id)
+            .SelectMany(alertGroup => alertGroup.Records)
+            .Any(record => record.Owed.Contains(alert.Id) && record.Pending.Any(_deliveries.IsInFlight));
 
     private void ApplyResults(ClockReading now)
     {

@@ -36,7 +36,7 @@ internal sealed class AlertLeader
         _peers = peers;
         _dependencies = dependencies;
         _owner = context.Self;
-        _notifications = new NotificationDispatcher(engine, settings, dependencies, _owner);
+        _notifications = new NotificationDispatcher(engine, settings, dependencies, _owner, log);
         _committer = new AlertCommitter(engine, peers, _notifications, settings, dependencies, commit, log);
         _actions = new ActionRecorder(engine, dependencies.Actions, _owner, _committer.PersistAction);
         _unmatchedNameMonitor = new UnmatchedNameMonitor(
@@ -60,11 +60,8 @@ internal sealed class AlertLeader
         _publisher.Refresh(); // Do not wait for the first tick.
         _dependencies.Membership.Tell(new RepublishState(), _owner);
         _dependencies.Checks.Tell(new RepublishState(), _owner);
-        _notifications.UpdateReceivers();
-        _notifications.Send(_engine.State.PendingNotifications.Values.OrderBy(p => p.TimeMs));
+        _notifications.Start();
     }
-
-    public void StopSending() => _notifications.Stop();
 
     public void PersistEvents() => _committer.PersistEvents();
 
@@ -122,18 +119,22 @@ internal sealed class AlertLeader
             case NotificationHealthQuery:
                 sender.Tell(new NotificationHealthResponse(_engine.NotificationBlockedReason), _owner);
                 break;
-            case NotificationCompleted completed:
+            case AttemptCompleted completed:
                 _engine.Apply(completed, Now);
                 _committer.PersistEvents();
+                _notifications.SendDue();
                 break;
-            case SendNotification report:
-                _notifications.SendReport(report);
+            case ChangesRead read:
+                _notifications.Apply(read);
                 break;
-            case ReceiverFailed failure:
-                _engine.MarkReceiverFailed(failure.Receiver, failure.Error, failure.Since.ToUnixTimeMilliseconds(), Now);
+            case ReportGenerated generated:
+                _notifications.Apply(generated);
                 break;
-            case ReceiverRecovered recovery:
-                _engine.MarkReceiverRecovered(recovery.Receiver, Now);
+            case AlertsSaid { Tested: { } tested }:
+                _engine.Apply(tested, Now);
+                break;
+            case PeerMessage { Message: AlertsSaid { Tested: { } tested } }:
+                _engine.Apply(tested, Now);
                 break;
             case PeerMessage { Message: AlertsSaid { SnapshotRequested: true } } peer:
                 _peers.SendSnapshot(_engine.State, peer.Name, Now);
@@ -161,6 +162,7 @@ internal sealed class AlertLeader
 
         _committer.PersistEvents();
         _committer.RunOverdue(now, canWrite);
+        _notifications.SendDue();
         _hasEvaluated = true;
     }
 

@@ -13,10 +13,8 @@ internal sealed class AlertPeers(IActorContext context, bool requiresElection)
     /// <summary>The result of the last election, or null if this seed has always been alone.</summary>
     public LeaderElected? Leader { get; set; } = requiresElection ? new LeaderElected("", null) : null;
 
-    public bool HasRemoteLeader => Leader is { Address: not null };
-
     /// <summary>Whether another seed is the leader or the election is still undecided.</summary>
-    public bool IsFollower => HasRemoteLeader || Leader is { Name.Length: 0 };
+    public bool IsFollower => Leader is { Address: not null } or { Name.Length: 0 };
 
     public void Add(PeerConnected peer) => _links[peer.Name] = peer.Link;
 
@@ -36,7 +34,9 @@ internal sealed class AlertPeers(IActorContext context, bool requiresElection)
         Send(new AlertsSaid { All = (AlertsSnapshot)state.ToSnapshot(now) }, seedName);
 
     /// <summary>Needed after a takeover, because the leader resends its state only if it also noticed the disconnection.</summary>
-    public void RequestSnapshot() => Send(new AlertsSaid { SnapshotRequested = true }, Leader?.Name);
+    public void RequestSnapshot() => SendToLeader(new AlertsSaid { SnapshotRequested = true });
+
+    public void SendToLeader(AlertsSaid message) => Send(message, Leader?.Name);
 
     /// <summary>Forwards the current request to the leader and pipes the response back to its sender.</summary>
     public void ForwardToLeader(object request)

@@ -55,7 +55,7 @@ internal sealed class AlertPublisher
 
     public void Update(ClockReading now)
     {
-        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, RulesError, now.WallMs))
+        if (_table.Update(_engine.Suppressions, RulesError, now.WallMs))
         {
             _subscribers.RespondToAll();
             SendToFleet();

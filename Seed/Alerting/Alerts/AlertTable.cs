@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
@@ -34,11 +35,14 @@ internal sealed class AlertTable(ulong seedIncarnation)
     public static string GetRowKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertsState.GetKey(alert).ToString();
 
     /// <param name="rulesError">The error in the rules file, or an empty string if the file is valid.</param>
-    public bool Update(AlertSuppressions suppressions, IEnumerable<ReceiverTrouble> receiverErrors, string rulesError, long nowMs)
+    public bool Update(AlertSuppressions suppressions, string rulesError, long nowMs)
     {
         var view = new AlertView(suppressions, ScopeMatcher.All);
-        var open = UpdateOpenViews(suppressions);
-        var alerts = GetAlerts(view, open, nowMs);
+        var previousViews = _viewsByAlert;
+        _viewsByAlert = new Dictionary<AlertInfo, AlertInfo>(previousViews.Count, ReferenceEqualityComparer.Instance);
+        var open = UpdateViews(suppressions.State.OpenAlerts.Values, previousViews, suppressions);
+        var resolved = UpdateViews(view.GetRecentlyResolved(nowMs - ResolvedRetentionMs), previousViews, suppressions);
+        List<AlertInfo> alerts = [.. open, .. view.PendingAlerts, .. resolved];
         if (!ReferenceEquals(_calendar?.Rules, suppressions.Rules) || !_calendar.IsValidAt(nowMs))
         {
             _calendar = new OnCallCalendar(suppressions.Rules, nowMs);
@@ -55,7 +59,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
             RulesProblem = rulesError,
             Counts = AlertFormatter.Count(alerts),
             Silences = { view.Silences },
-            Troubles = { receiverErrors },
+            Troubles = { ReceiverStatusReader.GetTroubles(suppressions.State) },
             Warnings = { warnings },
         };
         var hasChanged = Update(AlertRows.Truncate(alerts, summary), summary)
@@ -73,7 +77,12 @@ internal sealed class AlertTable(ulong seedIncarnation)
     public AlertsFrame CreateFilteredFrame(AlertSuppressions suppressions, AlertsPull pull, long nowMs)
     {
         var view = new AlertView(suppressions, new ScopeMatcher(pull.Scope));
-        var alerts = GetAlerts(view, pull.Scope is null && OpenAlerts.Alerts is { } cached ? cached : view.OpenAlerts, nowMs);
+        List<AlertInfo> alerts =
+        [
+            .. pull.Scope is null && OpenAlerts.Alerts is { } cached ? cached : view.OpenAlerts,
+            .. view.PendingAlerts,
+            .. view.GetRecentlyResolved(nowMs - ResolvedRetentionMs).Select(view.ToView),
+        ];
         var frame = new AlertsFrame
         {
             SeedIncarnation = seedIncarnation,
@@ -93,21 +102,23 @@ internal sealed class AlertTable(ulong seedIncarnation)
         return frame;
     }
 
-    private static List<AlertInfo> GetAlerts(AlertView view, IEnumerable<AlertInfo> open, long nowMs) =>
-        [.. open, .. view.PendingAlerts, .. view.GetRecentlyResolved(nowMs - ResolvedRetentionMs)];
-
     /// <summary>Reuses unchanged views, because cloning thousands of alerts on every update causes long GC pauses.</summary>
-    private List<AlertInfo> UpdateOpenViews(AlertSuppressions suppressions)
+    private List<AlertInfo> UpdateViews(
+        IEnumerable<AlertInfo> alerts, Dictionary<AlertInfo, AlertInfo> previousViews, AlertSuppressions suppressions)
     {
-        var views = new Dictionary<AlertInfo, AlertInfo>(suppressions.State.OpenAlerts.Count, ReferenceEqualityComparer.Instance);
-        foreach (var alert in suppressions.State.OpenAlerts.Values)
+        List<AlertInfo> views = [];
+        foreach (var alert in alerts)
         {
-            var previous = _viewsByAlert.GetValueOrDefault(alert);
-            views[alert] = previous is not null && suppressions.IsUpToDate(previous) ? previous : suppressions.ToView(alert);
+            if (!previousViews.TryGetValue(alert, out var view) || !suppressions.IsUpToDate(view))
+            {
+                view = suppressions.ToView(alert);
+            }
+
+            _viewsByAlert[alert] = view;
+            views.Add(view);
         }
 
-        _viewsByAlert = views;
-        return [.. views.Values];
+        return views;
     }
 
     /// <summary>Replaces all rows. Returns true if anything changed.</summary>

@@ -20,7 +20,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
 
     /// <summary>Returns the alerts that were resolved at or after a time, newest first.</summary>
     public IEnumerable<AlertInfo> GetRecentlyResolved(long sinceMs) =>
-        suppressions.State.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= sinceMs).Where(scope.ContainsAlert).Select(ToView);
+        suppressions.State.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= sinceMs).Where(scope.ContainsAlert);
 
     /// <summary>Searches the redacted text, because a match would otherwise reveal the name of a node outside the scope.</summary>
     public IEnumerable<AlertInfo> Filter(IEnumerable<AlertInfo> alerts, AlertFilter filter)
@@ -29,8 +29,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
         return alerts.Where(alert => filter.Matches(alert, redact, suppressions.GetGroupId));
     }
 
-    public AlertInfo ToView(AlertInfo alert) =>
-        RemoveHiddenReferences(alert.State == AlertState.Resolved ? suppressions.ToResolvedView(alert) : suppressions.ToView(alert));
+    public AlertInfo ToView(AlertInfo alert) => RemoveHiddenReferences(suppressions.ToView(alert));
 
     private bool ContainsAlert(string id) => suppressions.State.Find(id) is { } alert && scope.ContainsAlert(alert);
 
@@ -65,6 +64,12 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
         };
         copy.Actions.Clear();
         copy.Actions.Add(alert.Actions.Where(ContainsAction));
+        foreach (var delivery in copy.Deliveries)
+        {
+            delivery.Recipients.Clear();
+            delivery.Error = "";
+        }
+
         return copy;
     }
 }

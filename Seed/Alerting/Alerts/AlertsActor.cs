@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Storage.Journal;
@@ -32,7 +33,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         _settings = settings;
         _dependencies = dependencies;
-        _engine = new AlertEngine(State, Now, new FailureLog(_log));
+        _engine = new AlertEngine(State, Now, new FailureLog(_log), new Random(settings.SeedIncarnation.GetHashCode()));
         _publisher = new AlertPublisher(_engine, settings.SeedIncarnation, dependencies, this);
         _peers = new AlertPeers(Context, settings.RequiresLeaderElection);
         _seedMonitor = new SeedMonitor(_engine, dependencies, _log);
@@ -133,7 +134,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
-        ApplyEvents(legacy.GetMigrationEvents(State.PendingNotifications), () => journal.Tell(new DeleteLegacyNotifications()));
+        ApplyEvents(legacy.GetMigrationEvents(State.Notifications.Pending), () => journal.Tell(new DeleteLegacyNotifications()));
         Timers.StartSingleTimer(TimerKind.MigrationTimeout, TimerKind.MigrationTimeout, _settings.CommitTimeout);
     }
 
@@ -160,7 +161,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         {
             Timers.Cancel(TimerKind.Tick);
             _publisher.Refresh();
-            DeferToLeader();
             return;
         }
 
@@ -204,7 +204,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _peers.Leader = elected;
         if (wasFollower == _peers.IsFollower)
         {
-            DeferToLeader();
             return;
         }
 
@@ -286,6 +285,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         RegisterCommonHandlers();
         Receive<IMessage>(
             _peers.ForwardToLeader, request => request is AckAlert or SetSilence or EndSilence or MachineAction or RuleStatusQuery);
+        Receive<AlertsSaid>(_peers.SendToLeader);
         Receive<PeerMessage>(peer =>
         {
             if (peer.Message is AlertsSaid replicated && peer.Name == _peers.Leader?.Name)
@@ -309,15 +309,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         if (!_follower.TryRefreshView(out var retryAfter))
         {
             Timers.StartSingleTimer(TimerKind.Tick, TimerKind.Tick, retryAfter);
-        }
-    }
-
-    /// <summary>Stops sending queued notifications once another seed is confirmed as the leader.</summary>
-    private void DeferToLeader()
-    {
-        if (_peers.HasRemoteLeader)
-        {
-            _leader.StopSending();
         }
     }
 

@@ -1,61 +1,104 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
-using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
-/// <summary>Builds planned notifications and passes them to the sender.</summary>
-/// <param name="owner">The actor that receives delivery results and generated reports.</param>
-internal sealed class NotificationDispatcher(AlertEngine engine, AlertSettings settings, AlertDependencies dependencies, IActorRef owner)
+/// <summary>Reports that the summary of what changed is ready for a notification, or that it has timed out.</summary>
+internal sealed record ChangesRead(PagePlanned Notification, NodeChanges? Changes, bool IsNew);
+
+/// <summary>Prepares the content of planned notifications, and passes each attempt that is due to the sender.</summary>
+/// <param name="owner">The actor that receives delivery results and prepared content.</param>
+internal sealed class NotificationDispatcher(
+    AlertEngine engine, AlertSettings settings, AlertDependencies dependencies, IActorRef owner, ILoggingAdapter log)
 {
-    private readonly List<(HashSet<string> AlertIds, Task Sent)> _delayed = [];
+    /// <summary>The notifications that wait for each report. The recipients of a receiver share one report.</summary>
+    private readonly Dictionary<ReportQuery, List<PagePlanned>> _awaitingReport = [];
+
+    private ClockReading Now => ClockReading.From(dependencies.Clock);
 
     public void UpdateReceivers() => dependencies.NotificationSender.Tell(new UpdateReceivers(engine.Evaluator.Rules.Channels), owner);
 
-    public void Stop() => dependencies.NotificationSender.Tell(new StopSending(), owner);
-
-    /// <summary>Reports are first generated asynchronously, and then return through <see cref="SendReport"/>.</summary>
-    public void Send(IEnumerable<PagePlanned> notifications)
+    /// <summary>Continues with the notifications that an earlier process or another seed has planned.</summary>
+    public void Start()
     {
-        foreach (var notification in notifications)
+        _awaitingReport.Clear();
+        UpdateReceivers();
+        engine.TakeOverDeliveries(Now);
+        foreach (var notification in engine.State.Notifications.Pending.Values.OrderBy(p => p.TimeMs))
         {
-            var rendered = NotificationBuilder.Build(notification, engine.State, settings.GetExternalUrl());
-            if (notification.Report is { } report)
+            Prepare(notification, isNew: false);
+        }
+    }
+
+    /// <summary>Releases the notifications among events that have been journaled.</summary>
+    public void Release(IReadOnlyList<IMessage> events)
+    {
+        foreach (var dropped in events.OfType<PageTaken>().Where(completed => completed is { DeliveredMs: 0, IsStillOwed: false }))
+        {
+            log.Warning("Notification {Key} was not delivered: {Reason}", dropped.Key, dropped.Reason);
+        }
+
+        foreach (var notification in events.OfType<PagePlanned>())
+        {
+            Prepare(notification, isNew: true);
+        }
+
+        SendDue();
+    }
+
+    public void Apply(ChangesRead read)
+    {
+        engine.AddNotification(OwedNotification.Create(read.Notification, engine.State, read.Changes), read.IsNew, Now);
+        SendDue();
+    }
+
+    public void Apply(ReportGenerated generated)
+    {
+        if (_awaitingReport.Remove(generated.Query, out var notifications))
+        {
+            foreach (var notification in notifications)
             {
-                dependencies.Reports.Tell(new GenerateReport(rendered, report), owner);
+                engine.AddNotification(OwedNotification.Create(notification, engine.State, report: generated.Report), isNew: true, Now);
             }
-            else
+
+            SendDue();
+        }
+    }
+
+    public void SendDue()
+    {
+        foreach (var attempt in engine.StartDueAttempts(Now))
+        {
+            var notification = NotificationBuilder.Build(attempt, engine.State, settings.GetExternalUrl());
+            dependencies.NotificationSender.Tell(new SendNotification(notification, [.. attempt.Select(owed => owed.Planned.Key)]), owner);
+        }
+    }
+
+    private void Prepare(PagePlanned notification, bool isNew)
+    {
+        if (notification.Report is { } report)
+        {
+            if (_awaitingReport.TryAdd(report, []))
             {
-                SendInOrder(rendered);
+                dependencies.Reports.Tell(new GenerateReport(report), owner);
             }
-        }
-    }
 
-    public void SendReport(SendNotification generated)
-    {
-        if (engine.State.PendingNotifications.ContainsKey(generated.Notification.Key))
+            _awaitingReport[report].Add(notification);
+            return;
+        }
+
+        var reading = notification.AnnouncesOpenAlerts()
+            ? dependencies.Changes?.FindAsync(NotificationBuilder.GetAlerts([notification], engine.State))
+            : null;
+        if (reading is { IsCompleted: false })
         {
-            dependencies.NotificationSender.Tell(generated, owner);
+            _ = reading.PipeTo(
+                owner, owner, changes => new ChangesRead(notification, changes, isNew), _ => new ChangesRead(notification, null, isNew));
         }
-    }
-
-    /// <summary>A recovery must not be sent before a notification for the same alert that is waiting for change analysis.</summary>
-    private void SendInOrder(Notification notification)
-    {
-        _delayed.RemoveAll(entry => entry.Sent.IsCompleted);
-        var alertIds = notification.Alerts.Select(alert => alert.Id).ToHashSet(StringComparer.Ordinal);
-        var previous = Task.WhenAll(_delayed.Where(entry => entry.AlertIds.Overlaps(alertIds)).Select(entry => entry.Sent));
-        _delayed.Add((alertIds, SendWithChangesAsync(notification, previous)));
-    }
-
-    private async Task SendWithChangesAsync(Notification notification, Task previous)
-    {
-        if (notification.Kind != NotificationKind.Resolved && dependencies.Changes is { } cache)
+        else
         {
-            notification = notification with { Changes = await cache.FindAsync(notification.Alerts).ConfigureAwait(false) };
+            engine.AddNotification(OwedNotification.Create(notification, engine.State, reading?.Result), isNew, Now);
         }
-
-        await previous.ConfigureAwait(false);
-        dependencies.NotificationSender.Tell(new SendNotification(notification), owner);
     }
 }

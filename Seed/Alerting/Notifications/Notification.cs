@@ -56,6 +56,9 @@ internal sealed record Notification(
     /// <summary>The alert group ID, which can be used to acknowledge all alerts at once.</summary>
     public string GroupId { get; init; } = "";
 
+    /// <summary>The ID that acknowledges only the alerts of this notification, or an empty string if <see cref="Id"/> does.</summary>
+    public string AcknowledgmentId { get; init; } = "";
+
     /// <summary>Whether this resolved notification leaves other alerts of its group open.</summary>
     public bool IsPartial { get; init; }
 

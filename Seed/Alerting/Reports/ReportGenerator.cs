@@ -1,6 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.History.Query;
 
@@ -36,18 +35,12 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
             }
             else
             {
-                Enqueue(new Job(query, null, Sender));
+                Enqueue(new Job(query, IsEmail: false, Sender));
             }
         });
         Receive<ServicesQuery>(query => _reader.ReadAsync(query).PipeTo(
             Sender, Self, failure: e => ReadFailure.ToRefusal("failed to read component history", e)));
-        Receive<GenerateReport>(request =>
-        {
-            if (!_queue.Any(j => j.EmailRequest?.Notification.Key == request.Notification.Key))
-            {
-                Enqueue(new Job(request.Report, request, Sender));
-            }
-        });
+        Receive<GenerateReport>(request => Enqueue(new Job(request.Query, IsEmail: true, Sender)));
         Receive<Job>(Enqueue);
         Receive<JobResult>(OnJobCompleted);
     }
@@ -92,27 +85,27 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
     private void OnJobCompleted(JobResult result)
     {
         _isBusy = false;
-        if (result.Job.EmailRequest is not { } request)
+        if (!result.Job.IsEmail)
         {
             result.Job.ReplyTo.Tell(result.Response);
         }
         else if (result.Response is ReportAnswer report)
         {
             var rendered = ReportRenderer.RenderEmail(report, _clock.LocalTimeZone, result.Job.Query.DecimalComma);
-            result.Job.ReplyTo.Tell(new SendNotification(request.Notification with { Report = rendered }));
+            result.Job.ReplyTo.Tell(new ReportGenerated(result.Job.Query, rendered));
         }
         else
         {
             var error = (result.Response as QueryRefused)?.Text;
-            _log.Warning("Failed to generate report {Key}; retrying in one minute: {Error}", request.Notification.Key, error);
-            Timers.StartSingleTimer(request.Notification.Key, result.Job, RetryDelay);
+            _log.Warning("Failed to generate the report for {Period}; retrying in one minute: {Error}", result.Job.Query.Period, error);
+            Timers.StartSingleTimer(result.Job.Query, result.Job, RetryDelay);
         }
 
         ProcessNext();
     }
 
-    /// <param name="EmailRequest">The scheduled email request, or null for an on-demand report.</param>
-    private sealed record Job(ReportQuery Query, GenerateReport? EmailRequest, IActorRef ReplyTo);
+    /// <param name="IsEmail">True for a scheduled report, or false for an on-demand report.</param>
+    private sealed record Job(ReportQuery Query, bool IsEmail, IActorRef ReplyTo);
 
     private sealed record JobResult(Job Job, IMessage Response);
 }

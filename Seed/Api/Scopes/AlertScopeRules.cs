@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting;
+using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 
@@ -24,7 +25,9 @@ internal static class AlertScopeRules
             return response;
         }
 
-        List<AlertInfo> group = [.. openAlerts.Where(a => ack.Id.Length > 0 && a.Incident == ack.Id)];
+        var target = AcknowledgmentTarget.Parse(ack.Id);
+        var members = openAlerts.Where(a => a.Incident.Length > 0 && a.Incident == target.GroupId);
+        var group = target.Select(members, a => ack.Undo || a.Told.Count > 0);
         if (group.Count == 0)
         {
             return await WithAlertAsync(ack.Id, context, () => AcknowledgeAsync(ack.Id)).ConfigureAwait(false);

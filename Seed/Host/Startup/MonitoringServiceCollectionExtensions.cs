@@ -62,17 +62,15 @@ internal static class MonitoringServiceCollectionExtensions
 
     private static IServiceCollection AddNotifications(this IServiceCollection services) => services
         .AddScoped((_, options, _) => new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings))
-        .AddActor(SeedPaths.Notifications, (provider, options, context) =>
+        .AddActor(SeedPaths.Notifications, (provider, _, context) =>
         {
-            var queue = context.Retained.Notifications;
+            var state = context.Retained.Notifications;
             var dependencies = new NotificationSenderDependencies(
-                context.SelectActor(SeedPaths.Alerts),
-                provider.GetRequiredService<ChannelDependencies>(),
-                new Random(options.Random.Next()))
+                context.SelectActor(SeedPaths.Alerts), provider.GetRequiredService<ChannelDependencies>())
             {
                 IsLeader = context.IsLeader,
             };
-            return Props.Create(() => new NotificationSender(queue, dependencies));
+            return Props.Create(() => new NotificationSender(state, dependencies));
         });
 
     private static IServiceCollection AddAlerts(this IServiceCollection services) => services

@@ -13,8 +13,8 @@ internal sealed class RetainedState
     private readonly Dictionary<string, PendingEventBuffer> _pendingEvents = new(StringComparer.Ordinal);
     private volatile OutputsService? _outputs;
 
-    /// <summary>Gets the queued, running and completed deliveries, which prevent lost and repeated notifications.</summary>
-    public NotificationQueue Notifications { get; } = new(RetryPolicy.Default);
+    /// <summary>Gets the running and completed deliveries, which prevent repeated notifications.</summary>
+    public SenderState Notifications { get; } = new();
 
     /// <summary>
     /// Gets the last journal status of the previous actors, so that a restart does not appear to end a database outage. Must only be read

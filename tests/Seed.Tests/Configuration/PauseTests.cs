@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
@@ -55,14 +56,12 @@ public sealed class PauseTests : ConfigTestBase
     }
 
     [Fact]
-    public void Pausing_the_initial_receiver_keeps_the_escalation()
+    public void Pausing_the_initial_receiver_starts_the_escalation_at_once()
     {
         var scenario = new AlertScenario(AlertScenario.Receivers + NodeDownRule
             + "receivers.ops.enabled = off\nroutes = [{ receivers = ops, escalate = [{ after = 5m, receivers = boss }] }]");
         scenario.AddNodes("a").SetNodeState("a", AvailabilityState.AvailabilityUnreachable).Advance(60);
-        Assert.Empty(scenario.Notifications);
 
-        scenario.Advance(5 * 60);
         Assert.Equal(["boss"], scenario.Notifications.Select(notification => notification.Receiver));
     }
 
@@ -70,13 +69,17 @@ public sealed class PauseTests : ConfigTestBase
     public void Status_has_the_queue_error_and_last_delivery_of_enabled_receivers()
     {
         var scenario = AlertScenario.WithOpsRoute(NodeDownRule + "receivers.boss.enabled = off");
+        scenario.Respond = _ => DeliveryResult.Retry("HTTP 500: down");
         scenario.AddNodes("a").SetNodeState("a", AvailabilityState.AvailabilityUnreachable).Advance(60);
-        Assert.Equal(new ReceiverStatus { Name = "ops", Queued = 1 }, GetStatus());
+        scenario.Restart(TimeSpan.Zero, snapshot: true);
+        var sinceMs = scenario.Attempts[0].TimeMs;
+        Assert.Equal(
+            new ReceiverStatus { Name = "ops", Queued = 1, OwedAlerts = 1, Error = "HTTP 500: down", FailingSinceMs = sinceMs },
+            GetStatus());
 
-        scenario.Lifecycle.Emit(new PageTaken { Key = scenario.Notifications[0].Key, DeliveredMs = 42 }, scenario.Now);
-        scenario.Lifecycle.FireReceiverFailure("ops", "HTTP 500: down", 43, scenario.Now);
-        scenario.Advance(1).Restart(TimeSpan.Zero, snapshot: true);
-        Assert.Equal(new ReceiverStatus { Name = "ops", LastDeliveryMs = 42, Error = "HTTP 500: down", FailingSinceMs = 43 }, GetStatus());
+        scenario.Respond = _ => DeliveryResult.Delivered();
+        scenario.Advance(75).Restart(TimeSpan.Zero, snapshot: true);
+        Assert.Equal(new ReceiverStatus { Name = "ops", LastDeliveryMs = scenario.Attempts[^1].TimeMs }, GetStatus());
 
         ReceiverStatus GetStatus() => Assert.Single(ReceiverStatusReader.Read(scenario.EngineState, scenario.Rules).Items);
     }

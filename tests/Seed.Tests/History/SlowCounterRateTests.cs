@@ -105,7 +105,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     private static AlertsState Evaluate(string rules, IEnumerable<(MetricSchema Schema, Sample Sample)> samples)
     {
         var now = new ClockReading(NodeTestData.T0, NodeTestData.T0);
-        var engine = new AlertEngine(new AlertsState(), now, TestFailureLog.Strict);
+        var engine = new AlertEngine(new AlertsState(), now, TestFailureLog.Strict, new Random(1));
         engine.Evaluator.SetRules(AlertScenario.ParseRules(rules), now);
         engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, new NodeStanding { State = AvailabilityUp }), now);
         foreach (var (schema, sample) in samples)

@@ -24,7 +24,7 @@ public sealed class LegacyNotificationMigratorTests : AlertsActorTestBase
         {
             var notification = upgraded.ExpectNotification();
             Assert.Equal(
-                (key, "ops", NotificationKind.Firing, "critical: web-1: / is 95 % full", "i1"),
+                (key, "ops", NotificationKind.Firing, "critical: web-1: / is 95% full", "i1"),
                 (notification.Key, notification.Receiver, notification.Kind, notification.Title, notification.GroupId));
             Assert.Equal("a1", Assert.Single(notification.Alerts).Id);
             upgraded.ConfirmDelivery(notification);

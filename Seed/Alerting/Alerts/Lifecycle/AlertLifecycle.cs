@@ -17,6 +17,9 @@ internal sealed class AlertLifecycle(AlertsState state)
     private List<IMessage> _events = [];
     private int _retainedSilenceCount;
 
+    /// <summary>The number of events that <see cref="DrainEvents"/> would return.</summary>
+    public int EventCount => _events.Count;
+
     /// <summary>Returns the events emitted since the previous call. They are already applied and must be journaled in order.</summary>
     public IReadOnlyList<IMessage> DrainEvents()
     {
@@ -59,10 +62,10 @@ internal sealed class AlertLifecycle(AlertsState state)
     public static AlertKey GetReceiverFailureKey(string receiver) =>
         new(Rule.ReceiverFailureRuleName, AlertKey.SeedNode, $"{ReceiverAttribute}={receiver}");
 
-    public void FireReceiverFailure(string receiver, string error, long sinceMs, ClockReading now)
+    /// <summary>Fires the alert for a failing receiver or updates its text, and returns the alert.</summary>
+    public AlertInfo FireReceiverFailure(string receiver, string text, long sinceMs, ClockReading now)
     {
         var key = GetReceiverFailureKey(receiver);
-        var text = $"receiver {receiver} is failing: {error}";
         if (state.Find(key) is not { } open)
         {
             var alert = new AlertInfo
@@ -83,6 +86,8 @@ internal sealed class AlertLifecycle(AlertsState state)
         {
             Update(open, AlertTextComposer.WithSummary(open, text), double.NaN, now);
         }
+
+        return state.Find(key)!;
     }
 
     /// <summary>Resolves an alert for a reason other than its condition clearing.</summary>
@@ -109,7 +114,6 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired or applies again.</summary>
     public bool Tick(ClockReading now)
     {
-        state.RemoveResolvedGroups();
         var expired = state.Silences.Values.Where(s => s.CanDelete(now)).ToList();
         foreach (var silence in expired)
         {
@@ -134,14 +138,22 @@ internal sealed class AlertLifecycle(AlertsState state)
         _events.Add(e);
     }
 
-    public IMessage Acknowledge(AckAlert ack, ClockReading now)
+    /// <param name="isAnnounced">Returns true for an alert that a recipient has accepted or is being sent.</param>
+    public IMessage Acknowledge(AckAlert ack, Predicate<AlertInfo> isAnnounced, ClockReading now)
     {
-        var alertGroup = state.Groups.GetValueOrDefault(ack.Id);
+        var target = AcknowledgmentTarget.Parse(ack.Id);
+        var alertGroup = state.Notifications.Groups.GetValueOrDefault(target.GroupId);
         IEnumerable<string> ids = alertGroup is null ? [ack.Id] : alertGroup.AlertIds;
-        var alerts = ids.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
+        var members = ids.Select(state.Find).OfType<AlertInfo>().ToList();
+        var alerts = target.Select(members, alert => ack.Undo || isAnnounced(alert)).FindAll(a => a.State != AlertState.Resolved);
+        var others = members.Where(a => a.State != AlertState.Resolved && a.Acknowledged is null).Select(a => a.Id)
+            .Except(alerts.Select(a => a.Id))
+            .ToList();
         if (alerts.Count == 0 && alertGroup is not null)
         {
-            return Reject($"all alerts in {ack.Id} are already resolved");
+            return others.Count == 0
+                ? Reject($"all alerts in {ack.Id} are already resolved")
+                : Reject($"the alerts of that notification are already resolved; not covered: {SeedProblem.Summarize(others)}");
         }
 
         if (alerts.Count == 0)
@@ -163,7 +175,8 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
 
         var subject = alerts is [var single] ? $"{single.Id}" : $"{alerts.Count} alerts";
-        return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {alerts[0].Text}", alerts);
+        var note = others.Count == 0 ? "" : $". Not covered, because the notification did not name them: {SeedProblem.Summarize(others)}";
+        return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {alerts[0].Text}{note}", alerts);
     }
 
     public IMessage CreateSilence(SetSilence request, ClockReading now)

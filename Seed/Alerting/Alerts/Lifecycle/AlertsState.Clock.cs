@@ -36,10 +36,7 @@ internal sealed partial class AlertsState
         }
 
         _resolvedAlerts.ReplaceAll(alert => Correct(alert, correction));
-        foreach (var (receiver, timeMs) in _lastDeliveryMs.ToList())
-        {
-            _lastDeliveryMs[receiver] = correction.Apply(timeMs);
-        }
+        Notifications.Correct(correction);
 
         // A remediation in the future would count toward its rule's limit until then.
         for (var i = 0; i < _auditLog.Count; i++)

@@ -1,10 +1,11 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 
 /// <summary>
-/// The event-sourced alert state: open and recently resolved alerts, silences, the audit log, alert groups and undelivered notifications.
+/// The event-sourced alert state: open and recently resolved alerts, silences, the audit log, and what each recipient has accepted.
 /// The same events are applied during normal operation and recovery.
 /// </summary>
 internal sealed partial class AlertsState : IEventSourcedState
@@ -18,15 +19,12 @@ internal sealed partial class AlertsState : IEventSourcedState
     private readonly Dictionary<string, AlertInfo> _openAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<AlertKey, string> _openIdsByKey = [];
     private readonly Dictionary<string, Silence> _silences = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, PagePlanned> _pendingNotifications = new(StringComparer.Ordinal);
     private readonly ResolvedAlertLog _resolvedAlerts = new(MaxResolvedAlerts);
     private readonly List<AlertDeed> _auditLog = [];
     private readonly FlapDetector _flapDetector = new();
-    private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _reportedUntilMs = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long> _lastDeliveryMs = new(StringComparer.Ordinal);
+
+    public AlertsState() => Notifications = new NotificationState(Find);
 
     public IReadOnlyDictionary<string, AlertInfo> OpenAlerts => _openAlerts;
 
@@ -35,22 +33,12 @@ internal sealed partial class AlertsState : IEventSourcedState
 
     public IReadOnlyDictionary<string, Silence> Silences => _silences;
 
-    /// <summary>The alert groups that have open alerts or whose resolved notifications have not been planned yet.</summary>
-    public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
-
-    /// <summary>The notifications that have been neither delivered nor abandoned, by key.</summary>
-    public IReadOnlyDictionary<string, PagePlanned> PendingNotifications => _pendingNotifications;
+    public NotificationState Notifications { get; }
 
     public IReadOnlyCollection<AlertDeed> AuditLog => _auditLog;
 
-    /// <summary>The IDs of the alerts deferred by quiet hours, keyed by receiver.</summary>
-    public IReadOnlyDictionary<string, HashSet<string>> DeferredAlerts => _deferredAlerts;
-
     /// <summary>The end of the last reported period for each receiver, in Unix milliseconds.</summary>
     public IReadOnlyDictionary<string, long> ReportedUntilMs => _reportedUntilMs;
-
-    /// <summary>The time of the last successful delivery, keyed by receiver.</summary>
-    public IReadOnlyDictionary<string, long> LastDeliveryMs => _lastDeliveryMs;
 
     public FlapDetector FlapDetector => _flapDetector;
 
@@ -68,12 +56,6 @@ internal sealed partial class AlertsState : IEventSourcedState
 
     public AlertInfo? Find(string id) => _openAlerts.GetValueOrDefault(id) ?? _resolvedAlerts.Find(id);
 
-    /// <summary>Returns the sorted names of the receivers that were notified of an open alert.</summary>
-    public IEnumerable<string> GetNotifiedReceivers(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, [])
-        .SelectMany(i => i.LastNotifications.Where(r => r.Value.AlertIds.Contains(alertId)).Select(r => r.Key))
-        .Distinct(StringComparer.Ordinal)
-        .Order(StringComparer.Ordinal);
-
     /// <summary>Returns the remediation attempted for an alert, or null if there was none.</summary>
     public MachineAction? FindRemediation(string alertId) => _auditLog.FindLast(d => IsRemediation(d) && d.AlertId == alertId)?.Action;
 
@@ -81,8 +63,6 @@ internal sealed partial class AlertsState : IEventSourcedState
     public int CountRemediationsSince(string rule, string nodeId, long sinceMs) =>
         _auditLog.Count(
             d => IsRemediation(d) && d.Word.TimeMs >= sinceMs && d.Action.NodeId == nodeId && d.Word.Who == RuleUserPrefix + rule);
-
-    public IReadOnlyList<AlertGroup> GetGroups(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, []);
 
     public void Apply(IMessage e, ClockReading now)
     {
@@ -97,6 +77,12 @@ internal sealed partial class AlertsState : IEventSourcedState
             case AlertChanged { Correction: { } correction }:
                 Correct(correction);
                 break;
+            case AlertChanged { RecipientFailure: { } failure }:
+                Notifications.Log.Apply(failure);
+                break;
+            case AlertChanged { RecipientsChanged: { } recipients }:
+                Notifications.Apply(recipients, now);
+                break;
             case AlertChanged changed:
                 ApplyChange(changed);
                 break;
@@ -107,23 +93,17 @@ internal sealed partial class AlertsState : IEventSourcedState
                 ApplyChange(silence, now);
                 break;
             case IncidentJoined joined:
-                AddToGroup(joined, now);
+                LastGroupNumber = Math.Max(LastGroupNumber, ParseIdNumber(joined.Id));
+                Notifications.Apply(joined, now);
                 break;
             case PagePlanned planned:
-                _pendingNotifications[planned.Key] = planned;
-                _deferredAlerts.GetValueOrDefault(planned.Receiver)?.ExceptWith(planned.Alerts);
-                if (_groups.TryGetValue(planned.Incident, out var alertGroup))
-                {
-                    alertGroup.RecordNotification(planned, now);
-                }
-
-                _resolvedAlerts.AddReceiver(planned.Alerts, planned.Receiver);
+                Notifications.Apply(planned, now);
                 break;
             case PageTaken completed:
-                CompleteNotification(completed);
+                Notifications.Apply(completed, now);
                 break;
             case PageHeld deferred:
-                DeferAlerts(deferred);
+                Notifications.Apply(deferred);
                 break;
             case ReportsTold reportsSent:
                 _reportedUntilMs[reportsSent.Receiver] = reportsSent.UntilMs;
@@ -154,33 +134,12 @@ internal sealed partial class AlertsState : IEventSourcedState
             _silences[silence.Id] = new Silence(silence, now);
         }
 
-        foreach (var alertGroup in snapshot.Incidents)
-        {
-            var restored = new AlertGroup(alertGroup, now);
-            _groups[alertGroup.Id] = restored;
-            IndexGroup(restored, restored.AlertIds);
-        }
-
-        foreach (var notification in snapshot.Pages)
-        {
-            _pendingNotifications[notification.Key] = notification;
-        }
-
+        Notifications.Load(snapshot, now);
         PendingTimers.Apply(snapshot.PendingTimers ?? new PendingTimers());
         _auditLog.AddRange(snapshot.Deeds);
         foreach (var stop in snapshot.Stops)
         {
             EvictedStopActions.Apply(stop);
-        }
-
-        foreach (var deferred in snapshot.Held)
-        {
-            DeferAlerts(deferred);
-        }
-
-        foreach (var (receiver, timeMs) in snapshot.LastDeliveryMs)
-        {
-            _lastDeliveryMs[receiver] = timeMs;
         }
 
         foreach (var reportsSent in snapshot.Reports)
@@ -195,29 +154,16 @@ internal sealed partial class AlertsState : IEventSourcedState
         snapshot.Alerts.Add(ResolvedAlerts);
         snapshot.Alerts.Add(_openAlerts.Values);
         snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
-        snapshot.Incidents.Add(_groups.Values.Select(i => i.ToProto()));
-        snapshot.Pages.Add(_pendingNotifications.Values);
         snapshot.Deeds.Add(_auditLog);
         snapshot.Stops.Add(EvictedStopActions.All);
-        snapshot.Held.Add(
-            _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
         snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
-        snapshot.LastDeliveryMs.Add(_lastDeliveryMs);
+        Notifications.Save(snapshot);
         snapshot.PendingTimers = PendingTimers.ToSnapshot();
         return snapshot;
     }
 
-    /// <summary>Removes the alert groups whose resolved notifications have all been planned.</summary>
-    public void RemoveResolvedGroups()
-    {
-        foreach (var alertGroup in _groups.Values.Where(i => i.IsFullyResolved && i.AlertIds.All(a => !_openAlerts.ContainsKey(a)))
-            .ToList())
-        {
-            Remove(alertGroup);
-        }
-    }
-
-    private static long ParseIdNumber(string id) =>
+    /// <summary>Returns the number of an ID such as a17, or 0 if it has none.</summary>
+    public static long ParseIdNumber(string id) =>
         id.Length > 1
             && long.TryParse(
                 id.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
@@ -268,9 +214,10 @@ internal sealed partial class AlertsState : IEventSourcedState
             alert.Ended = changed.Ended;
             alert.ClearDelayMs = changed.ClearDelayMs;
             alert.IsEndUnobserved = changed.IsEndUnobserved;
-            alert.Told.Add(GetNotifiedReceivers(alert.Id));
+            alert.Told.Add(Notifications.GetNotifiedReceivers(alert.Id));
             alert.ReceiversRecorded = true;
             MoveToResolved(alert);
+            Notifications.OnAlertResolved(alert.Id);
         }
     }
 
@@ -282,7 +229,10 @@ internal sealed partial class AlertsState : IEventSourcedState
             _openIdsByKey.Remove(GetKey(alert));
         }
 
-        _resolvedAlerts.Add(alert);
+        if (_resolvedAlerts.Add(alert) is { } expired)
+        {
+            Notifications.Log.Remove(expired.Id);
+        }
     }
 
     private void Acknowledge(AlertAcknowledged acknowledged)
@@ -322,94 +272,6 @@ internal sealed partial class AlertsState : IEventSourcedState
             }
 
             _silences[info.Id] = new Silence(info, now);
-        }
-    }
-
-    private void AddToGroup(IncidentJoined joined, ClockReading now)
-    {
-        LastGroupNumber = Math.Max(LastGroupNumber, ParseIdNumber(joined.Id));
-        if (!_groups.TryGetValue(joined.Id, out var alertGroup))
-        {
-            _groups.Add(
-                joined.Id,
-                alertGroup = new AlertGroup(new IncidentInfo { Id = joined.Id, Group = joined.Group, OpenedMs = joined.TimeMs }, now));
-        }
-
-        alertGroup.AddAlerts(joined.Alerts);
-        IndexGroup(alertGroup, joined.Alerts);
-    }
-
-    /// <summary>
-    /// Marks a notification as completed and assigns its message ID to queued follow-up notifications, so that they are posted in the same
-    /// thread.
-    /// </summary>
-    private void CompleteNotification(PageTaken completed)
-    {
-        if (!_pendingNotifications.Remove(completed.Key, out var notification))
-        {
-            return;
-        }
-
-        if (completed.DeliveredMs > 0)
-        {
-            _lastDeliveryMs[notification.Receiver] = completed.DeliveredMs;
-        }
-
-        if (completed.MessageId.Length == 0)
-        {
-            return;
-        }
-
-        _groups.GetValueOrDefault(notification.Incident)?.RecordMessageId(notification.Receiver, completed.MessageId);
-        foreach (var queued in _pendingNotifications.Values
-            .Where(p => p.Incident == notification.Incident && p.Receiver == notification.Receiver && p.FirstMessage.Length == 0)
-            .ToList())
-        {
-            // Clone because the journal may still be serializing the previous instance.
-            var reply = queued.Clone();
-            reply.FirstMessage = completed.MessageId;
-            _pendingNotifications[queued.Key] = reply;
-        }
-    }
-
-    private void DeferAlerts(PageHeld deferred)
-    {
-        if (deferred.Alerts.Count == 0)
-        {
-            _deferredAlerts.Remove(deferred.Receiver);
-        }
-        else
-        {
-            _deferredAlerts.TryAdd(deferred.Receiver, new HashSet<string>(StringComparer.Ordinal));
-            _deferredAlerts[deferred.Receiver].UnionWith(deferred.Alerts);
-        }
-    }
-
-    private void IndexGroup(AlertGroup alertGroup, IEnumerable<string> alerts)
-    {
-        foreach (var id in alerts)
-        {
-            if (!_groupsByAlert.TryGetValue(id, out var groups))
-            {
-                _groupsByAlert.Add(id, groups = []);
-            }
-
-            if (!groups.Contains(alertGroup))
-            {
-                groups.Add(alertGroup);
-            }
-        }
-    }
-
-    private void Remove(AlertGroup alertGroup)
-    {
-        _groups.Remove(alertGroup.Id);
-        foreach (var id in alertGroup.AlertIds)
-        {
-            if (_groupsByAlert.TryGetValue(id, out var groups) && groups.Remove(alertGroup) && groups.Count == 0)
-            {
-                _groupsByAlert.Remove(id);
-            }
         }
     }
 

@@ -11,26 +11,19 @@ internal sealed class ResolvedAlertLog(int capacity)
 
     public AlertInfo? Find(string id) => _entriesById.GetValueOrDefault(id)?.Value;
 
-    public void Add(AlertInfo alert)
+    /// <returns>The oldest alert if it was removed to make room; otherwise, null.</returns>
+    public AlertInfo? Add(AlertInfo alert)
     {
         _entriesById[alert.Id] = _alerts.AddLast(alert);
-        if (_alerts.Count > capacity)
+        if (_alerts.Count <= capacity)
         {
-            _entriesById.Remove(_alerts.First!.Value.Id);
-            _alerts.RemoveFirst();
+            return null;
         }
-    }
 
-    /// <summary>After quiet hours, a receiver is notified of alerts that have already been resolved.</summary>
-    public void AddReceiver(IEnumerable<string> alertIds, string receiver)
-    {
-        foreach (var id in alertIds)
-        {
-            if (_entriesById.TryGetValue(id, out var entry) && !entry.Value.Told.Contains(receiver))
-            {
-                entry.Value = new AlertInfo(entry.Value) { Told = { receiver } };
-            }
-        }
+        var oldest = _alerts.First!.Value;
+        _entriesById.Remove(oldest.Id);
+        _alerts.RemoveFirst();
+        return oldest;
     }
 
     public void ReplaceAll(Func<AlertInfo, AlertInfo> replace)

@@ -51,6 +51,15 @@ internal static class AlertRouter
                 [new EscalationStep(0, otherReceivers)],
                 rules.Grouping.RepeatIntervalMs);
         }
+
+        if (failedReceiver is not null && rules.Receivers.ContainsKey(failedReceiver) && rules.GetRecipients(failedReceiver).Length > 1)
+        {
+            // The recipients that work are told of those that do not, because there may be no other receiver.
+            yield return new Destination(
+                GetGroupKey(alert, rules.Grouping, [failedReceiver]),
+                [new EscalationStep(0, [failedReceiver])],
+                rules.Grouping.RepeatIntervalMs);
+        }
     }
 
     private static bool Matches(Route route, AlertInfo alert) =>

@@ -79,33 +79,53 @@ internal sealed class AlertSuppressions
     public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, new Suppression("", 0, false, ""));
 
     /// <summary>Returns true if the alert is firing, unacknowledged and not suppressed.</summary>
-    public bool ShouldNotify(AlertInfo alert) => alert.State == AlertState.Firing && alert.Acknowledged is null && Get(alert.Id).IsEmpty;
+    public bool ShouldNotify(AlertInfo alert) => alert.State == AlertState.Firing && IsActive(alert);
 
+    /// <summary>Returns true if an open alert is neither acknowledged nor suppressed, even if its data is missing.</summary>
+    public bool IsActive(AlertInfo alert) => alert.Acknowledged is null && Get(alert.Id).IsEmpty;
+
+    /// <summary>Returns an open or resolved alert with its suppression, deliveries and actions.</summary>
     public AlertInfo ToView(AlertInfo alert)
     {
-        var suppression = Get(alert.Id);
         var view = alert.Clone();
-        view.TextParts = null;
-        view.SilenceId = suppression.SilenceId;
-        view.SilencedUntilMs = suppression.SilencedUntilMs;
-        view.Held = suppression.IsInMaintenance;
-        view.Cause = suppression.InhibitedBy;
-        view.Told.Add(State.GetNotifiedReceivers(alert.Id));
-        view.Incident = GetGroupId(alert.Id);
         view.Actions.Add(_actions[alert.Id].TakeLast(MaxActionsPerAlert));
+        AddDeliveries(view);
+        if (alert.State != AlertState.Resolved)
+        {
+            var suppression = Get(alert.Id);
+            view.TextParts = null;
+            view.SilenceId = suppression.SilenceId;
+            view.SilencedUntilMs = suppression.SilencedUntilMs;
+            view.Held = suppression.IsInMaintenance;
+            view.Cause = suppression.InhibitedBy;
+            view.Incident = GetGroupId(alert.Id);
+        }
+
         return view;
     }
 
     /// <summary>Returns true if the fields that <see cref="ToView"/> added to an unchanged alert are still up to date.</summary>
     public bool IsUpToDate(AlertInfo view) =>
         Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause)
-        && view.Incident == GetGroupId(view.Id)
-        && view.Told.SequenceEqual(State.GetNotifiedReceivers(view.Id))
+        && (view.State == AlertState.Resolved || view.Incident == GetGroupId(view.Id))
+        && view.Deliveries.SequenceEqual(State.Notifications.Log.GetView(view.Id))
         && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
 
-    /// <summary>Returns a resolved alert together with the actions that were run for it.</summary>
-    public AlertInfo ToResolvedView(AlertInfo alert) =>
-        _actions.Contains(alert.Id) ? new AlertInfo(alert) { Actions = { _actions[alert.Id].TakeLast(MaxActionsPerAlert) } } : alert;
+    public string GetGroupId(string alertId) => State.Notifications.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
 
-    public string GetGroupId(string alertId) => State.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
+    private void AddDeliveries(AlertInfo view)
+    {
+        var deliveries = State.Notifications.Log.GetView(view.Id);
+        if (deliveries.Count == 0)
+        {
+            return;
+        }
+
+        // For an alert that a release before 0.6.0 resolved, only the notifications that were still pending have an entry.
+        var withoutEntry = view.Told.Except(deliveries.Select(delivery => delivery.Receiver)).ToList();
+        view.Deliveries.Add(deliveries);
+        view.Deliveries.Add(withoutEntry.Select(receiver => new AlertDelivery { Receiver = receiver, State = DeliveryState.Delivered }));
+        view.Told.Clear();
+        view.Told.Add(State.Notifications.GetNotifiedReceivers(view.Id).Concat(withoutEntry).Order(StringComparer.Ordinal));
+    }
 }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Notifications;
@@ -8,6 +10,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 internal static class NotificationBuilder
 {
     private const int MaxListedNodes = 3;
+    private const string MissedNote = " (not delivered earlier)";
 
     /// <summary>Returns a one-line title: the alert text for a single alert, or a summary of the rules and nodes for a group.</summary>
     public static string FormatTitle(NotificationKind kind, Severity severity, IReadOnlyList<AlertInfo> alerts)
@@ -15,6 +18,7 @@ internal static class NotificationBuilder
         var prefix = kind switch
         {
             NotificationKind.Resolved => "resolved",
+            NotificationKind.Acknowledged => "acknowledged",
             NotificationKind.Reminder => "still " + severity.Word(),
             NotificationKind.Escalation => "unacknowledged " + severity.Word(),
             _ => severity.Word(),
@@ -40,42 +44,100 @@ internal static class NotificationBuilder
         var nodeList = string.Join(", ", nodes.Take(MaxListedNodes))
             + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
         var summary = rules is [var rule] ? rule : $"{alerts.Count} alerts";
-        var firingCount = kind != NotificationKind.Resolved && rules.Count == 1 ? $" ({alerts.Count} firing)" : "";
+        var isFiring = kind is not (NotificationKind.Resolved or NotificationKind.Acknowledged);
+        var firingCount = isFiring && rules.Count == 1 ? $" ({alerts.Count} firing)" : "";
         return nodes.Count == 1
             ? $"{prefix}: {summary} on {nodeList}{firingCount}"
             : $"{prefix}: {summary} on {FormatSubjectCounts(alerts)}: {nodeList}";
+    }
+
+    /// <summary>Returns the title of a notification about an alert group from the current state of its alerts.</summary>
+    public static string FormatTitle(PagePlanned planned, AlertsState state)
+    {
+        var alerts = planned.Alerts.Select(state.Find).OfType<AlertInfo>().ToList();
+        if (alerts.Count == 0)
+        {
+            // The alerts have expired from the history.
+            return planned.Title.Length > 0 ? planned.Title : $"resolved: alert group {planned.Incident}";
+        }
+
+        var title = FormatTitle(planned.GetKind(), planned.Severity, alerts) + (planned.IsMissed ? MissedNote : "");
+        if (planned.IsPartial && state.Notifications.FindRecord(planned)?.AlertIds.Count(state.OpenAlerts.ContainsKey) is > 0 and var count)
+        {
+            title += $" ({Quantity.FormatCount(count, "other alert")} still open)";
+        }
+
+        return title;
+    }
+
+    /// <summary>Returns the alerts of notifications, most important first.</summary>
+    public static List<AlertInfo> GetAlerts(IEnumerable<PagePlanned> notifications, AlertsState state) =>
+    [
+        .. notifications.SelectMany(planned => planned.Alerts)
+            .Distinct()
+            .Select(state.Find)
+            .OfType<AlertInfo>()
+            .OrderByDescending(a => a.Severity)
+            .ThenBy(a => a.Node, StringComparer.Ordinal)
+            .ThenBy(a => a.Instance, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Builds the notification of one attempt. Several notifications about missed alerts are merged into a summary.</summary>
+    /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>
+    public static Notification Build(IReadOnlyList<OwedNotification> attempt, AlertsState state, string externalUrl)
+    {
+        var planned = attempt is [var single] ? single.Planned : Merge([.. attempt.Select(owed => owed.Planned)], state);
+        return Build(planned, state, externalUrl) with { Changes = attempt[0].Changes, Report = attempt[0].Report };
     }
 
     /// <summary>Builds the complete notification from the current state of its alerts.</summary>
     /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>
     public static Notification Build(PagePlanned planned, AlertsState state, string externalUrl = "")
     {
-        var alerts = planned.Alerts
-            .Select(state.Find)
-            .OfType<AlertInfo>()
-            .OrderByDescending(a => a.Severity)
-            .ThenBy(a => a.Node, StringComparer.Ordinal)
-            .ThenBy(a => a.Instance, StringComparer.Ordinal)
-            .ToList();
+        var alerts = GetAlerts([planned], state);
+        var isGrouped = planned.Incident.Length > 0;
+        var record = state.Notifications.FindRecord(planned);
         var notification = new Notification(
             planned.Key,
             planned.Receiver,
-            (NotificationKind)planned.Kind,
+            planned.GetKind(),
             planned.Severity,
-            planned.Title,
+            isGrouped ? FormatTitle(planned, state) : planned.Title,
             [.. alerts.Take(Notification.MaxAlerts).Select(a => new AlertInfo(a) { Text = AlertTextComposer.ComposeForNotification(a) })],
             TimestampFormat.ToDateTimeOffset(planned.TimeMs))
         {
+            Recipient = planned.Recipient,
             TruncatedAlertCount = Math.Max(0, alerts.Count - Notification.MaxAlerts),
             Qualifiers = AlertQualifiers.Create([.. alerts.Take(Notification.MaxAlerts)], state.OpenAlerts.Values),
             GroupId = planned.Incident,
+            AcknowledgmentId = isGrouped && alerts.Count > 1 ? AcknowledgmentTarget.Format(planned.Incident, planned.Alerts) : "",
             IsPartial = planned.IsPartial,
-            FirstMessageId = planned.FirstMessage,
+            Reopens = planned.AnnouncesOpenAlerts() && record is { IsAcknowledged: true },
+            FirstMessageId = record?.FirstMessageId ?? planned.FirstMessage,
             PreviousSeverities = [.. planned.EarlierSeverities],
         };
         return externalUrl.Length == 0
             ? notification
             : notification with { Link = $"{externalUrl}alerts?id={Uri.EscapeDataString(notification.Id)}" };
+    }
+
+    /// <summary>The key is derived from the parts, so that a retry of the same summary has the same key.</summary>
+    private static PagePlanned Merge(List<PagePlanned> parts, AlertsState state)
+    {
+        var alerts = GetAlerts(parts, state);
+        var severity = parts.Max(part => part.Severity);
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', parts.Select(part => part.Key).Order(StringComparer.Ordinal))));
+        return new PagePlanned
+        {
+            Key = $"missed-{Convert.ToHexStringLower(hash, 0, 8)}/{parts[0].Receiver}/1",
+            Receiver = parts[0].Receiver,
+            Recipient = parts[0].Recipient,
+            Kind = (int)NotificationKind.Resolved,
+            TimeMs = parts.Max(part => part.TimeMs),
+            Severity = severity,
+            Title = FormatTitle(NotificationKind.Resolved, severity, alerts) + MissedNote,
+            Alerts = { alerts.Select(alert => alert.Id) },
+        };
     }
 
     /// <summary>Returns text such as "2 nodes" or "1 node and 3 checks". Devices count as nodes.</summary>

@@ -1,21 +1,27 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 
 /// <summary>
-/// Schedules notifications for alert groups. Each receiver gets an initial notification, updates after the group interval, reminders until
-/// acknowledgment, and a resolved notification. All decisions except the group wait depend only on persisted state.
+/// Groups alerts, and determines which recipients each group is due for. <see cref="RecipientPlanner"/> then plans what each of them is
+/// owed. All decisions except the group wait and early escalation depend only on persisted state.
 /// </summary>
-internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle lifecycle)
+internal sealed class NotificationPlanner(
+    AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler, ReceiverFailureMonitor receiverFailures)
 {
-    private const long QuietHoursRecheckMs = 15_000;
-    private const int MaxRecoveryWaitIntervals = 4;
-
     private readonly Dictionary<string, long> _groupWaitStartMs = new(StringComparer.Ordinal);
 
     /// <summary>The deadline for the next planning run, in monotonic milliseconds.</summary>
     public long NextRunMs { get; private set; } = long.MaxValue;
+
+    /// <summary>Whether the planner must run again when an attempt ends.</summary>
+    public bool IsAwaitingResult { get; private set; }
+
+    private NotificationState Notifications => state.Notifications;
 
     public void Plan(AlertSuppressions suppressions, ClockReading now)
     {
@@ -27,15 +33,68 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         }
 
         GroupAlerts(suppressions, now);
-        foreach (var alertGroup in state.Groups.Values.ToList())
+        var recipients = new RecipientPlanner(state, lifecycle, scheduler, suppressions.Rules, now);
+        foreach (var alertGroup in Notifications.Groups.Values.ToList())
         {
-            PlanForGroup(alertGroup, suppressions, now);
-            PlanRecoveries(alertGroup, suppressions, now);
+            PlanForGroup(alertGroup, recipients, suppressions, now);
         }
 
-        foreach (var receiver in state.DeferredAlerts.Keys.ToList())
+        foreach (var receiver in Notifications.DeferredAlerts.Keys.ToList())
         {
             PlanQuietHoursSummary(receiver, suppressions, now);
+        }
+
+        ScheduleRunAt(recipients.NextRunMs);
+        IsAwaitingResult = recipients.HasSkippedRecipient;
+        foreach (var notification in Notifications.Pending.Values.Where(p => p.CanExpire() || p.Incident.Length == 0).ToList())
+        {
+            Review(notification, suppressions.Rules, now);
+        }
+    }
+
+    /// <summary>
+    /// Gives up on a notification that is too old, and addresses a report or summary to the current recipients of its receiver.
+    /// </summary>
+    private void Review(PagePlanned notification, RuleSet rules, ClockReading now)
+    {
+        var expiresInMs = notification.TimeMs + RetryPolicy.MaxAgeMs - now.RetentionTimeMs;
+        var hasRecipient = rules.HasRecipient(RecipientId.Of(notification));
+        if (hasRecipient && expiresInMs > 0 && !IsAboutExpiredAlerts(notification))
+        {
+            ScheduleRunAt(now.MonotonicMs + expiresInMs);
+        }
+        else if (scheduler.IsInFlight(notification))
+        {
+            IsAwaitingResult = true;
+        }
+        else if (!hasRecipient && notification.Incident.Length == 0)
+        {
+            Readdress(notification, rules, now);
+        }
+        else if (IsAboutExpiredAlerts(notification) || scheduler.IsStuck(notification))
+        {
+            scheduler.Abandon(notification, "expired", isStillOwed: false, now);
+        }
+    }
+
+    /// <summary>Returns true if the recipient has accepted none of the alerts, and the history no longer has any of them.</summary>
+    private bool IsAboutExpiredAlerts(PagePlanned notification) => Notifications.FindRecord(notification) is { } record
+        && notification.Alerts.All(id => state.Find(id) is null && !record.Accepted.Contains(id));
+
+    private void Readdress(PagePlanned notification, RuleSet rules, ClockReading now)
+    {
+        var isForAll = notification.Recipient.Length == 0 && rules.Receivers.ContainsKey(notification.Receiver);
+        var reason = rules.PausedReceivers.Contains(notification.Receiver) ? RecipientPlanner.PausedReason : RecipientPlanner.RemovedReason;
+        scheduler.Abandon(notification, reason, isStillOwed: isForAll, now);
+        if (!isForAll)
+        {
+            return;
+        }
+
+        foreach (var (index, address) in rules.GetRecipients(notification.Receiver).Index())
+        {
+            var key = index == 0 ? notification.Key : $"{notification.Key}.{index}";
+            lifecycle.Emit(new PagePlanned(notification) { Key = key, Recipient = address }, now);
         }
     }
 
@@ -47,13 +106,15 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     {
         if (suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldDefer(Severity.Info, now.WallMs))
         {
-            ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
+            ScheduleRunAt(now.MonotonicMs + RecipientPlanner.QuietHoursRecheckMs);
             return;
         }
 
-        var resolved = state.DeferredAlerts[receiver].Select(state.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved)
+        var resolved = Notifications.DeferredAlerts[receiver].Select(state.Find).OfType<AlertInfo>()
+            .Where(a => a.State == AlertState.Resolved)
             .ToList();
-        if (resolved.Count > 0 && suppressions.Rules.Receivers.ContainsKey(receiver) && !IsOnCallReceiver(receiver, suppressions))
+        var isOnCall = suppressions.Rules.FindChannel(receiver) is { TracksIncidents: true };
+        if (resolved.Count > 0 && suppressions.Rules.Receivers.ContainsKey(receiver) && !isOnCall)
         {
             var severity = resolved.Max(a => a.Severity);
             lifecycle.Emit(
@@ -100,7 +161,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             return;
         }
 
-        var existingGroups = state.Groups.Values.ToLookup(g => g.GroupKey, StringComparer.Ordinal);
+        var existingGroups = Notifications.Groups.Values.ToLookup(g => g.GroupKey, StringComparer.Ordinal);
         var pendingDueTimes = suppressions.PendingAlerts
             .Where(p => p.DueMs <= now.MonotonicMs + suppressions.Rules.Grouping.MaxPendingWaitMs)
             .SelectMany(p => AlertRouter.GetDestinations(p.Alert, suppressions.CurrentRules).Select(d => (d.GroupKey, p.DueMs)))
@@ -147,206 +208,92 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         return flushAtMs;
     }
 
-    /// <summary>
-    /// Returns the ID of the newest joinable alert group, or null if there is none. A group is joinable if it has sent no
-    /// notification yet or sent one within the group interval.
-    /// </summary>
-    private static string? FindJoinableGroup(IEnumerable<AlertGroup> groups, AlertSuppressions suppressions, ClockReading now) => groups
-        .Where(i => i.LastNotifiedMonotonicMs is not { } last || now.MonotonicMs - last < suppressions.Rules.Grouping.IntervalMs)
-        .MaxBy(i => i.OpenedMonotonicMs)?.Id;
-
-    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
-        .Any(i => i.GroupKey == destination.GroupKey
-            || destination.Steps[0].Receivers.Any(
-                r => i.LastNotifications.TryGetValue(r, out var lastNotification) && lastNotification.AlertIds.Contains(alert.Id)));
-
-    private void PlanForGroup(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
+    /// <summary>Returns the ID of the newest joinable alert group, or null if there is none.</summary>
+    private string? FindJoinableGroup(IEnumerable<AlertGroup> groups, AlertSuppressions suppressions, ClockReading now)
     {
-        var open = alertGroup.AlertIds.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
-        if (open.Count == 0)
+        return groups.Where(IsJoinable).MaxBy(alertGroup => alertGroup.OpenedMonotonicMs)?.Id;
+
+        // An on-call service pages nobody for an addition to an incident that has been acknowledged.
+        bool IsJoinable(AlertGroup alertGroup) =>
+            (alertGroup.AnnouncedMonotonicMs is not { } last || now.MonotonicMs - last < suppressions.Rules.Grouping.IntervalMs)
+            && GetOpenAlerts(alertGroup) is { Count: > 0 } open
+            && open.TrueForAll(alert => alert.Acknowledged is null);
+    }
+
+    private List<AlertInfo> GetOpenAlerts(AlertGroup alertGroup) =>
+        [.. alertGroup.AlertIds.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>()];
+
+    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => Notifications.GetGroups(alert.Id)
+        .Any(i => i.GroupKey == destination.GroupKey || destination.Steps[0].Receivers.Any(r => i.IsAddressedTo(r, alert.Id)));
+
+    private void PlanForGroup(AlertGroup alertGroup, RecipientPlanner recipients, AlertSuppressions suppressions, ClockReading now)
+    {
+        foreach (var record in alertGroup.Records.Where(record => !suppressions.Rules.HasRecipient(record.Recipient)).ToList())
         {
-            PlanResolved(alertGroup, suppressions, now);
-            return;
+            recipients.Retire(alertGroup, record);
         }
 
-        var notifiable = open.Where(suppressions.ShouldNotify).ToList();
-        if (notifiable.Count == 0)
+        var open = GetOpenAlerts(alertGroup);
+        var alerts = new GroupAlerts(alertGroup, open, open.FindAll(suppressions.IsActive));
+        var dueRecipients = alerts.Active.Count > 0 ? PlanSteps(alerts, recipients, suppressions, now) : [];
+        foreach (var record in alertGroup.Records)
         {
-            return;
+            if (!dueRecipients.Contains(record.Recipient) && suppressions.Rules.HasRecipient(record.Recipient))
+            {
+                recipients.Plan(alerts, record.Recipient, step: null);
+            }
         }
+    }
 
+    /// <summary>Plans for the escalation steps that are due, and returns their recipients.</summary>
+    private List<RecipientId> PlanSteps(GroupAlerts alerts, RecipientPlanner recipients, AlertSuppressions suppressions, ClockReading now)
+    {
         // If receivers were added or renamed, fall back to a route that includes a previously notified receiver.
-        var destinations = AlertRouter.GetDestinations(notifiable[0], suppressions.CurrentRules).ToList();
+        var alertGroup = alerts.Group;
+        var destinations = AlertRouter.GetDestinations(alerts.Active[0], suppressions.CurrentRules).ToList();
         var destination = destinations.Find(d => d.GroupKey == alertGroup.GroupKey)
-            ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.LastNotifications.ContainsKey));
+            ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.HasRecord));
+        var remindBeforeMs = alerts.Active.Max(receiverFailures.GetLatestUnannouncedMs);
+        List<RecipientId> dueRecipients = [];
+        var hasPreviousStepFailed = false;
         for (var step = 0; step < destination?.Steps.Length; step++)
         {
-            var due = alertGroup.OpenedMonotonicMs + destination.Steps[step].AfterMs;
-            if (step > 0 && now.MonotonicMs < due)
+            var dueMs = alertGroup.OpenedMonotonicMs + destination.Steps[step].AfterMs;
+            if (step > 0 && now.MonotonicMs < dueMs && !hasPreviousStepFailed && !alertGroup.Records.Any(record => record.Step >= step))
             {
-                ScheduleRunAt(due);
+                ScheduleRunAt(dueMs);
                 break;
             }
 
-            // A receiver added to the first step is only notified of new alert groups, except for a possible on-call handover.
-            foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.GroupKey == alertGroup.GroupKey
-                || alertGroup.LastNotifications.ContainsKey(r)
-                || (suppressions.Rules.HasSchedules && notifiable.Exists(alert => !state.GetNotifiedReceivers(alert.Id).Contains(r)))))
+            hasPreviousStepFailed = true;
+            foreach (var receiver in destination.Steps[step].Receivers)
             {
-                PlanForGroup(alertGroup, receiver, step, notifiable, destination.RepeatIntervalMs, suppressions, now);
+                var isServedElsewhere = step == 0 && destination.GroupKey != alertGroup.GroupKey && !alertGroup.HasRecord(receiver)
+                    && alerts.Active.TrueForAll(a => Notifications.GetGroups(a.Id).Any(other => other.IsAddressedTo(receiver, a.Id)));
+                foreach (var recipient in suppressions.Rules.GetRecipients(receiver).Select(address => new RecipientId(receiver, address)))
+                {
+                    if (!isServedElsewhere && !dueRecipients.Contains(recipient) && !IsAboutOwnFailure(alerts, recipient))
+                    {
+                        dueRecipients.Add(recipient);
+                        recipients.Plan(alerts, recipient, new DueStep(step, destination.RepeatIntervalMs, remindBeforeMs));
+                    }
+
+                    hasPreviousStepFailed &= IsUnreached(alertGroup.FindRecord(recipient));
+                }
             }
         }
+
+        return dueRecipients;
     }
 
-    private void PlanForGroup(
-        AlertGroup alertGroup,
-        string receiver,
-        int step,
-        List<AlertInfo> notifiable,
-        long repeatMs,
-        AlertSuppressions suppressions,
-        ClockReading now)
-    {
-        var lastNotification = alertGroup.LastNotifications.GetValueOrDefault(receiver);
-        var newAlerts = lastNotification is null ? notifiable : notifiable.Where(a => !lastNotification.AlertIds.Contains(a.Id)).ToList();
-        if (lastNotification is null)
-        {
-            Plan(alertGroup, receiver, step == 0
-                ? NotificationKind.Firing
-                : NotificationKind.Escalation, step, notifiable, suppressions, now);
-        }
-        else if (newAlerts.Count > 0)
-        {
-            if (now.MonotonicMs < lastNotification.MonotonicMs + suppressions.Rules.Grouping.IntervalMs)
-            {
-                ScheduleRunAt(lastNotification.MonotonicMs + suppressions.Rules.Grouping.IntervalMs);
-            }
-            else
-            {
-                // On-call services replace the alert text on update, so include the earlier alerts.
-                var alerts = IsOnCallReceiver(receiver, suppressions) ? notifiable : newAlerts;
-                Plan(alertGroup, receiver, NotificationKind.Firing, step, alerts, suppressions, now);
-            }
-        }
-        else if (repeatMs > 0)
-        {
-            if (now.MonotonicMs < lastNotification.MonotonicMs + repeatMs)
-            {
-                ScheduleRunAt(lastNotification.MonotonicMs + repeatMs);
-            }
-            else
-            {
-                Plan(alertGroup, receiver, NotificationKind.Reminder, step, notifiable, suppressions, now);
-            }
-        }
-    }
+    private bool IsAboutOwnFailure(GroupAlerts alerts, RecipientId recipient) =>
+        alerts.Active[0].Rule == Rule.ReceiverFailureRuleName
+        && Notifications.Log.Failures.ContainsKey(recipient)
+        && alerts.Active.TrueForAll(alert => alert.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute) == recipient.Receiver);
 
-    /// <summary>
-    /// Announces the resolved alerts of a group that stays open. Waiting for a quiet interval combines the recoveries of a rack in one
-    /// message. An on-call service has one incident per group, which must stay open as long as any of its alerts does.
-    /// </summary>
-    private void PlanRecoveries(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
-    {
-        foreach (var (receiver, last) in alertGroup.LastNotifications.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
-        {
-            var resolved = last.AlertIds.Select(state.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
-            if (resolved.Count == 0 || !suppressions.Rules.Receivers.ContainsKey(receiver) || IsOnCallReceiver(receiver, suppressions))
-            {
-                continue;
-            }
-
-            // The absolute value limits the delay after the clock was set back.
-            var agesMs = resolved.ConvertAll(a => Math.Abs(now.WallMs - a.ResolvedMs));
-            var intervalMs = suppressions.Rules.Grouping.IntervalMs;
-            var waitMs = Math.Min(intervalMs - agesMs.Min(), (MaxRecoveryWaitIntervals * intervalMs) - agesMs.Max());
-            if (waitMs > 0)
-            {
-                ScheduleRunAt(now.MonotonicMs + waitMs);
-            }
-            else
-            {
-                Plan(alertGroup, receiver, NotificationKind.Resolved, last.Step, resolved, suppressions, now);
-            }
-        }
-    }
-
-    private void PlanResolved(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
-    {
-        foreach (var (receiver, lastNotification) in alertGroup.LastNotifications.Where(r => r.Value.Kind != NotificationKind.Resolved)
-            .ToList())
-        {
-            if (suppressions.Rules.Receivers.ContainsKey(receiver))
-            {
-                Plan(
-                    alertGroup,
-                    receiver,
-                    NotificationKind.Resolved,
-                    lastNotification.Step,
-                    [.. lastNotification.AlertIds.Select(state.Find).OfType<AlertInfo>()],
-                    suppressions,
-                    now);
-            }
-            else
-            {
-                alertGroup.RemoveReceiver(receiver);
-            }
-        }
-    }
-
-    private void Plan(
-        AlertGroup alertGroup,
-        string receiver,
-        NotificationKind kind,
-        int step,
-        List<AlertInfo> alerts,
-        AlertSuppressions suppressions,
-        ClockReading now)
-    {
-        var severity = alerts.Count == 0 ? Severity.Info : alerts.Max(a => a.Severity);
-
-        // Resolved notifications bypass quiet hours for on-call services, which would otherwise keep escalating.
-        var closesAlert = kind == NotificationKind.Resolved && IsOnCallReceiver(receiver, suppressions);
-        if (!closesAlert && suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet)
-            && quiet.ShouldDefer(severity, now.WallMs))
-        {
-            ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
-            var notifiedAlerts = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.AlertIds ?? ImmutableHashSet<string>.Empty;
-            var deferred = alerts.Select(a => a.Id).Except(notifiedAlerts).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? [])
-                .ToList();
-            if (deferred.Count > 0)
-            {
-                lifecycle.Emit(new PageHeld { Receiver = receiver, Alerts = { deferred } }, now);
-            }
-
-            return;
-        }
-
-        var notification = new PagePlanned
-        {
-            Key = alertGroup.GetNextNotificationKey(receiver),
-            Receiver = receiver,
-            Kind = (int)kind,
-            Incident = alertGroup.Id,
-            TimeMs = now.WallMs,
-            Step = step,
-            Severity = severity,
-            Title = NotificationBuilder.FormatTitle(kind, severity, alerts),
-            FirstMessage = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.FirstMessageId ?? "",
-            EarlierSeverities = { alertGroup.LastNotifications.GetValueOrDefault(receiver)?.Severities ?? [] },
-        };
-        if (kind == NotificationKind.Resolved
-            && alertGroup.LastNotifications[receiver].AlertIds.Count(state.OpenAlerts.ContainsKey) is > 0 and var openCount)
-        {
-            notification.IsPartial = true;
-            notification.Title += $" ({Quantity.FormatCount(openCount, "other alert")} still open)";
-        }
-
-        notification.Alerts.Add(alerts.Select(a => a.Id));
-        lifecycle.Emit(notification, now);
-    }
-
-    private static bool IsOnCallReceiver(string receiver, AlertSuppressions suppressions) =>
-        suppressions.Rules.Channels.ByName.GetValueOrDefault(receiver) is { Channel.TracksIncidents: true };
+    /// <summary>Returns true if the recipient is owed an open alert and cannot be reached. A missed reminder does not count.</summary>
+    private bool IsUnreached(RecipientRecord? record) => record is { Owed.Count: > 0 }
+        && record.Pending.Any(pending => pending.AnnouncesOpenAlerts() && scheduler.IsStuck(pending));
 
     private void ScheduleRunAt(long monotonicMs) => NextRunMs = Math.Min(NextRunMs, monotonicMs);
 }

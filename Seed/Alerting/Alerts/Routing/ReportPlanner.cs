@@ -10,8 +10,10 @@ internal static class ReportPlanner
     /// <summary>The maximum number of missed reports to send after an outage. The most recent ones are sent.</summary>
     private const int MaxMissedReports = 2;
 
-    public static void Plan(AlertsState state, AlertLifecycle lifecycle, RuleSet rules, ClockReading now)
+    /// <returns>True if a report was planned.</returns>
+    public static bool Plan(AlertsState state, AlertLifecycle lifecycle, RuleSet rules, ClockReading now)
     {
+        var hasPlanned = false;
         foreach (var (receiver, schedule) in rules.Reports)
         {
             var current = ReportPeriod.FromTimestamp(schedule.PeriodKind, schedule.Zone, now.WallMs);
@@ -43,10 +45,13 @@ internal static class ReportPlanner
                     },
                     now);
                 RecordProgress(period.ToMs);
+                hasPlanned = true;
             }
 
             void RecordProgress(long toMs) => lifecycle.Emit(new ReportsTold { Receiver = receiver, UntilMs = toMs }, now);
         }
+
+        return hasPlanned;
     }
 
     /// <summary>Returns the completed periods that have not been reported, oldest first.</summary>

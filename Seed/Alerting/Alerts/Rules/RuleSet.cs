@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Maintenance;
 using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
@@ -14,6 +15,8 @@ internal sealed record RuleSet(
     ImmutableSortedDictionary<string, HoconObject> Receivers,
     ImmutableSortedDictionary<string, QuietHours> QuietHoursByReceiver)
 {
+    private static readonly ImmutableArray<string> SingleRecipient = [""];
+
     public static RuleSet Empty { get; } = new(
         [], [], new GroupingConfig(), new FlappingConfig(), ImmutableSortedDictionary<string, HoconObject>.Empty,
         ImmutableSortedDictionary<string, QuietHours>.Empty);
@@ -52,6 +55,15 @@ internal sealed record RuleSet(
         QuietHoursByReceiver = QuietHoursByReceiver.Remove(name),
         Reports = Reports.Remove(name),
     };
+
+    public IChannel? FindChannel(string receiver) => Channels.ByName.GetValueOrDefault(receiver)?.Channel;
+
+    /// <inheritdoc cref="IChannel.Recipients"/>
+    public ImmutableArray<string> GetRecipients(string receiver) => FindChannel(receiver)?.Recipients ?? SingleRecipient;
+
+    /// <summary>Returns false if the recipient has been removed, or if its receiver is paused.</summary>
+    public bool HasRecipient(RecipientId recipient) =>
+        Receivers.ContainsKey(recipient.Receiver) && GetRecipients(recipient.Receiver).Contains(recipient.Address);
 
     /// <summary>Removes the routes that do not apply at a time.</summary>
     public RuleSet WithActiveRoutes(long timeMs) =>

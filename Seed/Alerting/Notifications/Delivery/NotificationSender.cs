@@ -1,163 +1,131 @@
 namespace ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 /// <param name="Channels">The channel dependencies, which also provide the sender's clock.</param>
-/// <param name="Random">The source of retry jitter. Must not be shared with other components.</param>
-internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDependencies Channels, Random Random)
+internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDependencies Channels)
 {
-    /// <summary>The interval at which pending notifications are checked for expired retry delays.</summary>
-    public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
-
     /// <summary>Returns false while another seed may have taken over, even if the alerts actor does not know that yet.</summary>
     public Func<bool> IsLeader { get; init; } = () => true;
 }
 
 /// <summary>
-/// Delivers notifications with retries and reports each result to the alerts actor. This actor persists nothing. Undelivered notifications
-/// remain in the alert state and are resubmitted after a process restart.
+/// Makes the delivery attempts that the alerts actor requests, at most one at a time for each recipient, and reports their results.
 /// </summary>
-internal sealed class NotificationSender : ReceiveActor, IWithTimers
+internal sealed class NotificationSender : ReceiveActor
 {
-    private readonly NotificationQueue _queue;
+    private readonly SenderState _state;
     private readonly NotificationSenderDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly FailureLog _failureLog = new(Context.GetLogger());
-    private bool _hasReceivers;
 
-    /// <param name="queue">The notification queue. The same instance is reused across actor restarts.</param>
-    public NotificationSender(NotificationQueue queue, NotificationSenderDependencies dependencies)
+    /// <param name="state">The same instance is reused across actor restarts.</param>
+    public NotificationSender(SenderState state, NotificationSenderDependencies dependencies)
     {
-        _queue = queue;
+        _state = state;
         _dependencies = dependencies;
-        Receive<SendNotification>(send =>
-        {
-            _queue.Add(send.Notification, Now);
-            ProcessQueue();
-        });
+        Receive<SendNotification>(Send);
+        Receive<AttemptEnded>(Complete);
         Receive<UpdateReceivers>(message =>
         {
-            foreach (var removed in _queue.UpdateReceivers(message.Receivers))
+            foreach (var removed in _state.UpdateReceivers(message.Receivers))
             {
                 _ = removed.Channel.DisconnectAsync();
             }
-
-            if (!_hasReceivers)
-            {
-                // The alerts actor has restarted with this actor, and does not persist the errors of receivers.
-                _hasReceivers = true;
-                foreach (var failure in _queue.Failures)
-                {
-                    dependencies.Alerts.Tell(failure, Self);
-                }
-            }
-
-            ProcessQueue();
         });
-        Receive<StopSending>(_ =>
-        {
-            if (_queue.Stop() is > 0 and var droppedCount)
-            {
-                _log.Info("Handed over {Notifications} to the new leader", Quantity.FormatCount(droppedCount, "pending notification"));
-            }
-        });
-        Receive<AttemptCompleted>(HandleAttemptCompleted);
-        Receive<TickMessage>(_ => ProcessQueue());
     }
-
-    private enum TickMessage
-    {
-        Instance,
-    }
-
-    public ITimerScheduler Timers { get; set; } = null!;
-
-    private TimeProvider Clock => _dependencies.Channels.Clock;
-
-    private TimeSpan Now => Clock.GetElapsedTime(0);
 
     protected override void PreStart()
     {
-        foreach (var (receiver, attempt) in _queue.RunningAttempts)
+        foreach (var (request, result) in _state.RunningAttempts.Values)
         {
-            AwaitAttempt(receiver, attempt);
+            AwaitAttempt(request, result);
+        }
+    }
+
+    private void Send(SendNotification request)
+    {
+        // The alerts actor repeats its request if it restarted before it recorded the result.
+        if (_state.RecentDeliveries.FirstOrDefault(delivery => delivery.Key == request.Keys[0]) is { } earlier)
+        {
+            var delivered = request.Keys.Intersect(_state.RecentDeliveries.Select(delivery => delivery.Key));
+            Report(request with { Keys = [.. delivered] }, DeliveryResult.Delivered() with { MessageId = earlier.MessageId });
+            return;
         }
 
-        ProcessQueue();
+        if (_state.RunningAttempts.ContainsKey(request.Recipient)
+            || !_state.Receivers.ByName.TryGetValue(request.Recipient.Receiver, out var receiver)
+            || !_dependencies.IsLeader())
+        {
+            Report(request, result: null);
+            return;
+        }
+
+        var attempt = receiver.TrySendAsync(request.Notification, _dependencies.Channels);
+        _state.RunningAttempts[request.Recipient] = (request, attempt);
+        AwaitAttempt(request, attempt);
     }
 
     // PipeTo would resume a second awaiter of the task on the thread pool, which the single-threaded simulation does not allow.
-    private void AwaitAttempt(string receiver, Task<DeliveryResult> attempt)
+    private void AwaitAttempt(SendNotification request, Task<DeliveryResult> attempt)
     {
         var self = Self;
         _ = attempt.ContinueWith(
             ended =>
             {
                 var error = ended.Exception?.GetBaseException().Message ?? "the attempt was canceled";
-                self.Tell(new AttemptCompleted(receiver, ended.IsCompletedSuccessfully ? ended.Result : DeliveryResult.Retry(error)), self);
+                self.Tell(new AttemptEnded(request, ended.IsCompletedSuccessfully ? ended.Result : DeliveryResult.Retry(error)), self);
             },
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
     }
 
-    private void HandleAttemptCompleted(AttemptCompleted ended)
+    private void Complete(AttemptEnded ended)
     {
-        _queue.RunningAttempts.Remove(ended.Receiver);
-        if (ended.Delivery.Exception is { } exception)
+        var (request, result) = ended;
+        if (!_state.RunningAttempts.TryGetValue(request.Recipient, out var running) || !ReferenceEquals(running.Request, request))
         {
-            _failureLog.ReportIfUnexpected($"receiver {ended.Receiver}", exception);
+            return; // A restarted actor keeps its mailbox, so it can be told twice.
         }
 
-        if (_queue.CompleteAttempt(ended.Receiver, ended.Delivery, Now, Clock.GetUtcNow(), _dependencies.Random.NextDouble()))
+        _state.RunningAttempts.Remove(request.Recipient);
+        if (result.Exception is { } exception)
         {
-            _log.Info("Failed to notify {Receiver}; will retry: {Error}", ended.Receiver, ended.Delivery.Reason);
+            _failureLog.ReportIfUnexpected($"receiver {request.Recipient.Receiver}", exception);
         }
 
-        ProcessQueue();
+        if (result.Outcome == DeliveryOutcome.Delivered)
+        {
+            RecordDelivery(request, result);
+        }
+        else
+        {
+            _log.Info("Failed to notify {Receiver}; will retry: {Error}", request.Recipient, result.Reason);
+        }
+
+        Report(request, result);
     }
 
-    private void ProcessQueue()
+    private void RecordDelivery(SendNotification request, DeliveryResult result)
     {
-        if (_dependencies.IsLeader())
-        {
-            foreach (var (receiver, notification) in _queue.StartDueAttempts(Now))
-            {
-                var attempt = receiver.TrySendAsync(notification, _dependencies.Channels);
-                _queue.RunningAttempts[receiver.Name] = attempt;
-                AwaitAttempt(receiver.Name, attempt);
-            }
-        }
-
-        foreach (var deliveryEvent in _queue.DrainEvents())
-        {
-            LogDeliveryEvent(deliveryEvent);
-            _dependencies.Alerts.Tell(deliveryEvent, Self);
-        }
-
-        if (_queue.IsEmpty)
-        {
-            Timers.Cancel(TickMessage.Instance);
-        }
-        else if (!Timers.IsTimerActive(TickMessage.Instance))
-        {
-            Timers.StartPeriodicTimer(TickMessage.Instance, TickMessage.Instance, _dependencies.TickInterval);
-        }
-    }
-
-    private void LogDeliveryEvent(DeliveryEvent deliveryEvent)
-    {
-        if (deliveryEvent is NotificationCompleted { Delivered: false } failed)
-        {
-            _log.Error("Failed to deliver notification {Key} to {Receiver}: {Error}", failed.Key, failed.Receiver, failed.Detail);
-        }
-        else if (deliveryEvent is NotificationCompleted { Detail.Length: > 0 } delivered)
+        if (result.Reason.Length > 0)
         {
             _log.Warning(
                 "Delivered notification {Key} to {Receiver} with a warning: {Warning}",
-                delivered.Key,
-                delivered.Receiver,
-                delivered.Detail);
+                request.Notification.Key,
+                request.Recipient,
+                result.Reason);
+        }
+
+        var nowMs = _dependencies.Channels.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var isQueued = _state.Receivers.ByName.GetValueOrDefault(request.Recipient.Receiver) is { Channel.OnlyQueues: true };
+        foreach (var key in request.Keys)
+        {
+            _state.AddDelivery(new PageTaken { Key = key, MessageId = result.MessageId, DeliveredMs = nowMs, IsQueued = isQueued });
         }
     }
 
-    private sealed record AttemptCompleted(string Receiver, DeliveryResult Delivery);
+    private void Report(SendNotification request, DeliveryResult? result) =>
+        _dependencies.Alerts.Tell(new AttemptCompleted(request.Recipient, request.Keys, result), Self);
+
+    private sealed record AttemptEnded(SendNotification Request, DeliveryResult Result);
 }

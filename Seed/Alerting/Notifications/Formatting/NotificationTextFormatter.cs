@@ -165,7 +165,8 @@ internal static class NotificationTextFormatter
             return null;
         }
 
-        return $"clustermonitor alert ack {ShellQuoting.QuoteIfNeeded(TextSanitizer.ToSingleLine(notification.Id, MaxNameLength))}";
+        var id = notification.AcknowledgmentId.Length > 0 ? notification.AcknowledgmentId : notification.Id;
+        return $"clustermonitor alert ack {ShellQuoting.QuoteIfNeeded(TextSanitizer.ToSingleLine(id, MaxNameLength))}";
     }
 
     public static string? FormatAcknowledgeHint(Notification notification) =>

@@ -60,9 +60,11 @@ public sealed class AlertHistoryTests
     [Fact]
     public void A_summary_after_quiet_hours_adds_its_receiver()
     {
-        Recover().Lifecycle.Emit(new PagePlanned { Key = "quiet-1/boss/1", Receiver = "boss", Alerts = { "a1" } }, _scenario.Now);
+        var summary = new PagePlanned { Key = "quiet/1", Receiver = "boss", Kind = (int)NotificationKind.Resolved, Alerts = { "a1" } };
+        Recover().Lifecycle.Emit(summary, _scenario.Now);
+        Assert.Equal(["ops"], _scenario.GetView("a1").Told);
 
-        Assert.Equal(["ops", "boss"], Assert.Single(_scenario.EngineState.ResolvedAlerts).Told);
+        Assert.Equal(["boss", "ops"], _scenario.Advance(1).GetView("a1").Told);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class AlertLifecycleTests
         scenario.Advance(30);
         Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], GetNotificationKinds(scenario));
         Assert.Empty(scenario.EngineState.OpenAlerts);
-        Assert.Empty(scenario.EngineState.Groups);
+        Assert.Empty(scenario.EngineState.Notifications.Groups);
     }
 
     [Theory]

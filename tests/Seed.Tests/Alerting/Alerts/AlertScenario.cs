@@ -1,9 +1,11 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
@@ -27,6 +29,8 @@ internal sealed class AlertScenario
     private static readonly MetricSchema SchemaWithoutVarMount = new([Schema.Descriptors[0], Schema.Descriptors[2]]);
 
     private readonly List<IMessage> _journal = [];
+    private readonly List<Attempt> _attempts = [];
+    private readonly List<SendNotification> _hanging = [];
     private readonly HashSet<string> _unmounted = [];
     private readonly Dictionary<string, MetricSchema> _customSchemas = [];
     private readonly Dictionary<string, long[]> _values = [];
@@ -74,6 +78,17 @@ internal sealed class AlertScenario
 
     /// <summary>Gets all scheduled notifications, across restarts.</summary>
     public IReadOnlyList<PagePlanned> Notifications => [.. _journal.OfType<PagePlanned>()];
+
+    /// <summary>Gets or sets the answer of the recipients. After null, the attempt stays in flight until <see cref="Answer"/>.</summary>
+    public Func<Notification, DeliveryResult?> Respond { get; set; } = _ => DeliveryResult.Delivered();
+
+    /// <summary>Gets all attempts that have been answered, across restarts.</summary>
+    public IReadOnlyList<Attempt> Attempts => _attempts;
+
+    public IReadOnlyList<Notification> Delivered =>
+        [.. _attempts.Where(a => a.Result.Outcome == DeliveryOutcome.Delivered).Select(a => a.Notification)];
+
+    public string? NotificationBlockedReason => _engine.NotificationBlockedReason;
 
     /// <summary>Creates a scenario that routes every alert to the "ops" receiver.</summary>
     public static AlertScenario WithOpsRoute(string rules) => new(Receivers + rules + Routes);
@@ -227,14 +242,17 @@ internal sealed class AlertScenario
     }
 
     /// <summary>Simulates a seed crash followed by recovery from the journal or a snapshot.</summary>
-    public AlertScenario Restart(TimeSpan downtime, bool snapshot = false)
+    /// <param name="convert">Changes the snapshot before it is loaded.</param>
+    public AlertScenario Restart(TimeSpan downtime, bool snapshot = false, Action<AlertsSnapshot>? convert = null)
     {
         MonotonicMs = (MonotonicMs / 7) + 3_000 - (MonotonicMs / 7 % 1000);
         WallMs += (long)downtime.TotalMilliseconds;
         var alertsState = new AlertsState();
         if (snapshot)
         {
-            alertsState.Load(AlertsSnapshot.Parser.ParseFrom(EngineState.ToSnapshot(Now).ToByteArray()), Now);
+            var saved = AlertsSnapshot.Parser.ParseFrom(EngineState.ToSnapshot(Now).ToByteArray());
+            convert?.Invoke(saved);
+            alertsState.Load(saved, Now);
         }
         else
         {
@@ -246,6 +264,9 @@ internal sealed class AlertScenario
 
         _engine = CreateEngine(alertsState);
         _engine.MarkMetricAlertsUnknown(Now);
+        _hanging.Clear();
+        _engine.TakeOverDeliveries(Now);
+        Release(alertsState.Notifications.Pending.Values, isNew: false);
         foreach (var name in _statuses.Keys.ToList())
         {
             PublishIdentity(name);
@@ -255,12 +276,37 @@ internal sealed class AlertScenario
         return this;
     }
 
-    public AlertScenario ReloadRules(string rules)
+    public AlertScenario ReloadRules(string rules) => ReloadRules(ParseRules(rules));
+
+    public AlertScenario ReloadRules(RuleSet rules)
     {
-        Rules = ParseRules(rules);
+        Rules = rules;
         _engine.Evaluator.SetRules(Rules, Now);
+        _engine.MarkChanged();
         return this;
     }
+
+    /// <summary>Ends the attempts that are in flight.</summary>
+    public AlertScenario Answer(DeliveryResult result)
+    {
+        foreach (var request in _hanging)
+        {
+            Complete(request, result);
+        }
+
+        _hanging.Clear();
+        return this;
+    }
+
+    public AlertScenario PassTest(string receiver)
+    {
+        _engine.Apply(new ReceiverTested { Receiver = receiver, Recipients = { Rules.GetRecipients(receiver) } }, Now);
+        return this;
+    }
+
+    /// <summary>Returns an alert as clients see it.</summary>
+    public AlertInfo GetView(string id) => new AlertSuppressions(EngineState, Rules, [], _ => false, new Dictionary<string, long>(), Now)
+        .ToView(GetAlert(id));
 
     /// <summary>Completes the most recently started remediation.</summary>
     public AlertScenario CompleteRemediation(int exitCode = 0, string outcome = "active (running)")
@@ -336,12 +382,49 @@ internal sealed class AlertScenario
             _engine.PlanNotifications(Now);
         }
 
+        var events = _engine.DrainEvents();
+        _journal.AddRange(events);
+        Release(events.OfType<PagePlanned>(), isNew: true);
+        while (_engine.StartDueAttempts(Now) is { Count: > 0 } attempts)
+        {
+            foreach (var attempt in attempts)
+            {
+                Send(new SendNotification(NotificationBuilder.Build(attempt, EngineState, ""), [.. attempt.Select(a => a.Planned.Key)]));
+            }
+        }
+
         _journal.AddRange(_engine.DrainEvents());
+    }
+
+    private void Release(IEnumerable<PagePlanned> notifications, bool isNew)
+    {
+        foreach (var planned in notifications)
+        {
+            _engine.AddNotification(OwedNotification.Create(planned, EngineState), isNew, Now);
+        }
+    }
+
+    private void Send(SendNotification request)
+    {
+        if (Respond(request.Notification) is { } result)
+        {
+            Complete(request, result);
+        }
+        else
+        {
+            _hanging.Add(request);
+        }
+    }
+
+    private void Complete(SendNotification request, DeliveryResult result)
+    {
+        _attempts.Add(new Attempt(WallMs, request.Notification, result));
+        _engine.Apply(new AttemptCompleted(request.Recipient, request.Keys, result), Now);
     }
 
     private AlertEngine CreateEngine(AlertsState alertsState)
     {
-        var engine = new AlertEngine(alertsState, Now, _failureLog);
+        var engine = new AlertEngine(alertsState, Now, _failureLog, new Random(1));
         engine.Evaluator.SetRules(Rules, Now);
         return engine;
     }
@@ -358,4 +441,6 @@ internal sealed class AlertScenario
         var status = new NodeStanding { State = state, SinceMs = since, Reason = "simulated failure", MaintenanceUntilMs = maintenance };
         _engine.Apply(new NodeStatusChanged(name, null, status), Now);
     }
+
+    internal sealed record Attempt(long TimeMs, Notification Notification, DeliveryResult Result);
 }

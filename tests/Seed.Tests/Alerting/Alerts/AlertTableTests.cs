@@ -30,7 +30,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
 
         var table = new AlertTable(1);
         table.Update(new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now),
-            [], "", Now.WallMs);
+            "", Now.WallMs);
         var frame = table.GetFrameSince(0, Now.WallMs);
         output.WriteLine($"{frame.Alerts.Count} alerts in {frame.CalculateSize()} bytes");
         Assert.Equal(10_000, frame.Counts.Critical);
@@ -98,7 +98,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
 
         AlertsFrame Synchronize()
         {
-            table.Update(suppressions, [], "", Now.WallMs);
+            table.Update(suppressions, "", Now.WallMs);
             var frame = table.GetFrameSince(client.CreatePullRequest().KnownVersion, Now.WallMs);
             client.Apply(frame);
             return frame;
@@ -160,12 +160,12 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     {
         var suppressions = CreateAlertStorm(AlertState.Firing);
         var table = new AlertTable(1);
-        table.Update(suppressions, [], "", Now.WallMs);
+        table.Update(suppressions, "", Now.WallMs);
         var previous = table.OpenAlerts.Alerts!;
         suppressions.State.Apply(new AlertChanged { Id = "a1", State = AlertState.Firing, Text = "changed" }, Now);
         suppressions.State.Apply(new IncidentJoined { Id = "i1", Alerts = { "a2" } }, Now);
 
-        table.Update(suppressions, [], "", Now.WallMs);
+        table.Update(suppressions, "", Now.WallMs);
 
         var copies = table.OpenAlerts.Alerts!.Except<AlertInfo>(previous, ReferenceEqualityComparer.Instance);
         Assert.Equal(["a1", "a2"], copies.Select(alert => alert.Id));
@@ -204,7 +204,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     private static AlertsFrame CreateFrame(AlertSuppressions suppressions)
     {
         var table = new AlertTable(1);
-        table.Update(suppressions, [], "", Now.WallMs);
+        table.Update(suppressions, "", Now.WallMs);
         return table.GetFrameSince(0, Now.WallMs);
     }
 

@@ -139,7 +139,7 @@ public sealed class AlertTextTests
             ["resolved: a is up (1 other alert still open)", "still warning: b is down: simulated failure", "resolved: b is up"],
             scenario.Notifications.Skip(1).Select(notification => notification.Title));
         Assert.Equal(["i1", "", "i1", "i1"], scenario.Notifications.Select(GetIncident));
-        Assert.Empty(scenario.EngineState.Groups);
+        Assert.Empty(scenario.EngineState.Notifications.Groups);
 
         string GetIncident(PagePlanned planned)
         {

@@ -1,6 +1,5 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.History;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
@@ -26,6 +25,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         Assert.Equal("critical: web-1: / is 95% full", notification.Title);
         Assert.Equal("a1", Assert.Single(notification.Alerts).Id);
         kit.ConfirmDelivery(notification);
+        WaitUntil(() => kit.GetFrame() is { Alerts: [{ Told.Count: > 0 }] });
 
         var frame = kit.GetFrame();
         var alert = Assert.Single(frame.Alerts);
@@ -159,11 +159,31 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     public void Receiver_failure_raises_an_alert_that_resolves_on_recovery()
     {
         var kit = Start();
-        kit.Alerts.Tell(new ReceiverFailed("ops", "refused", DateTimeOffset.UnixEpoch), kit.NotificationProbe.Ref);
+        kit.Answer(kit.FireDiskAlert(), DeliveryResult.Rejected("refused"));
         Assert.Equal("boss", kit.ExpectNotification().Receiver);
         Assert.Equal("refused", Assert.Single(kit.GetFrame().Troubles).Error);
-        kit.Alerts.Tell(new ReceiverRecovered("ops"), kit.NotificationProbe.Ref);
-        WaitUntil(() => kit.GetFrame() is { Troubles.Count: 0, Counts.Critical: 0 });
+
+        kit.Alerts.Tell(new AlertsSaid { Tested = new ReceiverTested { Receiver = "ops", Recipients = { "" } } }, ActorRefs.NoSender);
+        kit.ConfirmDelivery(kit.ExpectNotification());
+
+        WaitUntil(() => kit.GetFrame() is { Troubles.Count: 0, Counts.Critical: 1 });
+    }
+
+    [Fact]
+    public void Follower_passes_a_successful_test_to_the_leader()
+    {
+        var (a, b) = StartLeaderAndFollower();
+        b.Alerts.Tell(
+            new PeerConnected("a", new FakePeers(message => a.Alerts.Tell(new PeerMessage("b", message), ActorRefs.NoSender))),
+            ActorRefs.NoSender);
+        var rejected = a.FireDiskAlert();
+        a.Answer(rejected, DeliveryResult.Rejected("refused"));
+        Assert.Equal("boss", a.ExpectNotification().Receiver);
+        WaitUntil(() => b.GetFrame().Troubles is [{ Receiver: "ops", Error: "refused" }]);
+
+        b.Alerts.Tell(new AlertsSaid { Tested = new ReceiverTested { Receiver = "ops", Recipients = { "" } } }, ActorRefs.NoSender);
+
+        Assert.Equal(rejected.Key, a.ExpectNotification().Key);
     }
 
     [Fact]
@@ -174,9 +194,8 @@ public sealed class AlertsActorTests : AlertsActorTestBase
 
         // The follower shows the same alert with the same ID and sends no notifications.
         b.SendSample(0.97);
-        WaitUntil(() => b.GetFrame() is { Counts.Critical: 1, Alerts: [{ Id: "a1", Told: ["ops"] }] });
         a.ConfirmDelivery(sent);
-        WaitUntil(() => a.GetFrame() is { Alerts: [{ Id: "a1" }] });
+        WaitUntil(() => b.GetFrame() is { Counts.Critical: 1, Alerts: [{ Id: "a1", Told: ["ops"] }] });
 
         // After failover, the new leader sends the resolution and does not resend the delivered notification.
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
@@ -193,7 +212,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     {
         var (a, b) = StartLeaderAndFollower();
         var sent = a.FireDiskAlert();
-        WaitUntil(() => b.GetFrame() is { Alerts: [{ Told: ["ops"] }] });
+        WaitUntil(() => b.GetFrame() is { Alerts: [{ Told: [], Deliveries: [{ State: DeliveryState.Sending }] }] });
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
         Assert.Equal(sent.Key, b.ExpectNotification().Key);
     }
@@ -214,17 +233,6 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     }
 
     [Fact]
-    public void Failed_notification_for_a_removed_receiver_raises_no_alert()
-    {
-        var kit = Start();
-        kit.RegisterNode();
-        kit.Alerts.Tell(new NotificationCompleted("k", "gone", false, "receiver gone not found"), kit.NotificationProbe.Ref);
-        Assert.Empty(kit.GetFrame().Alerts);
-        kit.Alerts.Tell(new NotificationCompleted("k", "ops", false, "refused"), kit.NotificationProbe.Ref);
-        WaitUntil(() => kit.GetFrame() is { Alerts.Count: 1 });
-    }
-
-    [Fact]
     public void Reelected_leader_drops_pending_notifications_delivered_by_another_seed()
     {
         var peerMessages = new ConcurrentQueue<AlertsSaid>();
@@ -233,7 +241,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         seed.Alerts.Tell(new PeerConnected("b", new FakePeers(peerMessages.Enqueue)), ActorRefs.NoSender);
         seed.SendSample(0.95);
         var sent = seed.ExpectNotification();
-        WaitUntil(() => seed.GetFrame() is { Alerts: [{ Told: ["ops"] }] });
+        WaitUntil(() => seed.GetFrame() is { Alerts: [{ Told: [], Deliveries: [{ State: DeliveryState.Sending }] }] });
 
         seed.Alerts.Tell(new LeaderElected("b", RemoteAddress), ActorRefs.NoSender);
         seed.Alerts.Tell(new PeerMessage("b", new AlertsSaid { All = new AlertsSnapshot() }), ActorRefs.NoSender);
@@ -261,14 +269,15 @@ public sealed class AlertsActorTests : AlertsActorTestBase
 
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
         var reportRequest = b.ReportProbe.FishForMessage<GenerateReport>(_ => true, TimeSpan.FromSeconds(30));
-        Assert.Equal(thisMonth.Previous.Id, reportRequest.Report.Period);
-        var reportNotification = reportRequest.Notification with { Report = new RenderedReport("November", "", "", []) };
-        b.Alerts.Tell(new SendNotification(reportNotification), ActorRefs.NoSender);
-        Assert.Equal("November", b.ExpectNotification().Report!.Subject);
+        Assert.Equal(thisMonth.Previous.Id, reportRequest.Query.Period);
+        var generated = new ReportGenerated(reportRequest.Query, new RenderedReport("November", "", "", []));
+        b.Alerts.Tell(generated, ActorRefs.NoSender);
+        var notification = b.ExpectNotification();
+        Assert.Equal("November", notification.Report!.Subject);
 
-        b.ConfirmDelivery(reportNotification);
+        b.ConfirmDelivery(notification);
         b.ReportProbe.ExpectNoMsg(TimeSpan.FromMilliseconds(500));
-        b.Alerts.Tell(new SendNotification(reportNotification), ActorRefs.NoSender);
+        b.Alerts.Tell(generated, ActorRefs.NoSender);
         b.NotificationProbe.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
     }
 

@@ -74,10 +74,14 @@ internal sealed class AlertsTestKit : AkkaTestKit
         return ExpectNotification();
     }
 
+    public void Answer(Notification notification, DeliveryResult result) => Alerts.Tell(
+        new AttemptCompleted(new RecipientId(notification.Receiver, notification.Recipient), [notification.Key], result),
+        NotificationProbe.Ref);
+
     /// <summary>Reports the notification as delivered and waits until the delivery is persisted.</summary>
     public void ConfirmDelivery(Notification notification)
     {
-        Alerts.Tell(new NotificationCompleted(notification.Key, notification.Receiver, true, ""), NotificationProbe.Ref);
+        Answer(notification, DeliveryResult.Delivered());
 
         // The response to this request is sent only after all earlier events are persisted.
         Ask<OperatorDone>(new SetSilence { Rule = "none", ForMs = 1 });
@@ -134,13 +138,10 @@ internal sealed class AlertsTestKit : AkkaTestKit
         ICanTell fleet = FleetProbe.Ref;
         if (Channel is { } channel)
         {
-            var queue = new NotificationQueue(RetryPolicy.Default);
+            var state = new SenderState();
             var senderDependencies = new NotificationSenderDependencies(
-                Sys.ActorSelection("/user/alerts"), new ChannelDependencies(TimeProvider.System, _ => null), new Random(1))
-            {
-                TickInterval = TimeSpan.FromMilliseconds(20),
-            };
-            notifications = Sys.ActorOf(Props.Create(() => new NotificationSender(queue, senderDependencies)), "notifications");
+                Sys.ActorSelection("/user/alerts"), new ChannelDependencies(TimeProvider.System, _ => null));
+            notifications = Sys.ActorOf(Props.Create(() => new NotificationSender(state, senderDependencies)), "notifications");
             File.Channels = new ReceiverSet(ImmutableSortedDictionary<string, Receiver>.Empty.Add(
                 "ops", new Receiver("ops", "fake", channel, Timeout)));
         }

@@ -96,7 +96,7 @@ public sealed class GroupingTests
         Assert.Equal(["y"], scenario.Notifications[2].Alerts.Select(a => scenario.GetAlert(a).Node));
         Assert.Equal(NotificationKind.Resolved, (NotificationKind)scenario.Notifications[2].Kind);
         Assert.EndsWith("(during quiet hours)", scenario.Notifications[2].Title, StringComparison.Ordinal);
-        Assert.Empty(scenario.EngineState.DeferredAlerts);
+        Assert.Empty(scenario.EngineState.Notifications.DeferredAlerts);
     }
 
     [Fact]
@@ -194,10 +194,10 @@ public sealed class GroupingTests
     [Fact]
     public void Receiver_failure_is_sent_only_to_the_other_receivers()
     {
-        var scenario = AlertScenario.WithOpsRoute("");
-        scenario.Lifecycle.FireReceiverFailure("ops", "refused", scenario.WallMs, scenario.Now);
-        scenario.Advance(5);
-        Assert.Equal(["boss"], scenario.Notifications.Select(p => p.Receiver));
+        var scenario = AlertScenario.WithOpsRoute(NodeDownRule).AddNodes("a");
+        scenario.Respond = n => n.Receiver == "ops" ? DeliveryResult.Rejected("refused") : DeliveryResult.Delivered();
+        scenario.SetNodeState("a", AvailabilityUnreachable).Advance(20);
+        Assert.Equal(["boss"], scenario.Notifications.Where(p => p.Alerts.Contains("a2")).Select(p => p.Receiver));
     }
 
     [Fact]
@@ -209,7 +209,7 @@ public sealed class GroupingTests
         scenario.SetNodeState("a", AvailabilityUnreachable).Advance(15);
         scenario.ReloadRules(AlertScenario.Receivers + "receivers.late { type = command, run = [true] }\n" + NodeDownRule
             + $"routes = [ {{ {EscalationSettings}, receivers = [ops, late] }} ]").Advance(16 * 60);
-        Assert.Equal(["ops", "boss"], scenario.Notifications.Select(p => p.Receiver));
+        Assert.Equal(["ops", "late", "boss"], scenario.Notifications.Select(p => p.Receiver));
     }
 
     [Fact]
@@ -223,11 +223,11 @@ public sealed class GroupingTests
     }
 
     [Fact]
-    public void Changing_routes_does_not_resend_notifications()
+    public void Changing_routes_sends_an_open_alert_only_to_new_receivers()
     {
         var scenario = AlertScenario.WithOpsRoute(NodeDownRule).AddNodes("a").SetNodeState("a", AvailabilityUnreachable).Advance(15);
         scenario.ReloadRules(
             AlertScenario.Receivers + NodeDownRule + "routes = [ { match { severity = critical }, receivers = [ops, boss] } ]").Advance(60);
-        Assert.Equal(["ops"], scenario.Notifications.Select(p => p.Receiver));
+        Assert.Equal(["ops", "boss"], scenario.Notifications.Select(p => p.Receiver));
     }
 }

@@ -61,7 +61,7 @@ public sealed class NodeLeftTests
     public void Does_not_fire_for_a_node_that_left_before_the_upgrade(bool leftBeforeUpgrade, int expectedAlerts)
     {
         var now = new ClockReading(100 * DayMs, 0);
-        var engine = new AlertEngine(new AlertsState(), now, TestFailureLog.Strict);
+        var engine = new AlertEngine(new AlertsState(), now, TestFailureLog.Strict, new Random(1));
         engine.Evaluator.SetRules(RuleSetReader.Read(HoconReader.Read(DefaultRules, "rules.conf")), now);
         var status = new NodeStanding { State = AvailabilityLeft, SinceMs = 70 * DayMs };
         engine.Apply(new NodeStatusChanged("a", new NodeIdentity { Name = "a" }, status) { LeftBeforeUpgrade = leftBeforeUpgrade }, now);

@@ -1,6 +1,4 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
@@ -18,26 +16,15 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
     [InlineData(false)]
     public void First_message_ID_of_each_receiver_survives_a_restart(bool snapshot)
     {
-        var scenario = new AlertScenario(Rules).AddNodes("a").SetNodeState("a", AvailabilityDown).Advance(5);
-        RecordDelivery(scenario, scenario.Notifications.Single(p => p.Receiver == "ops"), "m1");
-        scenario.Advance(5).Restart(TimeSpan.FromSeconds(5), snapshot).SetNodeState("a", AvailabilityUp).Advance(5);
+        var scenario = new AlertScenario(Rules).AddNodes("a");
+        scenario.Respond = n => DeliveryResult.Delivered() with { MessageId = n.Receiver == "ops" ? $"m{scenario.Attempts.Count}" : "" };
+        scenario.SetNodeState("a", AvailabilityDown).Advance(5);
+        var firstId = scenario.Attempts.Single(attempt => attempt.Notification.Receiver == "ops").Result.MessageId;
 
-        var resolutions = scenario.Notifications.Where(p => p.Kind == (int)NotificationKind.Resolved)
-            .Select(p => NotificationBuilder.Build(p, scenario.EngineState));
-        Assert.Equal(["boss ", "ops m1"], resolutions.Select(e => $"{e.Receiver} {e.FirstMessageId}").Order());
-    }
+        scenario.Restart(TimeSpan.FromSeconds(5), snapshot).SetNodeState("a", AvailabilityUp).Advance(5);
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Queued_resolution_replies_to_the_first_message_after_a_restart(bool snapshot)
-    {
-        var scenario = new AlertScenario(Rules).AddNodes("a").SetNodeState("a", AvailabilityDown).Advance(5)
-            .SetNodeState("a", AvailabilityUp).Advance(5);
-        RecordDelivery(scenario, scenario.Notifications.First(p => p.Receiver == "ops"), "m1");
-        scenario.Advance(5).Restart(TimeSpan.FromSeconds(5), snapshot);
-
-        Assert.Equal("m1", Assert.Single(scenario.EngineState.PendingNotifications.Values, p => p.Receiver == "ops").FirstMessage);
+        var resolutions = scenario.Delivered.Where(n => n.Kind == NotificationKind.Resolved);
+        Assert.Equal(["boss ", $"ops {firstId}"], resolutions.Select(e => $"{e.Receiver} {e.FirstMessageId}").Order());
     }
 
     [Fact]
@@ -48,31 +35,6 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
         var update = AlertsSaid.Parser.ParseFrom(AlertReplicationMapper.ToMessage([accepted]).ToByteArray());
 
         Assert.Equal([accepted], AlertReplicationMapper.GetEvents(update));
-    }
-
-    [Fact]
-    public void Queued_notification_replies_to_the_first_message_of_its_group()
-    {
-        var queue = new NotificationQueue(RetryPolicy.Default);
-        var ops = new Receiver("ops", "", new FakeChannel(), TimeSpan.FromSeconds(5));
-        queue.UpdateReceivers(new ReceiverSet(ImmutableSortedDictionary<string, Receiver>.Empty.Add("ops", ops)));
-        queue.Add(NotificationTestData.Create("i1-5/ops/1", "ops"), TimeSpan.Zero);
-        queue.Add(NotificationTestData.Create("i1-5/ops/2", "ops"), TimeSpan.Zero);
-        queue.Add(NotificationTestData.Create("i2-6/ops/1", "ops"), TimeSpan.Zero);
-
-        var replyToIds = new List<string>();
-        while (queue.StartDueAttempts(TimeSpan.Zero) is [var attempt])
-        {
-            replyToIds.Add(attempt.Notification.FirstMessageId);
-            queue.CompleteAttempt(
-                "ops",
-                DeliveryResult.Delivered() with { MessageId = $"m{replyToIds.Count}" },
-                TimeSpan.Zero,
-                NotificationTestData.Timestamp,
-                0);
-        }
-
-        Assert.Equal(["", "m1", ""], replyToIds);
     }
 
     [Fact]
@@ -96,7 +58,4 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
 
         Assert.Equal(["", telegram.Messages[0].Id], telegram.Messages.Select(m => m.ReplyToId));
     }
-
-    private static void RecordDelivery(AlertScenario scenario, PagePlanned notification, string messageId) =>
-        scenario.Lifecycle.Emit(new PageTaken { Key = notification.Key, MessageId = messageId }, scenario.Now);
 }

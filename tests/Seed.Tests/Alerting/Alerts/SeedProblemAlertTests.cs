@@ -30,7 +30,7 @@ public sealed class SeedProblemAlertTests
             Actions = nobody,
             Checks = nobody,
         };
-        _engine = new AlertEngine(new AlertsState(), Now, TestFailureLog.Strict);
+        _engine = new AlertEngine(new AlertsState(), Now, TestFailureLog.Strict, new Random(1));
         _engine.Evaluator.SetRules(DefaultRules.RuleSet, Now);
         _monitor = new SeedMonitor(_engine, dependencies, Akka.Event.NoLogger.Instance);
     }

@@ -18,6 +18,12 @@ internal sealed class FakeChannel : IChannel
 
     public string Definition { get; init; } = "fake";
 
+    public ImmutableArray<string> Recipients { get; init; } = [""];
+
+    public bool TracksIncidents { get; init; }
+
+    public bool AcceptsAcknowledgments => TracksIncidents;
+
     public bool ThrowOnClose { get; init; }
 
     public IReadOnlyCollection<string> Attempted => _attempted;

@@ -6,205 +6,101 @@ public sealed class NotificationSenderTests : AkkaTestKit
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ManualTimeProvider _clock = new(NotificationTestData.Timestamp, uptime: TimeSpan.FromHours(1));
-    private readonly NotificationQueue _queue = new(RetryPolicy.Default);
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly SenderState _state = new();
+    private readonly TaskCompletionSource<DeliveryResult> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TestProbe _alerts;
     private readonly IActorRef _sender;
+    private volatile bool _isLeader = true;
 
     public NotificationSenderTests()
     {
-        var (queue, log) = (_queue, _log);
-        Sys.EventStream.Subscribe(Sys.ActorOf(Props.Create(() => new LogCollector(log))), typeof(LogEvent));
+        var state = _state;
         _alerts = CreateTestProbe();
-        var dependencies = new NotificationSenderDependencies(_alerts.Ref, new ChannelDependencies(_clock, _ => null), new Random(1))
-        {
-            TickInterval = TimeSpan.FromMilliseconds(20),
-        };
-        _sender = Sys.ActorOf(Props.Create(() => new NotificationSender(queue, dependencies)), "sender");
+        var channels = new ChannelDependencies(new ManualTimeProvider(NotificationTestData.Timestamp), _ => null);
+        var dependencies = new NotificationSenderDependencies(_alerts.Ref, channels) { IsLeader = () => _isLeader };
+        _sender = Sys.ActorOf(Props.Create(() => new NotificationSender(state, dependencies)), "sender");
     }
 
-    /// <summary>The number of failed attempts that the sender has processed and logged.</summary>
-    private int FailureCount => _log.Count(i => i.Contains("will retry", StringComparison.Ordinal));
-
     [Fact]
-    public void Delivers_a_duplicate_notification_once_and_reports_completion_again()
+    public void Repeated_request_for_a_delivered_notification_is_answered_without_an_attempt()
     {
-        var channel = new FakeChannel();
+        var channel = new FakeChannel { Handler = _ => DeliveryResult.Delivered() with { MessageId = "m1" } };
         SetReceivers(("mail", channel));
 
         Send("k1");
-        _alerts.ExpectMsg(new NotificationCompleted("k1", "mail", true, ""));
+        var first = ExpectResult("k1");
         Send("k1");
-        _alerts.ExpectMsg(new NotificationCompleted("k1", "mail", true, ""));
+
+        Assert.Equal((DeliveryOutcome.Delivered, "nowhere: m1"), (first!.Outcome, first.MessageId));
+        Assert.Equal(first, ExpectResult("k1"));
         Assert.Equal(["k1"], channel.Attempted);
     }
 
     [Fact]
-    public void Delivers_pending_notifications_without_duplicates_after_an_actor_restart()
+    public void Attempt_in_progress_is_reported_once_after_an_actor_restart()
     {
-        var mail = new FakeChannel();
-        var sms = new FakeChannel { TransientError = "no network" };
-        SetReceivers(("mail", mail), ("sms", sms), ("irc", new FakeChannel { ThrowOnClose = true }));
-        Send("done");
-        ExpectCompleted("done");
-        Send("open", "sms");
-        WaitUntil(() => FailureCount == 1);
-
-        SetReceivers(("mail", mail), ("sms", sms)); // Removing irc crashes the actor.
-        sms.TransientError = null;
-        _clock.Advance(TimeSpan.FromSeconds(10));
-
-        Assert.True(ExpectCompleted("open").Delivered);
-        Send("done");
-        ExpectCompleted("done");
-        Assert.Equal(["done"], mail.Attempted);
-        Assert.Equal(["done", "open"], _queue.RecentDeliveries.Select(delivery => delivery.Key));
-    }
-
-    [Slow]
-    [Fact]
-    public void Delivers_each_notification_once_and_in_order_after_a_one_hour_outage()
-    {
-        var mail = new FakeChannel { TransientError = "Connection refused" };
-        SetReceivers(("mail", mail));
+        var mail = new FakeChannel { PendingResult = _answer.Task };
+        SetReceivers(("mail", mail), ("irc", new FakeChannel { ThrowOnClose = true }));
         Send("k1");
-        Send("k2");
-        for (var minute = 0; minute < 60; minute++)
-        {
-            // While the retry delay is below one minute, each iteration causes one failed attempt.
-            var currentMinute = minute;
-            WaitUntil(() => FailureCount > Math.Min(currentMinute, 3));
-            _clock.Advance(TimeSpan.FromMinutes(1));
-        }
 
-        var failure = _alerts.FishForMessage<ReceiverFailed>(_ => true);
-        Assert.Equal(("mail", "Connection refused"), (failure.Receiver, failure.Error));
-        mail.TransientError = null;
-
-        // The retry delay starts when the sender processes a failure, so wait for that before advancing the clock. Tried is updated first,
-        // so it must be read last.
-        WaitUntil(() => FailureCount + mail.Delivered.Count == mail.Attempted.Count);
-        _clock.Advance(TimeSpan.FromMinutes(12));
-        _alerts.FishForMessage<ReceiverRecovered>(m => m.Receiver == "mail");
-        Assert.True(ExpectCompleted("k1").Delivered);
-        Assert.True(ExpectCompleted("k2").Delivered);
-        Assert.Equal(["k1", "k2"], mail.Delivered);
-        Assert.InRange(mail.Attempted.Count, 5, 25); // Fewer than 60 due to backoff.
-    }
-
-    [Fact]
-    public void Does_not_expire_notifications_when_the_wall_clock_jumps_forward()
-    {
-        var mail = new FakeChannel { TransientError = "no" };
-        SetReceivers(("mail", mail));
+        SetReceivers(("mail", mail)); // Removing irc crashes the actor.
         Send("k1");
-        WaitUntil(() => FailureCount == 1); // The retry delay starts here.
+        Assert.Null(ExpectResult("k1"));
+        _answer.SetResult(DeliveryResult.Delivered());
 
-        _clock.AdjustWallClock(TimeSpan.FromDays(366));
-        mail.TransientError = null;
-        _clock.Advance(TimeSpan.FromSeconds(10));
-
-        Assert.True(ExpectCompleted("k1").Delivered);
+        Assert.Equal(DeliveryOutcome.Delivered, ExpectResult("k1")!.Outcome);
+        Send("k2", "irc");
+        Assert.Null(ExpectResult("k2"));
+        Assert.Equal(["k1"], mail.Attempted);
+        Assert.Equal(["k1"], _state.RecentDeliveries.Select(delivery => delivery.Key));
     }
 
     [Fact]
-    public void Reports_notifications_as_undelivered_when_the_receiver_is_unknown_or_removed()
+    public void Hanging_recipient_does_not_delay_another()
     {
-        SetReceivers(("mail", new FakeChannel { TransientError = "no" }));
-        Send("k1", "ghost");
-        Assert.Equal(new NotificationCompleted("k1", "ghost", false, "receiver ghost not found"), ExpectCompleted("k1"));
+        SetReceivers(("mail", new FakeChannel { PendingResult = _answer.Task }), ("sms", new FakeChannel()));
 
-        Send("k2");
-        SetReceivers();
-        Assert.False(ExpectCompleted("k2").Delivered);
-    }
-
-    [Fact]
-    public void Drops_a_rejected_notification_and_marks_the_receiver_as_failed()
-    {
-        SetReceivers(("mail",
-            new FakeChannel { Handler = p => p.Key == "bad" ? DeliveryResult.Rejected("550 no such user") : DeliveryResult.Delivered() }));
-        Send("bad");
-        Assert.Equal("550 no such user", _alerts.FishForMessage<ReceiverFailed>(_ => true).Error);
-        Assert.Equal(new NotificationCompleted("bad", "mail", false, "550 no such user"), ExpectCompleted("bad"));
-
-        Send("good");
-        _alerts.FishForMessage<ReceiverRecovered>(_ => true);
-        Assert.True(ExpectCompleted("good").Delivered);
-    }
-
-    [Fact]
-    public void Logs_a_channel_exception_and_continues_with_other_receivers()
-    {
-        var throwingChannel = new FakeChannel { Handler = _ => throw new InvalidOperationException("unexpected\nerror") };
-        SetReceivers(("mail", throwingChannel), ("sms", new FakeChannel()));
         Send("k1");
         Send("k2", "sms");
 
-        Assert.True(ExpectCompleted("k2").Delivered);
-        WaitUntil(() => _log.Any(i => i.Contains("InvalidOperationException: unexpected error", StringComparison.Ordinal)));
+        Assert.Equal(DeliveryOutcome.Delivered, ExpectResult("k2")!.Outcome);
     }
 
     [Fact]
-    public void Retries_immediately_when_the_receiver_config_changes()
+    public void Exception_of_a_channel_is_a_failed_attempt()
     {
-        SetReceivers(("mail", new FakeChannel { TransientError = "535 wrong password" }));
+        SetReceivers(("mail", new FakeChannel { Handler = _ => throw new InvalidOperationException("unexpected\nerror") }));
+
         Send("k1");
-        WaitUntil(() => FailureCount == 1);
 
-        SetReceivers(("mail", new FakeChannel { Definition = "with another password" }));
-        Assert.True(ExpectCompleted("k1").Delivered);
+        var result = ExpectResult("k1")!;
+        Assert.Equal((DeliveryOutcome.Retry, "InvalidOperationException: unexpected error"), (result.Outcome, result.Reason));
     }
 
     [Fact]
-    public void Does_not_retry_an_in_flight_notification_after_losing_leadership()
+    public void Nothing_is_sent_while_another_seed_may_be_the_leader()
     {
-        var completion = new TaskCompletionSource<DeliveryResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var oldChannel = new FakeChannel { PendingResult = completion.Task };
-        SetReceivers(("mail", oldChannel));
+        var channel = new FakeChannel();
+        SetReceivers(("mail", channel));
+        _isLeader = false;
+
         Send("k1");
-        WaitUntil(() => oldChannel.Attempted.Count == 1);
 
-        _sender.Tell(new StopSending(), _alerts.Ref);
-        completion.SetResult(DeliveryResult.Retry("no"));
-        WaitUntil(() => _queue.IsEmpty);
-
-        var newChannel = new FakeChannel { Definition = "changed definition" };
-        SetReceivers(("mail", newChannel));
-        Send("k2");
-        Assert.True(ExpectCompleted("k2").Delivered);
-        Assert.Equal(["k2"], newChannel.Attempted);
+        Assert.Null(ExpectResult("k1"));
+        Assert.Empty(channel.Attempted);
     }
-
-    [Fact]
-    public void Drops_and_reports_the_oldest_notification_when_the_queue_is_full()
-    {
-        var queue = new NotificationQueue(RetryPolicy.Default);
-        for (var i = 0; i <= ReceiverQueue.MaxPendingNotifications; i++)
-        {
-            queue.Add(NotificationTestData.Create($"k{i}"), TimeSpan.Zero);
-        }
-
-        Assert.Equal(
-            [new NotificationCompleted("k0", "mail", false, "queue for receiver mail is full (max 10000 notifications)")],
-            queue.DrainEvents());
-    }
-
-    private void WaitUntil(Func<bool> condition) => AwaitCondition(condition, WaitTimeout);
 
     private void Send(string key, string receiver = "mail") =>
-        _sender.Tell(new SendNotification(NotificationTestData.Create(key, receiver)), _alerts.Ref);
+        _sender.Tell(new SendNotification(NotificationTestData.Create(key, receiver), [key]), _alerts.Ref);
 
-    private NotificationCompleted ExpectCompleted(string key) =>
-        _alerts.FishForMessage<NotificationCompleted>(e => e.Key == key, WaitTimeout);
+    private DeliveryResult? ExpectResult(string key)
+    {
+        var completed = _alerts.ExpectMsg<AttemptCompleted>(WaitTimeout);
+        Assert.Equal(key, Assert.Single(completed.Keys));
+        return completed.Result;
+    }
 
     private void SetReceivers(params (string Name, FakeChannel Channel)[] receivers) => _sender.Tell(new UpdateReceivers(new ReceiverSet(
         receivers.ToImmutableSortedDictionary(
             r => r.Name, r => new Receiver(r.Name, r.Channel.Definition, r.Channel, TimeSpan.FromSeconds(5))))));
-
-    private sealed class LogCollector : ReceiveActor
-    {
-        public LogCollector(ConcurrentQueue<string> messages) => Receive<LogEvent>(e => messages.Enqueue($"{e.Message}"));
-    }
 }

@@ -32,7 +32,7 @@ public sealed class OnCallServiceTests
         Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], scenario.Notifications.Select(p => (NotificationKind)p.Kind));
         scenario.Advance(10 * 3600, stepMs: 60_000);
         Assert.Equal(2, scenario.Notifications.Count);
-        Assert.Empty(scenario.EngineState.DeferredAlerts);
+        Assert.Empty(scenario.EngineState.Notifications.DeferredAlerts);
     }
 
     [Theory]

@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
@@ -95,15 +94,10 @@ public sealed class ServiceChannelTests
     public async Task Discord_fails_immediately_and_backs_off_for_an_hour_when_the_webhook_is_deleted()
     {
         await using var discord = FakeHttpServer.WithResponse("404 Not Found", """{"message":"Unknown Webhook","code":10015}""");
-        var queue = new ReceiverQueue(RetryPolicy.Default);
-        queue.Add(NotificationTestData.Create(), TimeSpan.Zero);
 
-        var delivery = await NotificationTestData.TrySendAsync(
-            $"type = discord, url = \"{discord.Url}\"", notification: queue.StartNextAttempt(TimeSpan.Zero));
+        var delivery = await NotificationTestData.TrySendAsync($"type = discord, url = \"{discord.Url}\"");
 
-        Assert.IsType<ReceiverFailed>(queue.CompleteAttempt(delivery, TimeSpan.Zero, NotificationTestData.Timestamp, 0.5).Event);
-        Assert.Null(queue.StartNextAttempt(TimeSpan.FromMinutes(59)));
-        Assert.NotNull(queue.StartNextAttempt(TimeSpan.FromMinutes(60)));
+        Assert.Equal((true, TimeSpan.FromHours(1)), (delivery.IsConfigError, delivery.RetryAfter));
         Assert.Matches(@"^DiscordBot \(.+, .+\)$", discord.Requests.Single().Headers["User-Agent"]);
     }
 

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.History;
 
@@ -31,10 +30,10 @@ public sealed class ReportGeneratorTests : AkkaTestKit
     }
 
     [Fact]
-    public void Generates_reports_sequentially_and_attaches_the_report_to_its_notification()
+    public void Generates_reports_sequentially_and_renders_a_scheduled_report_for_email()
     {
-        var mail = new Notification("report-2026-11/boss", "boss", NotificationKind.Report, Severity.Info, "", [], Noon);
-        _generator.Tell(new GenerateReport(mail, new ReportQuery { Period = "2026-11", Zone = "Europe/Berlin" }), TestActor);
+        var query = new ReportQuery { Period = "2026-11", Zone = "Europe/Berlin" };
+        _generator.Tell(new GenerateReport(query), TestActor);
         _generator.Tell(new ReportQuery { Period = "2026-W48" }, TestActor);
 
         var november = _membership.ExpectMsg<StateTimelinesQuery>();
@@ -42,8 +41,8 @@ public sealed class ReportGeneratorTests : AkkaTestKit
         _membership.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
         requester.Tell(new StateTimelines(
             [new StateTimeline("id", "web-1", [new StateInterval(AvailabilityDown, november.FromMs, november.ToMs, "off")])]));
-        var generated = ExpectMsg<SendNotification>().Notification;
-        Assert.Equal((mail.Key, "November 2026 report: 0.00% availability, 1 outage"), (generated.Key, generated.Report!.Subject));
+        var generated = ExpectMsg<ReportGenerated>();
+        Assert.Equal((query, "November 2026 report: 0.00% availability, 1 outage"), (generated.Query, generated.Report.Subject));
 
         _membership.ExpectMsg<StateTimelinesQuery>();
         _membership.Reply(new StateTimelines([]));

@@ -76,7 +76,7 @@ public sealed class ReportPlannerTests
         ReportPlanner.Plan(_state, lifecycle, rules, now);
         var planned = lifecycle.DrainEvents().OfType<PagePlanned>().ToList();
         Assert.Equal(planned.Count, planned.DistinctBy(p => p.Key).Count());
-        Assert.All(planned, p => Assert.Contains(p.Key, _state.PendingNotifications));
+        Assert.All(planned, p => Assert.Contains(p.Key, _state.Notifications.Pending));
         _keys.AddRange(planned.Select(p => p.Key));
         return planned.ConvertAll(p => p.Report.Period);
     }

@@ -234,7 +234,7 @@ internal sealed class QueryRuleScenario
         _queries = new QueryRuleEngine(() => _maxBytes, TestFailureLog.Strict);
         _read = null;
         _queryRules = [.. _rules.Rules.Where(rule => rule.Condition is QueryCondition)];
-        Engine = new AlertEngine(state, Now, TestFailureLog.Strict);
+        Engine = new AlertEngine(state, Now, TestFailureLog.Strict, new Random(1));
         Engine.Evaluator.SetRules(_rules, Now);
     }
 

@@ -1,0 +1,183 @@
+using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+
+/// <summary>A group of alerts that share notifications, with a record of what each recipient has accepted.</summary>
+internal sealed class AlertGroup
+{
+    private readonly Dictionary<RecipientId, RecipientRecord> _records = [];
+    private readonly Dictionary<string, int> _lastNumberByReceiver = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _alertIds = new(StringComparer.Ordinal);
+    private long _announcedMs;
+    private bool _hasUnannouncedAlerts;
+
+    public AlertGroup(IncidentInfo info, ClockReading now)
+    {
+        Id = info.Id;
+        GroupKey = info.Group;
+        OpenedAtMs = info.OpenedMs;
+        OpenedMonotonicMs = ToMonotonic(info.OpenedMs, now);
+        _alertIds.UnionWith(info.Alerts);
+        foreach (var mark in info.Pages)
+        {
+            _lastNumberByReceiver[mark.Receiver] = mark.Count;
+        }
+
+        foreach (var mark in IsLegacy(info) ? info.Pages : info.Records)
+        {
+            Add(mark, now);
+        }
+
+        if (info.Pages.Count > 0)
+        {
+            SetAnnouncedTime(info.AnnouncedMs > 0 ? info.AnnouncedMs : info.OpenedMs, now);
+        }
+    }
+
+    /// <summary>The group ID, such as <c>i12</c>.</summary>
+    public string Id { get; }
+
+    /// <summary>The grouping key shared by all alerts in the group.</summary>
+    public string GroupKey { get; }
+
+    /// <summary>The time at which the group was opened, in Unix milliseconds.</summary>
+    public long OpenedAtMs { get; }
+
+    public long OpenedMonotonicMs { get; }
+
+    /// <summary>The time at which the newest alerts were first due, or null if no notification has been planned.</summary>
+    public long? AnnouncedMonotonicMs { get; private set; }
+
+    public IReadOnlyCollection<string> AlertIds => _alertIds;
+
+    public IReadOnlyCollection<RecipientRecord> Records => _records.Values;
+
+    /// <summary>Returns true if a release before 0.6.0 wrote the group.</summary>
+    public static bool IsLegacy(IncidentInfo info) => info.Records.Count == 0;
+
+    public static long ToMonotonic(long wallMs, ClockReading now) => now.MonotonicMs - Math.Max(0, now.WallMs - wallMs);
+
+    /// <summary>Recreates the group of a notification. Releases before 0.6.0 deleted it before its last notification was sent.</summary>
+    public static AlertGroup FromNotification(PagePlanned notification, ClockReading now)
+    {
+        var timeText = notification.Key.Split('/')[0].Split('-')[^1];
+        if (!long.TryParse(timeText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var openedMs))
+        {
+            openedMs = notification.TimeMs;
+        }
+
+        return new AlertGroup(new IncidentInfo { Id = notification.Incident, OpenedMs = openedMs }, now);
+    }
+
+    public RecipientRecord? FindRecord(RecipientId recipient) => _records.GetValueOrDefault(recipient);
+
+    public bool HasRecord(string receiver) => _records.Keys.Any(recipient => recipient.Receiver == receiver);
+
+    /// <summary>Returns true if a recipient of the receiver has accepted the alert or is owed it.</summary>
+    public bool IsAddressedTo(string receiver, string alertId) =>
+        _records.Values.Any(record => record.Recipient.Receiver == receiver && record.Contains(alertId));
+
+    /// <summary>
+    /// Returns a unique key for the next notification to a receiver, such as <c>i12-18bcfe56800/ops/3</c>. The key includes a timestamp
+    /// because group IDs are reused after switching to a new data directory. Receivers might otherwise discard new notifications as
+    /// duplicates.
+    /// </summary>
+    public string GetNextNotificationKey(string receiver) =>
+        $"{Id}-{OpenedAtMs:x}/{receiver}/{_lastNumberByReceiver.GetValueOrDefault(receiver) + 1}";
+
+    public bool HasUsedKey(PagePlanned notification) =>
+        ParseNumber(notification.Key) <= _lastNumberByReceiver.GetValueOrDefault(notification.Receiver, -1);
+
+    public void AddAlerts(IEnumerable<string> alerts)
+    {
+        _alertIds.UnionWith(alerts);
+        _hasUnannouncedAlerts = true;
+    }
+
+    /// <returns>The record of the notification's recipient.</returns>
+    public RecipientRecord Add(PagePlanned notification, ClockReading now)
+    {
+        _lastNumberByReceiver[notification.Receiver] =
+            Math.Max(_lastNumberByReceiver.GetValueOrDefault(notification.Receiver), ParseNumber(notification.Key));
+        if (notification.GetKind() is NotificationKind.Firing or NotificationKind.Escalation
+            && (_hasUnannouncedAlerts || AnnouncedMonotonicMs is null))
+        {
+            _hasUnannouncedAlerts = false;
+            SetAnnouncedTime(notification.TimeMs, now);
+        }
+
+        var record = FindRecord(RecipientId.Of(notification)) ?? Add(
+            new PageMark
+            {
+                Receiver = notification.Receiver,
+                Recipient = notification.Recipient,
+                FirstMessage = notification.FirstMessage,
+                Severities = { notification.EarlierSeverities },
+            },
+            now);
+        record.Add(notification);
+        return record;
+    }
+
+    public void Apply(RecipientsChanged change, ClockReading now)
+    {
+        if (!_records.Remove(new RecipientId(change.Receiver, change.Removed), out var removed))
+        {
+            return;
+        }
+
+        foreach (var successor in change.Successors.Where(address => !_records.ContainsKey(new RecipientId(change.Receiver, address))))
+        {
+            Add(new PageMark(removed.ToProto()) { Recipient = successor }, now).MayHaveArrived = removed.MayHaveArrived;
+        }
+    }
+
+    public IncidentInfo ToProto() => new()
+    {
+        Id = Id,
+        Group = GroupKey,
+        OpenedMs = OpenedAtMs,
+        AnnouncedMs = _announcedMs,
+        Alerts = { _alertIds },
+        Records = { _records.Values.Select(record => record.ToProto()) },
+        Pages = { _lastNumberByReceiver.Select(receiver => ToLegacyMark(receiver.Key, receiver.Value)) },
+    };
+
+    private static int ParseNumber(string key) =>
+        int.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    /// <summary>Describes a receiver as if its pending notifications had been sent, which is what a seed before 0.6.0 expects.</summary>
+    private PageMark ToLegacyMark(string receiver, int lastNumber)
+    {
+        var mark = new PageMark { Receiver = receiver, Count = lastNumber, TimeMs = _announcedMs };
+        var alertIds = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var record in _records.Values.Where(record => record.Recipient.Receiver == receiver))
+        {
+            var resolved = record.Pending.Where(p => p.GetKind() == NotificationKind.Resolved).SelectMany(p => p.Alerts);
+            alertIds.UnionWith(record.Pending.Count == 0 ? record.AlertIds : record.AlertIds.Except(resolved));
+            mark.TimeMs = Math.Max(mark.TimeMs, record.AcceptedMs);
+            mark.Step = record.Step;
+            mark.FirstMessage = record.FirstMessageId;
+            mark.Severities.Clear();
+            mark.Severities.Add(record.Severities);
+        }
+
+        mark.Alerts.Add(alertIds);
+        mark.Kind = (int)(alertIds.Count == 0 ? NotificationKind.Resolved : NotificationKind.Firing);
+        return mark;
+    }
+
+    private RecipientRecord Add(PageMark mark, ClockReading now)
+    {
+        var record = new RecipientRecord(mark, now);
+        _records[record.Recipient] = record;
+        return record;
+    }
+
+    private void SetAnnouncedTime(long timeMs, ClockReading now)
+    {
+        _announcedMs = timeMs;
+        AnnouncedMonotonicMs = ToMonotonic(timeMs, now);
+    }
+}

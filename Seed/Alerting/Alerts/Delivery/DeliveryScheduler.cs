@@ -1,0 +1,333 @@
+using System.Security.Cryptography;
+using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.Routing;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+
+/// <summary>
+/// Schedules the delivery attempts of all recipients, and converts their results into events. Acceptances are always journaled, whereas
+/// failures are journaled only if they change what the views show.
+/// </summary>
+/// <param name="random">The source of retry jitter.</param>
+internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecycle, Random random)
+{
+    /// <summary>Some errors contain a request ID, and would otherwise be journaled after every attempt.</summary>
+    private const int MaxErrorUpdates = 5;
+
+    private readonly Dictionary<RecipientId, RecipientSchedule> _schedules = [];
+    private readonly Dictionary<string, OwedNotification> _owedByKey = new(StringComparer.Ordinal);
+    private RuleSet _rules = RuleSet.Empty;
+
+    private NotificationState Notifications => state.Notifications;
+
+    /// <summary>Applies changes of the receivers. An edited or resumed receiver is retried at once.</summary>
+    public void Configure(RuleSet rules, ClockReading now)
+    {
+        _rules = rules;
+        foreach (var (recipient, schedule) in _schedules.ToList())
+        {
+            if (!rules.HasRecipient(recipient) && schedule.InFlight.Count == 0)
+            {
+                _schedules.Remove(recipient);
+            }
+            else if (schedule.Definition != GetDefinition(recipient))
+            {
+                schedule.Definition = GetDefinition(recipient);
+                schedule.RetryNow();
+            }
+        }
+
+        RemoveSettledNotifications();
+        foreach (var (recipient, failure) in Notifications.Log.Failures.ToList())
+        {
+            ReviewFailure(recipient, failure, now);
+        }
+    }
+
+    /// <summary>Makes a pending notification available for attempts. Must be called only after it has been journaled.</summary>
+    /// <param name="isNew">False for a notification that was planned before this seed became the leader.</param>
+    public void Add(OwedNotification notification, bool isNew, ClockReading now)
+    {
+        var planned = notification.Planned;
+        var recipient = RecipientId.Of(planned);
+        var isKnown = ReferenceEquals(_owedByKey.GetValueOrDefault(planned.Key)?.Planned, planned);
+        if (!isKnown && IsPending(notification) && _rules.HasRecipient(recipient))
+        {
+            notification.HasFailed = !isNew && Notifications.Log.Failures.ContainsKey(recipient);
+            _owedByKey[planned.Key] = notification;
+            GetSchedule(recipient, now).Add(notification, isNew, now.MonotonicMs);
+        }
+    }
+
+    /// <summary>Notes that the previous leader may have sent the pending notifications without learning the result.</summary>
+    public void TakeOver(RuleSet rules)
+    {
+        _rules = rules;
+        foreach (var record in Notifications.Groups.Values.SelectMany(alertGroup => alertGroup.Records).Where(r => r.Owed.Count > 0))
+        {
+            record.MayHaveArrived = Notifications.Log.Failures.GetValueOrDefault(record.Recipient) is not { MayHaveArrived: false };
+        }
+    }
+
+    /// <summary>Returns the notifications of each attempt that is due. It remains in flight until its result is applied.</summary>
+    public IReadOnlyList<IReadOnlyList<OwedNotification>> StartDueAttempts(AlertSuppressions suppressions, ClockReading now)
+    {
+        if (_owedByKey.Count == 0)
+        {
+            return [];
+        }
+
+        List<IReadOnlyList<OwedNotification>> attempts = [];
+        foreach (var (recipient, schedule) in _schedules)
+        {
+            if (_rules.HasRecipient(recipient) && schedule.TryStartAttempt(now.MonotonicMs, IsCurrent))
+            {
+                attempts.Add(schedule.InFlight);
+            }
+        }
+
+        return attempts;
+
+        // The planner runs at most four times per second, and replaces the notifications that fail this check.
+        bool IsCurrent(OwedNotification notification) => IsPending(notification)
+            && (!notification.Planned.AnnouncesOpenAlerts()
+                || notification.Planned.Incident.Length == 0
+                || notification.Planned.Alerts.All(id => state.OpenAlerts.TryGetValue(id, out var alert) && suppressions.IsActive(alert)));
+    }
+
+    /// <returns>True if the result can affect the views or the planner.</returns>
+    public bool Apply(AttemptCompleted completed, ClockReading now)
+    {
+        var (recipient, keys, result) = completed;
+        if (result is { Outcome: DeliveryOutcome.Delivered })
+        {
+            RecordAcceptance(recipient, keys, result, now);
+        }
+
+        // The result can also belong to an attempt that an earlier instance of the alerts actor requested.
+        if (!_schedules.TryGetValue(recipient, out var schedule)
+            || schedule.InFlight is not [var first, ..]
+            || first.Planned.Key != keys[0])
+        {
+            return true;
+        }
+
+        if (result is null)
+        {
+            schedule.Skip(now.MonotonicMs);
+            return false;
+        }
+
+        var attempted = schedule.InFlight;
+        var (hadFailed, wasBackingOff) = (first.HasFailed, schedule.IsBackingOff);
+        schedule.Complete(result, now.MonotonicMs, random.NextDouble());
+        if (result.Outcome == DeliveryOutcome.Delivered)
+        {
+            schedule.RemoveAll(notification => attempted.Contains(notification) && !IsPending(notification));
+            ReviewFailure(recipient, now);
+            return true;
+        }
+
+        if (result.MayHaveArrived && first.Planned.AnnouncesOpenAlerts() && Notifications.FindRecord(first.Planned) is { } record)
+        {
+            record.MayHaveArrived = true;
+        }
+
+        var hasChanged = RecordFailure(recipient, schedule, result, now);
+        if (first is { IsRejected: true, WasOvertaken: true } && first.Planned.CanExpire())
+        {
+            // The recipient accepts other notifications, so it will never accept this one.
+            Abandon(first.Planned, "rejected", isStillOwed: false, now);
+            return true;
+        }
+
+        return hasChanged || hadFailed != first.HasFailed || wasBackingOff != schedule.IsBackingOff;
+    }
+
+    public void Apply(ReceiverTested tested, ClockReading now)
+    {
+        foreach (var recipient in tested.Recipients.Select(address => new RecipientId(tested.Receiver, address)).Where(_rules.HasRecipient))
+        {
+            var schedule = GetSchedule(recipient, now);
+            schedule.RetryNow();
+            schedule.MarkAccepting();
+            ReviewFailure(recipient, now);
+        }
+    }
+
+    /// <summary>Records that a pending notification will not be sent.</summary>
+    /// <param name="cause">The reason, or an empty string if the alerts have changed.</param>
+    public void Abandon(PagePlanned notification, string cause, bool isStillOwed, ClockReading now)
+    {
+        var error = Notifications.Log.Failures.GetValueOrDefault(RecipientId.Of(notification))?.Error;
+        var reason = (cause, error) switch
+        {
+            ("", null) => "no longer due",
+            ("", _) => error,
+            (_, null) => cause,
+            _ => $"{cause}; last error: {error}",
+        };
+        lifecycle.Emit(new PageTaken { Key = notification.Key, Reason = reason, IsStillOwed = isStillOwed }, now);
+    }
+
+    public bool IsInFlight(PagePlanned notification) =>
+        _schedules.TryGetValue(RecipientId.Of(notification), out var schedule)
+        && schedule.InFlight.Count > 0
+        && _owedByKey.TryGetValue(notification.Key, out var owed)
+        && schedule.InFlight.Contains(owed);
+
+    /// <summary>Returns true if the recipient is confirmed to be failing, and the notification is not about to be attempted.</summary>
+    public bool IsStuck(PagePlanned notification)
+    {
+        var recipient = RecipientId.Of(notification);
+        return Notifications.Log.Failures.GetValueOrDefault(recipient) is { IsConfirmed: true }
+            && _owedByKey.TryGetValue(notification.Key, out var owed)
+            && (owed.FailureCount > 0 || _schedules.GetValueOrDefault(recipient) is { IsBackingOff: true });
+    }
+
+    /// <summary>Returns true unless the recipient is confirmed to be failing for more than the content of some notifications.</summary>
+    public bool IsReachable(RecipientId recipient) => Notifications.Log.Failures.GetValueOrDefault(recipient) is not { IsConfirmed: true }
+        || _schedules.GetValueOrDefault(recipient) is { IsAccepting: true };
+
+    /// <summary>The settings contain secrets, so the hash is too short to confirm a guess. It is never 0.</summary>
+    private static int GetSettingsHash(string definition) => BitConverter.ToUInt16(SHA256.HashData(Encoding.UTF8.GetBytes(definition))) + 1;
+
+    private string GetDefinition(RecipientId recipient) => _rules.Channels.ByName.GetValueOrDefault(recipient.Receiver)?.Definition ?? "";
+
+    private bool IsPending(OwedNotification notification) =>
+        ReferenceEquals(Notifications.Pending.GetValueOrDefault(notification.Planned.Key), notification.Planned);
+
+    private RecipientSchedule GetSchedule(RecipientId recipient, ClockReading now)
+    {
+        if (_schedules.TryGetValue(recipient, out var schedule))
+        {
+            return schedule;
+        }
+
+        _schedules.Add(recipient, schedule = new RecipientSchedule(GetDefinition(recipient)));
+        if (Notifications.Log.Failures.TryGetValue(recipient, out var failure))
+        {
+            // The time of the last delivery does not say to which of several recipients it went.
+            var hasDeliveredSince = _rules.GetRecipients(recipient.Receiver).Length == 1
+                && Notifications.LastDeliveryMs.GetValueOrDefault(recipient.Receiver) > failure.TimeMs;
+            schedule.Restore(failure, hasDeliveredSince, now);
+            if (failure.SettingsHash != GetSettingsHash(schedule.Definition))
+            {
+                schedule.RetryNow();
+            }
+        }
+
+        return schedule;
+    }
+
+    private void RemoveSettledNotifications()
+    {
+        foreach (var schedule in _schedules.Values)
+        {
+            schedule.RemoveAll(notification => !IsPending(notification));
+        }
+
+        foreach (var (key, notification) in _owedByKey)
+        {
+            if (!IsPending(notification))
+            {
+                _owedByKey.Remove(key);
+            }
+        }
+    }
+
+    private void RecordAcceptance(RecipientId recipient, ImmutableArray<string> keys, DeliveryResult result, ClockReading now)
+    {
+        var isQueued = _rules.FindChannel(recipient.Receiver) is { OnlyQueues: true };
+        foreach (var key in keys.Where(Notifications.Pending.ContainsKey))
+        {
+            lifecycle.Emit(new PageTaken { Key = key, MessageId = result.MessageId, DeliveredMs = now.WallMs, IsQueued = isQueued }, now);
+        }
+    }
+
+    /// <returns>True if an event was emitted.</returns>
+    private bool RecordFailure(RecipientId recipient, RecipientSchedule schedule, DeliveryResult result, ClockReading now)
+    {
+        if (!_rules.HasRecipient(recipient))
+        {
+            return false;
+        }
+
+        var previous = Notifications.Log.Failures.GetValueOrDefault(recipient);
+        var retryAfterMs = (long)Math.Max(0, result.RetryAfter?.TotalMilliseconds ?? 0);
+        var failure = new RecipientFailure
+        {
+            Receiver = recipient.Receiver,
+            Recipient = recipient.Address,
+            Error = result.Reason.Length > 0 ? result.Reason : "unknown error",
+            SinceMs = previous?.SinceMs ?? now.WallMs,
+            TimeMs = now.WallMs,
+            RetryAfterMs = retryAfterMs,
+            MayHaveArrived = result.MayHaveArrived || previous is { MayHaveArrived: true },
+            IsConfirmed = previous is { IsConfirmed: true }
+                || result is { Outcome: DeliveryOutcome.Rejected } or { IsConfigError: true }
+                || retryAfterMs > RetryPolicy.MaxDelayMs
+                || schedule.IsPersistentlyFailing(now.MonotonicMs),
+            SettingsHash = GetSettingsHash(schedule.Definition),
+        };
+        if (previous is null)
+        {
+            schedule.ErrorUpdateCount = 0;
+        }
+        else if (failure.IsConfirmed == previous.IsConfirmed
+            && failure.MayHaveArrived == previous.MayHaveArrived
+            && failure.SettingsHash == previous.SettingsHash)
+        {
+            if ((failure.Error == previous.Error && retryAfterMs == 0) || schedule.ErrorUpdateCount >= MaxErrorUpdates)
+            {
+                return false;
+            }
+
+            schedule.ErrorUpdateCount++;
+        }
+
+        Emit(failure, now);
+        return true;
+    }
+
+    private void ReviewFailure(RecipientId recipient, ClockReading now)
+    {
+        if (Notifications.Log.Failures.TryGetValue(recipient, out var failure))
+        {
+            ReviewFailure(recipient, failure, now);
+        }
+    }
+
+    private void ReviewFailure(RecipientId recipient, RecipientFailure failure, ClockReading now)
+    {
+        if (_rules.PausedReceivers.Contains(recipient.Receiver))
+        {
+            if (failure.IsConfirmed || failure.SettingsHash != 0)
+            {
+                // Without a hash, the recipient is retried as soon as the receiver is resumed.
+                Emit(new RecipientFailure(failure) { IsConfirmed = false, SettingsHash = 0 }, now);
+            }
+        }
+        else if (!_rules.HasRecipient(recipient) || HasRecovered(recipient, failure, GetSchedule(recipient, now)))
+        {
+            Emit(new RecipientFailure { Receiver = recipient.Receiver, Recipient = recipient.Address }, now);
+        }
+    }
+
+    /// <summary>A confirmed failure lasts while a notification is stuck, so that its alert does not flap with each delivery.</summary>
+    private bool HasRecovered(RecipientId recipient, RecipientFailure failure, RecipientSchedule schedule)
+    {
+        if (failure.IsConfirmed)
+        {
+            return schedule is { IsAccepting: true, HasFailedNotifications: false };
+        }
+
+        // Without further attempts, a brief failure could be neither confirmed nor cleared.
+        return schedule.IsAccepting || !Notifications.Pending.Values.Any(notification => RecipientId.Of(notification) == recipient);
+    }
+
+    private void Emit(RecipientFailure failure, ClockReading now) => lifecycle.Emit(new AlertChanged { RecipientFailure = failure }, now);
+}

@@ -1,0 +1,292 @@
+using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+
+/// <summary>The part of the event-sourced alert state that records what each recipient has accepted and what it is owed.</summary>
+/// <param name="findAlert">Returns an open or resolved alert, or null if it has expired.</param>
+internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
+{
+    private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, PagePlanned> _pending = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _lastDeliveryMs = new(StringComparer.Ordinal);
+
+    /// <summary>The alert groups that have open alerts, or of whose end a recipient has not been notified.</summary>
+    public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
+
+    /// <summary>The notifications that have been neither accepted nor abandoned, by key.</summary>
+    public IReadOnlyDictionary<string, PagePlanned> Pending => _pending;
+
+    /// <summary>The IDs of the alerts deferred by quiet hours, keyed by receiver.</summary>
+    public IReadOnlyDictionary<string, HashSet<string>> DeferredAlerts => _deferredAlerts;
+
+    /// <summary>The time of the last successful delivery, keyed by receiver.</summary>
+    public IReadOnlyDictionary<string, long> LastDeliveryMs => _lastDeliveryMs;
+
+    public DeliveryLog Log { get; } = new();
+
+    public IReadOnlyList<AlertGroup> GetGroups(string alertId) => _groupsByAlert.TryGetValue(alertId, out var groups) ? groups : [];
+
+    /// <summary>Returns null for a report or a summary of quiet hours, which belong to no group.</summary>
+    public RecipientRecord? FindRecord(PagePlanned notification) =>
+        _groups.GetValueOrDefault(notification.Incident)?.FindRecord(RecipientId.Of(notification));
+
+    /// <summary>Returns the sorted names of the receivers of which a recipient has accepted a notification about the alert.</summary>
+    public IEnumerable<string> GetNotifiedReceivers(string alertId) =>
+        Log.GetView(alertId).Where(delivery => DeliveryLog.IsAccepted(delivery.State)).Select(delivery => delivery.Receiver).Distinct();
+
+    /// <summary>Returns the open alerts that a notification announces to its recipient for the first time.</summary>
+    public IEnumerable<AlertInfo> GetOwedAlerts(PagePlanned notification) => notification.AnnouncesOpenAlerts()
+        ? GetUnacceptedAlertIds(notification).Where(IsOpen).Select(id => findAlert(id)!)
+        : [];
+
+    public void Apply(IncidentJoined joined, ClockReading now)
+    {
+        if (!_groups.TryGetValue(joined.Id, out var alertGroup))
+        {
+            alertGroup = new AlertGroup(new IncidentInfo { Id = joined.Id, Group = joined.Group, OpenedMs = joined.TimeMs }, now);
+            _groups.Add(joined.Id, alertGroup);
+        }
+
+        alertGroup.AddAlerts(joined.Alerts);
+        IndexGroup(alertGroup, joined.Alerts);
+    }
+
+    public void Apply(PagePlanned planned, ClockReading now)
+    {
+        // Events that were not confirmed by the journal can be applied twice.
+        if (!_pending.ContainsKey(planned.Key))
+        {
+            _deferredAlerts.GetValueOrDefault(planned.Receiver)?.ExceptWith(planned.Alerts);
+
+            // A key is used twice if the notification is imported from the outbox of release 0.1.0.
+            AddPending(planned, isLegacy: _groups.GetValueOrDefault(planned.Incident)?.HasUsedKey(planned) == true, now);
+            SetDeliveryState(planned, DeliveryState.Sending, planned.TimeMs);
+        }
+    }
+
+    public void Apply(PageTaken completed, ClockReading now)
+    {
+        if (!_pending.Remove(completed.Key, out var notification))
+        {
+            return;
+        }
+
+        if (completed.DeliveredMs > 0 || IsLegacyDelivery(notification, completed))
+        {
+            Accept(notification, completed, now);
+        }
+        else
+        {
+            Abandon(notification, completed);
+        }
+
+        RemoveIfSettled(_groups.GetValueOrDefault(notification.Incident));
+    }
+
+    public void Apply(PageHeld deferred)
+    {
+        if (deferred.Alerts.Count == 0)
+        {
+            _deferredAlerts.Remove(deferred.Receiver);
+        }
+        else
+        {
+            _deferredAlerts.TryAdd(deferred.Receiver, new HashSet<string>(StringComparer.Ordinal));
+            _deferredAlerts[deferred.Receiver].UnionWith(deferred.Alerts);
+        }
+    }
+
+    public void Apply(RecipientsChanged change, ClockReading now)
+    {
+        var alertGroup = _groups.GetValueOrDefault(change.Incident);
+        alertGroup?.Apply(change, now);
+        RemoveIfSettled(alertGroup);
+    }
+
+    public void OnAlertResolved(string alertId)
+    {
+        foreach (var alertGroup in GetGroups(alertId).ToList())
+        {
+            RemoveIfSettled(alertGroup);
+        }
+    }
+
+    public void Correct(ClockCorrection correction)
+    {
+        Log.Correct(correction);
+        foreach (var (receiver, timeMs) in _lastDeliveryMs.ToList())
+        {
+            _lastDeliveryMs[receiver] = correction.Apply(timeMs);
+        }
+    }
+
+    /// <summary>Must be called after the alerts have been loaded.</summary>
+    public void Load(AlertsSnapshot snapshot, ClockReading now)
+    {
+        Log.Load(snapshot);
+        foreach (var info in snapshot.Incidents)
+        {
+            var alertGroup = new AlertGroup(info, now);
+            _groups[info.Id] = alertGroup;
+            IndexGroup(alertGroup, info.Alerts);
+        }
+
+        var currentIds = snapshot.Incidents.Where(info => !AlertGroup.IsLegacy(info)).Select(info => info.Id).ToHashSet();
+        foreach (var notification in snapshot.Pages.OrderBy(p => p.TimeMs))
+        {
+            AddPending(notification, isLegacy: !currentIds.Contains(notification.Incident), now);
+            SetDeliveryState(notification, DeliveryState.Sending, notification.TimeMs);
+        }
+
+        foreach (var alertGroup in _groups.Values.Where(g => !currentIds.Contains(g.Id)).ToList())
+        {
+            AddLegacyDeliveries(alertGroup);
+            RemoveIfSettled(alertGroup);
+        }
+
+        foreach (var deferred in snapshot.Held)
+        {
+            Apply(deferred);
+        }
+
+        foreach (var (receiver, timeMs) in snapshot.LastDeliveryMs)
+        {
+            _lastDeliveryMs[receiver] = timeMs;
+        }
+    }
+
+    public void Save(AlertsSnapshot snapshot)
+    {
+        Log.Save(snapshot);
+        snapshot.Incidents.Add(_groups.Values.Select(alertGroup => alertGroup.ToProto()));
+        snapshot.Pages.Add(_pending.Values);
+        snapshot.Held.Add(
+            _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
+        snapshot.LastDeliveryMs.Add(_lastDeliveryMs);
+    }
+
+    private bool IsOpen(string alertId) => findAlert(alertId) is { State: not AlertState.Resolved };
+
+    /// <summary>
+    /// Releases before 0.3.0 recorded a delivery like an abandoned notification. Their open alerts have no text parts, and nothing is owed
+    /// for the resolved ones in either case.
+    /// </summary>
+    private bool IsLegacyDelivery(PagePlanned notification, PageTaken completed) => completed.Reason.Length == 0
+        && (completed.MessageId.Length > 0
+            || notification.Alerts.Any(id => findAlert(id) is { State: not AlertState.Resolved, TextParts: null }));
+
+    private IEnumerable<string> GetUnacceptedAlertIds(PagePlanned notification) =>
+        FindRecord(notification) is { } record ? notification.Alerts.Where(id => !record.Accepted.Contains(id)) : notification.Alerts;
+
+    private void AddPending(PagePlanned notification, bool isLegacy, ClockReading now)
+    {
+        _pending[notification.Key] = notification;
+        if (notification.Incident.Length == 0)
+        {
+            return;
+        }
+
+        if (!_groups.TryGetValue(notification.Incident, out var alertGroup))
+        {
+            alertGroup = AlertGroup.FromNotification(notification, now);
+            _groups.Add(alertGroup.Id, alertGroup);
+            isLegacy = true;
+        }
+
+        var record = alertGroup.Add(notification, now);
+        if (isLegacy)
+        {
+            record.UndoLegacyAcceptance(notification);
+        }
+    }
+
+    /// <summary>Releases before 0.6.0 did not record when an alert was delivered.</summary>
+    private void AddLegacyDeliveries(AlertGroup alertGroup)
+    {
+        foreach (var record in alertGroup.Records)
+        {
+            foreach (var alertId in record.Accepted.Where(id => findAlert(id) is not null))
+            {
+                Log.Set(alertId, record.Recipient, DeliveryState.Delivered, timeMs: 0);
+            }
+        }
+    }
+
+    private void Accept(PagePlanned notification, PageTaken completed, ClockReading now)
+    {
+        if (completed.DeliveredMs > 0)
+        {
+            _lastDeliveryMs[notification.Receiver] = completed.DeliveredMs;
+        }
+
+        SetDeliveryState(notification, completed.IsQueued ? DeliveryState.Accepted : DeliveryState.Delivered, completed.DeliveredMs);
+        FindRecord(notification)?.Accept(
+            notification, completed.DeliveredMs > 0 ? completed.DeliveredMs : notification.TimeMs, completed.MessageId, now);
+    }
+
+    private void Abandon(PagePlanned notification, PageTaken completed)
+    {
+        SetDeliveryState(notification, DeliveryState.NotDelivered, notification.TimeMs, completed.Reason);
+        List<string> waivedAlertIds = [];
+        if (notification.GetKind() == NotificationKind.Resolved && !completed.IsStillOwed)
+        {
+            waivedAlertIds.AddRange(notification.Alerts);
+        }
+        else if (notification.AnnouncesOpenAlerts() && !completed.IsStillOwed && completed.Reason.Length > 0)
+        {
+            // An alert that has resolved is now owed as a missed alert. So are those that a release before 0.6.0 dropped.
+            waivedAlertIds.AddRange(notification.Alerts.Where(IsOpen));
+        }
+
+        FindRecord(notification)?.Abandon(notification, waivedAlertIds);
+    }
+
+    private void SetDeliveryState(PagePlanned notification, DeliveryState state, long timeMs, string error = "")
+    {
+        if (notification.OnlyUpdatesIncident || (notification.GetKind() == NotificationKind.Reminder && !DeliveryLog.IsAccepted(state)))
+        {
+            return;
+        }
+
+        foreach (var alertId in GetUnacceptedAlertIds(notification).Where(id => findAlert(id) is not null))
+        {
+            Log.Set(alertId, RecipientId.Of(notification), state, timeMs, error);
+        }
+    }
+
+    private void IndexGroup(AlertGroup alertGroup, IEnumerable<string> alerts)
+    {
+        foreach (var id in alerts)
+        {
+            if (!_groupsByAlert.TryGetValue(id, out var groups))
+            {
+                _groupsByAlert.Add(id, groups = []);
+            }
+
+            if (!groups.Contains(alertGroup))
+            {
+                groups.Add(alertGroup);
+            }
+        }
+    }
+
+    private void RemoveIfSettled(AlertGroup? alertGroup)
+    {
+        if (alertGroup is null || !alertGroup.Records.All(record => record.IsSettled) || alertGroup.AlertIds.Any(IsOpen))
+        {
+            return;
+        }
+
+        _groups.Remove(alertGroup.Id);
+        foreach (var id in alertGroup.AlertIds)
+        {
+            if (_groupsByAlert.TryGetValue(id, out var groups) && groups.Remove(alertGroup) && groups.Count == 0)
+            {
+                _groupsByAlert.Remove(id);
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Notifications;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+
+/// <summary>A planned notification that is ready to be sent, with the outcome of this process's attempts.</summary>
+internal sealed class OwedNotification(PagePlanned planned)
+{
+    public PagePlanned Planned => planned;
+
+    /// <summary>The rule and subject of each alert. An alert that fires again has the same key but another ID.</summary>
+    public ImmutableArray<AlertKey> AlertKeys { get; init; } = [];
+
+    public NodeChanges? Changes { get; init; }
+
+    public RenderedReport? Report { get; init; }
+
+    /// <summary>Orders notifications with the same <see cref="FailureCount"/>. Open alerts come first, by severity.</summary>
+    public int Priority { get; } = planned.GetKind() switch
+    {
+        NotificationKind.Firing or NotificationKind.Escalation => 2 + (int)planned.Severity,
+        NotificationKind.Acknowledged => 2,
+        NotificationKind.Resolved => 1,
+        _ => 0,
+    };
+
+    /// <summary>Notifications with fewer failures are sent first, so that one which always fails does not block the others.</summary>
+    public int FailureCount { get; set; }
+
+    public bool HasFailed { get; set; }
+
+    /// <summary>Whether the recipient has accepted another notification since this one first failed.</summary>
+    public bool WasOvertaken { get; set; }
+
+    /// <summary>Whether the last attempt was rejected, so that the notification waits for the long delay.</summary>
+    public bool IsRejected { get; set; }
+
+    /// <summary>Whether the notification can be part of a summary. After a rejection, each is sent alone to find the cause.</summary>
+    public bool CanMerge { get; set; } = planned.IsMissed;
+
+    public static OwedNotification Create(
+        PagePlanned planned, AlertsState state, NodeChanges? changes = null, RenderedReport? report = null) => new(planned)
+        {
+            AlertKeys = [.. planned.Alerts.Select(state.Find).OfType<AlertInfo>().Select(AlertsState.GetKey)],
+            Changes = changes,
+            Report = report,
+        };
+}

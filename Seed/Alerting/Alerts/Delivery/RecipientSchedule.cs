@@ -1,0 +1,242 @@
+using ClusterMonitor.Seed.Alerting.Notifications;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+
+/// <summary>
+/// Decides when one recipient gets its next attempt, and with which notification. Only one attempt runs at a time. Times are monotonic
+/// milliseconds.
+/// </summary>
+/// <param name="definition">The settings of the receiver.</param>
+internal sealed class RecipientSchedule(string definition)
+{
+    private const long SkippedAttemptDelayMs = 1_000;
+
+    private readonly List<OwedNotification> _owed = [];
+    private int _consecutiveFailures;
+    private long _firstFailureMs;
+    private long _retryAtMs = long.MinValue;
+    private long _retryRejectedAtMs = long.MinValue;
+    private long _blockedUntilMs = long.MinValue;
+    private bool _hasNewNotification;
+    private bool _isAttemptOutdated;
+    private RecoveryOrder _recoveryOrder;
+
+    /// <summary>Tracks an earlier recovery that is sent ahead of an alert that has fired again.</summary>
+    private enum RecoveryOrder
+    {
+        None,
+        Attempting,
+
+        /// <summary>The recovery has just failed, and must not hold up the alert.</summary>
+        Failed,
+    }
+
+    public string Definition { get; set; } = definition;
+
+    /// <summary>The notifications of the attempt in progress. There are several if they were merged into a summary.</summary>
+    public IReadOnlyList<OwedNotification> InFlight { get; private set; } = [];
+
+    /// <summary>Whether the last attempt or test succeeded, apart from repeated rejections of the same content.</summary>
+    public bool IsAccepting { get; private set; }
+
+    /// <summary>Whether all notifications are waiting for the delay after a failed attempt.</summary>
+    public bool IsBackingOff { get; private set; }
+
+    public bool HasFailedNotifications => _owed.Exists(notification => notification.HasFailed);
+
+    /// <summary>The number of times that the error of the current failure was rewritten in the journal.</summary>
+    public int ErrorUpdateCount { get; set; }
+
+    /// <summary>Continues the backoff of an earlier process or of another seed.</summary>
+    public void Restore(RecipientFailure failure, bool hasDeliveredSince, ClockReading now)
+    {
+        var elapsedMs = Math.Max(0, now.WallMs - failure.SinceMs);
+        (_consecutiveFailures, var remainingMs) = RetryPolicy.Replay(elapsedMs, failure.MayHaveArrived);
+        _firstFailureMs = now.MonotonicMs - elapsedMs;
+        _retryAtMs = now.MonotonicMs + remainingMs;
+        _blockedUntilMs = now.MonotonicMs + failure.RetryAfterMs - Math.Max(0, now.WallMs - failure.TimeMs);
+        IsAccepting = hasDeliveredSince;
+        IsBackingOff = !hasDeliveredSince;
+    }
+
+    /// <param name="isNew">False for a notification that was planned before this seed became the leader.</param>
+    public void Add(OwedNotification notification, bool isNew, long nowMs)
+    {
+        _owed.Add(notification);
+        if (isNew)
+        {
+            _hasNewNotification = true;
+            IsBackingOff &= nowMs < _blockedUntilMs;
+        }
+    }
+
+    public void RemoveAll(Predicate<OwedNotification> isSettled) => _owed.RemoveAll(isSettled);
+
+    /// <summary>Clears all delays because the cause of the failures may have been fixed.</summary>
+    public void RetryNow()
+    {
+        _retryAtMs = _retryRejectedAtMs = _blockedUntilMs = long.MinValue;
+        _isAttemptOutdated = InFlight.Count > 0;
+        IsBackingOff = false;
+        ErrorUpdateCount = 0;
+        foreach (var notification in _owed)
+        {
+            notification.IsRejected = false;
+        }
+    }
+
+    /// <summary>Records a successful attempt or test. Each notification that has failed gets one attempt in its usual order.</summary>
+    public void MarkAccepting()
+    {
+        _consecutiveFailures = 0;
+        _retryAtMs = long.MinValue;
+        IsAccepting = true;
+        IsBackingOff = false;
+        foreach (var notification in _owed)
+        {
+            if (notification is { HasFailed: true, WasOvertaken: false })
+            {
+                notification.WasOvertaken = true;
+                notification.IsRejected = false;
+                notification.FailureCount = 0;
+            }
+        }
+    }
+
+    /// <summary>Starts an attempt if one is due, and sets <see cref="InFlight"/>.</summary>
+    /// <param name="isCurrent">Returns false for a notification whose alerts have changed since it was planned.</param>
+    public bool TryStartAttempt(long nowMs, Predicate<OwedNotification> isCurrent)
+    {
+        if (InFlight.Count > 0 || nowMs < _blockedUntilMs || (nowMs < _retryAtMs && !_hasNewNotification)
+            || SelectNext(nowMs, isCurrent) is not { } next)
+        {
+            return false;
+        }
+
+        var recovery = _recoveryOrder == RecoveryOrder.Failed ? null : FindEarlierRecovery(next, isCurrent);
+        _recoveryOrder = recovery is null ? RecoveryOrder.None : RecoveryOrder.Attempting;
+        next = recovery ?? next;
+        InFlight = next.CanMerge ? _owed.FindAll(other => other.CanMerge && isCurrent(other)) : [next];
+        _hasNewNotification = false;
+        return true;
+    }
+
+    /// <summary>Ends an attempt that the sender did not make.</summary>
+    public void Skip(long nowMs)
+    {
+        InFlight = [];
+        _hasNewNotification = true;
+        _blockedUntilMs = Math.Max(_blockedUntilMs, nowMs + SkippedAttemptDelayMs);
+    }
+
+    /// <param name="jitter">A random number between 0 and 1 that varies the retry delay.</param>
+    public void Complete(DeliveryResult result, long nowMs, double jitter)
+    {
+        var attempted = InFlight;
+        var isOutdated = _isAttemptOutdated;
+        InFlight = [];
+        _isAttemptOutdated = false;
+        if (result.Outcome == DeliveryOutcome.Delivered)
+        {
+            MarkAccepting();
+            return;
+        }
+
+        if (_consecutiveFailures++ == 0)
+        {
+            _firstFailureMs = nowMs;
+        }
+
+        if (isOutdated)
+        {
+            return;
+        }
+
+        IsAccepting &= result.Outcome == DeliveryOutcome.Rejected && attempted[0].WasOvertaken;
+        if (result.Outcome == DeliveryOutcome.Rejected)
+        {
+            Reject(attempted, nowMs);
+        }
+        else
+        {
+            BackOff(attempted, result, nowMs, jitter);
+        }
+    }
+
+    /// <summary>Returns true if the failures have lasted long enough to be more than a brief interruption.</summary>
+    public bool IsPersistentlyFailing(long nowMs) =>
+        _consecutiveFailures >= RetryPolicy.FailureThreshold && nowMs - _firstFailureMs >= RetryPolicy.MinFailureDurationMs;
+
+    private void Reject(IReadOnlyList<OwedNotification> attempted, long nowMs)
+    {
+        _retryAtMs = long.MinValue;
+        _retryRejectedAtMs = nowMs + RetryPolicy.LongDelayMs;
+        IsBackingOff = false;
+        foreach (var notification in attempted)
+        {
+            notification.CanMerge = false;
+            notification.HasFailed = true;
+            notification.IsRejected = attempted.Count == 1;
+            notification.FailureCount++;
+        }
+    }
+
+    private void BackOff(IReadOnlyList<OwedNotification> attempted, DeliveryResult result, long nowMs, double jitter)
+    {
+        _retryAtMs = nowMs + RetryPolicy.GetDelayMs(_consecutiveFailures, result.MayHaveArrived, jitter);
+        if (result.RetryAfter is { } retryAfter)
+        {
+            // A rate limit says nothing about the notification, so the order stays as it is.
+            _blockedUntilMs = nowMs + (long)retryAfter.TotalMilliseconds;
+            IsBackingOff = true;
+            return;
+        }
+
+        foreach (var notification in attempted)
+        {
+            notification.HasFailed = true;
+            notification.FailureCount++;
+        }
+
+        if (_recoveryOrder == RecoveryOrder.Attempting)
+        {
+            _recoveryOrder = RecoveryOrder.Failed;
+            _hasNewNotification = true;
+        }
+
+        IsBackingOff = !_hasNewNotification;
+    }
+
+    private OwedNotification? SelectNext(long nowMs, Predicate<OwedNotification> isCurrent)
+    {
+        OwedNotification? best = null;
+        foreach (var candidate in _owed)
+        {
+            var isEligible = !candidate.IsRejected || nowMs >= _retryRejectedAtMs;
+            if (isEligible && (best is null || Precedes(candidate, best)) && isCurrent(candidate))
+            {
+                best = candidate;
+            }
+        }
+
+        return best;
+
+        static bool Precedes(OwedNotification first, OwedNotification second) =>
+            first.FailureCount == second.FailureCount ? first.Priority > second.Priority : first.FailureCount < second.FailureCount;
+    }
+
+    /// <summary>If the recovery arrived after the new alert, the recipient would believe that the problem is over.</summary>
+    private OwedNotification? FindEarlierRecovery(OwedNotification next, Predicate<OwedNotification> isCurrent)
+    {
+        if (!next.Planned.AnnouncesOpenAlerts())
+        {
+            return null;
+        }
+
+        var keys = next.AlertKeys.ToHashSet();
+        return _owed.Find(other => other.Planned.GetKind() == NotificationKind.Resolved
+            && !other.IsRejected
+            && other.AlertKeys.Any(keys.Contains)
+            && isCurrent(other));
+    }
+}

@@ -1,0 +1,39 @@
+using System.Collections.Concurrent;
+
+namespace ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+
+/// <summary>The state that outlives a <see cref="NotificationSender"/>, so that an actor restart does not repeat a notification.</summary>
+internal sealed class SenderState
+{
+    private const int MaxRecentDeliveries = 1_000;
+
+    private readonly ConcurrentQueue<PageTaken> _recentDeliveries = new();
+
+    public ReceiverSet Receivers { get; private set; } = ReceiverSet.Empty;
+
+    public Dictionary<RecipientId, (SendNotification Request, Task<DeliveryResult> Result)> RunningAttempts { get; } = [];
+
+    /// <summary>Gets a live view of the latest successful deliveries. Unlike the other members, it is thread-safe.</summary>
+    public IReadOnlyCollection<PageTaken> RecentDeliveries => _recentDeliveries;
+
+    /// <summary>Applies a reloaded receiver configuration. Unchanged receivers are reused so that their connections stay open.</summary>
+    /// <returns>The receivers that are no longer in use.</returns>
+    public IReadOnlyList<Receiver> UpdateReceivers(ReceiverSet receivers)
+    {
+        var previous = Receivers.ByName;
+        Receivers = new ReceiverSet(receivers.ByName.ToImmutableSortedDictionary(
+            r => r.Key,
+            r => previous.GetValueOrDefault(r.Key) is { } old && old.Definition == r.Value.Definition ? old : r.Value,
+            StringComparer.Ordinal));
+        return [.. previous.Values.Except(Receivers.ByName.Values)];
+    }
+
+    public void AddDelivery(PageTaken delivery)
+    {
+        _recentDeliveries.Enqueue(delivery);
+        if (_recentDeliveries.Count > MaxRecentDeliveries)
+        {
+            _recentDeliveries.TryDequeue(out _);
+        }
+    }
+}
