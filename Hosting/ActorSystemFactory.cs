@@ -10,11 +10,21 @@ public static class ActorSystemFactory
     /// <param name="config">The configuration created by <see cref="AkkaConfig"/>.</param>
     /// <param name="log">The destination for actor and Akka log events, or null to discard them.</param>
     /// <param name="links">The links to share with another actor system in this process, or null to create new links.</param>
-    /// <exception cref="UserError">The address is not available, or the certificate cannot be read.</exception>
+    /// <exception cref="UserError">A setting is invalid, the address is not available, or the certificate cannot be read.</exception>
     public static ActorSystem Start(Config config, ProgramLog? log, PeerLinkManager? links = null)
     {
         var setup = links is null ? CreateSetup(config) : CreateSetup(config).And(links);
-        var system = ActorSystemInternals.Start(AkkaConfig.SystemName, ProgramShutdown.Config.WithFallback(config), setup);
+        ActorSystem system;
+        try
+        {
+            system = ActorSystemInternals.Start(AkkaConfig.SystemName, ProgramShutdown.Config.WithFallback(config), setup);
+        }
+        catch (Exception e) when (e is not UserError
+            && e.GetBaseException() is (ConfigurationException or FormatException or ArgumentException) and var cause)
+        {
+            throw new UserError($"invalid value in the akka section of the config: {cause.Message}", e) { ExitCode = ExitCodes.Usage };
+        }
+
         log?.Attach(system);
         ProgramShutdown.Get(system).BlockFirstPhase();
         return system;

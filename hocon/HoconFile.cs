@@ -64,9 +64,16 @@ public static class HoconFile
     {
         try
         {
-            if (!File.Exists(path))
+            // File.Exists is also false for an inaccessible file. The attributes are -1 only if it was not found.
+            var attributes = path.Length == 0 ? (FileAttributes)(-1) : new FileInfo(path).Attributes;
+            if (attributes == (FileAttributes)(-1))
             {
-                return Directory.Exists(path) ? throw CreateReadException(path, "the path is a directory") : null;
+                return null;
+            }
+
+            if (attributes.HasFlag(FileAttributes.Directory))
+            {
+                throw CreateReadException(path, "the path is a directory");
             }
 
             beforeRead?.Invoke(path);
@@ -75,8 +82,13 @@ public static class HoconFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw CreateReadException(
-                path, e is UnauthorizedAccessException ? "permission denied; grant the current user read access" : e.Message);
+            throw CreateReadException(path, e switch
+            {
+                UnauthorizedAccessException => "permission denied; grant the current user read access",
+                FileNotFoundException or DirectoryNotFoundException when new FileInfo(path).LinkTarget is { } target =>
+                    $"it is a symbolic link to {target}, which does not exist",
+                _ => e.Message,
+            });
         }
     }
 

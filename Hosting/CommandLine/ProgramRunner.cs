@@ -109,6 +109,12 @@ public sealed class ProgramRunner
             WriteExceptionDetails(parseResult, e);
             return (e as UserError)?.ExitCode ?? ExitCodes.Failure;
         }
+        catch (UnauthorizedAccessException e)
+        {
+            _context.WriteError($"{e.Message.TrimEnd('.')}; grant the current user access, or run the command as the owner of the path");
+            WriteExceptionDetails(parseResult, e);
+            return ExitCodes.Failure;
+        }
 #pragma warning disable CA1031 // The top-level handler converts any exception to an error message and an exit code.
         catch (Exception e)
 #pragma warning restore CA1031

@@ -75,7 +75,7 @@ public static class SeedLocator
             return settings;
         }
 
-        if (!File.Exists(config))
+        if (PathProbe.GetKind(config) == PathKind.Missing)
         {
             context.WriteError($"ignoring the config file that the seed last ran with: {config} does not exist");
             return settings;

@@ -43,7 +43,7 @@ public static class ConfigFileEditor
     private static T Update<T>(string path, Func<byte[]?, byte[]> transform, Func<string, T> parse)
     {
         var file = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : path;
-        var exists = File.Exists(file);
+        var exists = PathProbe.FileExists(file);
 
         // Use the same directory so that relative includes resolve.
         var tempPath = $"{file}.proposed";

@@ -4,6 +4,9 @@ namespace ClusterMonitor.Hosting.Files;
 /// <param name="LastWriteTicks">The last write time, or 0 if the file does not exist.</param>
 public readonly record struct FileStamp(long LastWriteTicks, long Length)
 {
+    /// <summary>Gets the stamp of a file that cannot be accessed, which differs from that of a missing file.</summary>
+    public static FileStamp Unreadable { get; } = new(-2, -1);
+
     /// <summary>
     /// Returns the stamp of a file, following symbolic links. Kubernetes, certbot and package managers update files by changing a link's
     /// target, which does not change the timestamp of the link itself.
@@ -18,12 +21,14 @@ public readonly record struct FileStamp(long LastWriteTicks, long Length)
                 file = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
             }
 
+            // Unlike Exists, the attributes throw for any error other than "not found".
+            _ = file.Attributes;
             return file.Exists ? new FileStamp(file.LastWriteTimeUtc.Ticks, file.Length) : default;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The error is reported when the file is read.
-            return default;
+            return Unreadable;
         }
     }
 }

@@ -58,7 +58,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     {
         try
         {
-            if (!File.Exists(FilePath))
+            if (!PathProbe.FileExists(FilePath))
             {
                 return null;
             }

@@ -25,7 +25,7 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
 
     private readonly CertificateFiles _files = options.Data.GetJoinedAgentCertificate(options.Name);
 
-    public bool IsEnrollmentRequired => options.Token is not null && !File.Exists(_files.Certificate);
+    public bool IsEnrollmentRequired => options.Token is not null && PathProbe.GetKind(_files.Certificate) == PathKind.Missing;
 
     /// <summary>The systemd unit makes a file named <c>token</c> readable, but only before it starts the agent.</summary>
     private bool CanRestartGrantAccess =>

@@ -30,7 +30,7 @@ internal sealed record SavedJoinSettings(IReadOnlyList<HostPort> Seeds, Immutabl
     public static SavedJoinSettings? Read(DataFolder data, string name)
     {
         var path = Path.Combine(data.GetAgentDirectory(name), FileName);
-        if (!File.Exists(path))
+        if (PathProbe.GetKind(path) == PathKind.Missing)
         {
             return null;
         }

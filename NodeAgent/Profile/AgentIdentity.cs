@@ -137,7 +137,7 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     {
         try
         {
-            if (!File.Exists(path))
+            if (!PathProbe.FileExists(path))
             {
                 var newId = NewNodeId(random);
                 FileModes.WriteAtomically(path, Encoding.ASCII.GetBytes(newId + "\n"), FileModes.OwnerFile);

@@ -33,7 +33,7 @@ internal sealed class CloneWarningCollector(string directory, bool isEnabled) : 
 
     public void Read(in CollectorTick tick)
     {
-        _hasMarker = _hasMarker && File.Exists(_path);
+        _hasMarker = _hasMarker && PathProbe.GetKind(_path) != PathKind.Missing;
         if (!_hasMarker)
         {
             Errors = [];

@@ -16,12 +16,12 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
     {
         try
         {
-            var file = new FileInfo(_path);
-            if (!file.Exists)
+            if (!PathProbe.FileExists(_path))
             {
                 return null;
             }
 
+            var file = new FileInfo(_path);
             if (file.Length is > 0 and <= MaxBytes)
             {
                 return AgentRun.Parser.ParseFrom(File.ReadAllBytes(_path));

@@ -15,21 +15,21 @@ internal static class CertificateAuthorityStore
         folder.CreateSubdirectory(folder.CaDirectory);
         var keyFile = Path.Combine(folder.CaDirectory, "ca.key");
         var certificateFile = Path.Combine(folder.CaDirectory, "ca.crt");
-        if (!File.Exists(keyFile) && File.Exists(certificateFile))
+        if (!PathProbe.FileExists(keyFile) && PathProbe.FileExists(certificateFile))
         {
             throw new UserError(
                 $"{keyFile} is missing; restore it from a backup, or remove {folder.CaDirectory} to create a new cluster "
                     + "(all nodes must then rejoin)");
         }
 
-        if (!File.Exists(keyFile))
+        if (!PathProbe.FileExists(keyFile))
         {
             using var newKey = LinkCryptoProvider.Default.CreateKey();
             FileModes.WriteAtomically(keyFile, Encoding.ASCII.GetBytes(newKey.ExportPem() + "\n"), FileModes.OwnerFile);
         }
 
         KeyFileHelper.RestrictPermissions(keyFile, FileModes.OwnerFile, log);
-        if (!File.Exists(certificateFile))
+        if (!PathProbe.FileExists(certificateFile))
         {
             using var newAuthority = CertificateAuthority.Create(ReadKey(keyFile), time);
             LocalCertificateFile.WriteCaCertificate(certificateFile, newAuthority.Certificate);

@@ -88,7 +88,8 @@ internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings setti
             yield return $"revoked {c.Name} ({PeerRoles.GetDisplayName(c.Role)}, {c.Serial}){hint}";
         }
 
-        var usesSharedDatabase = File.Exists(folder.StoreMarkerFile) || settings.GetOptionalString(SeedStorageOptions.StoreKey) is not null;
+        var usesSharedDatabase = PathProbe.FileExists(folder.StoreMarkerFile)
+            || settings.GetOptionalString(SeedStorageOptions.StoreKey) is not null;
         if (usesSharedDatabase && revoked.Any(c => c.Role == PeerRoles.Seed))
         {
             yield return $"A revoked seed still has the database password. Change it in PostgreSQL and update "

@@ -141,7 +141,7 @@ internal static class LocalCertificateManager
             Folder.CreateSubdirectory(program.Folder);
             var files = program.Files;
             LocalCertificateFile.WriteCaCertificate(files.CaCertificate, Authority);
-            if (!File.Exists(files.Certificate))
+            if (!PathProbe.FileExists(files.Certificate))
             {
                 return true;
             }
@@ -160,7 +160,7 @@ internal static class LocalCertificateManager
         /// <summary>Install commands pin the seed's public key, so a renewal keeps it unless the certificate has been revoked.</summary>
         public LocalPrivateKey? ReadReusableKey(LocalProgram program)
         {
-            if (program.Role != PeerRoles.Seed || !File.Exists(program.Files.Certificate))
+            if (program.Role != PeerRoles.Seed || !PathProbe.FileExists(program.Files.Certificate))
             {
                 return null;
             }

@@ -150,7 +150,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     }
 
     /// <summary>Returns true if the data directory belongs to a seed that joined an existing cluster and does not hold the CA.</summary>
-    public static bool IsJoinedSeed(DataFolder folder) => !folder.HasCaKey && File.Exists(folder.JoinedSeedFile);
+    public static bool IsJoinedSeed(DataFolder folder) => !folder.HasCaKey && PathProbe.FileExists(folder.JoinedSeedFile);
 
     /// <summary>
     /// Obtains a dedicated certificate that identifies the embedded agent to other seeds. Retries until the certificate has been issued.
@@ -158,10 +158,10 @@ internal sealed partial class SeedTrustManager : IDisposable
     public async Task EnsureAgentCertificateAsync(string name, string nodeId, CancellationToken cancellationToken)
     {
         _embeddedAgent = (name, nodeId);
-        while (!File.Exists(_folder.GetJoinedAgentCertificate(name).Certificate))
+        while (!PathProbe.FileExists(_folder.GetJoinedAgentCertificate(name).Certificate))
         {
             await RenewLocalCertificatesAsync().ConfigureAwait(false);
-            await Task.Delay(File.Exists(_folder.GetJoinedAgentCertificate(name).Certificate)
+            await Task.Delay(PathProbe.FileExists(_folder.GetJoinedAgentCertificate(name).Certificate)
                 ? TimeSpan.Zero
                 : CertificateRetryDelay, _time, cancellationToken)
                 .ConfigureAwait(false);

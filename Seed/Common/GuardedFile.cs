@@ -33,7 +33,8 @@ internal static class GuardedFile
     /// <summary>Differs from the stamp of any file, so that both the start and the end of a hang count as a change.</summary>
     public static FileStamp UnknownStamp { get; } = new(-1, -1);
 
-    public static FileStamp GetStamp(string path) => TryRun(path, () => FileStamp.FromPath(path), out var stamp) ? stamp : UnknownStamp;
+    /// <summary>Returns <see cref="FileStamp.Unreadable"/> for a file that cannot be opened, so that this counts as a change.</summary>
+    public static FileStamp GetStamp(string path) => TryRun(path, () => ReadStamp(path), out var stamp) ? stamp : UnknownStamp;
 
     /// <summary>Returns overrides for <see cref="HoconFile.ReadWithOverrides"/> that read the remaining files with a timeout.</summary>
     public static Func<string, string?> ReadHocon(Func<string, string?>? getOverride = null) => path =>
@@ -115,6 +116,30 @@ internal static class GuardedFile
         }
     }
 
+    private static FileStamp ReadStamp(string path)
+    {
+        var stamp = FileStamp.FromPath(path);
+        if (stamp == default)
+        {
+            return PathProbe.GetKind(path) == PathKind.Missing ? stamp : FileStamp.Unreadable;
+        }
+
+        try
+        {
+            // A named pipe has no length, and opening it would block.
+            if (stamp.Length > 0)
+            {
+                File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete).Dispose();
+            }
+
+            return stamp;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return FileStamp.Unreadable;
+        }
+    }
+
     /// <summary>
     /// Returns null if the file is missing or unreadable. The parser then opens the file itself and reports the error, which is safe
     /// because the file system has just responded.
@@ -123,7 +148,7 @@ internal static class GuardedFile
     {
         try
         {
-            return File.Exists(path) ? TextFile.Read(path, MaxTextLength) : null;
+            return PathProbe.FileExists(path) ? TextFile.Read(path, MaxTextLength) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {

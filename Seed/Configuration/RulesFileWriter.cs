@@ -40,7 +40,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
 
     private void EnsureExists(string section, string name)
     {
-        var sectionConfig = File.Exists(path) ? HoconFile.Read(path, environment).Find([section]) as HoconObject : null;
+        var sectionConfig = PathProbe.FileExists(path) ? HoconFile.Read(path, environment).Find([section]) as HoconObject : null;
         var names = (sectionConfig ?? HoconObject.Empty).Fields.Where(f => f.Value is HoconObject).Select(f => f.Key).ToList();
         if (!names.Contains(name))
         {
@@ -59,7 +59,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
             throw new UserError($"{section}/{name} already exists; choose a different name or change it with `clustermonitor config set`");
         }
 
-        if (File.Exists(path)
+        if (PathProbe.FileExists(path)
             && HoconFile.Read(path, environment).Find([section, name]) is { } existing and not HoconScalar { IsNull: true })
         {
             throw new UserError($"{existing.Origin}: {section}.{name} already exists; choose a different name or edit the existing entry");

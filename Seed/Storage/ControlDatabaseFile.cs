@@ -18,7 +18,7 @@ internal sealed class ControlDatabaseFile(string path)
     public string DirectoryPath => Path.GetDirectoryName(Path.GetFullPath(path))!;
 
     /// <summary>Gets a value indicating whether the database once had tables but is now missing or empty.</summary>
-    public bool IsDeleted => FileStamp.FromPath(path).Length == 0 && (_wasInitialized || File.Exists(MarkerPath));
+    public bool IsDeleted => FileStamp.FromPath(path).Length == 0 && (_wasInitialized || PathProbe.FileExists(MarkerPath));
 
     private string RecoveryHint =>
         $"restore a backup with `clustermonitor restore`, or remove the file and {MarkerPath} to start without the stored users, "
@@ -53,7 +53,7 @@ internal sealed class ControlDatabaseFile(string path)
     public void ClearMarker()
     {
         _wasInitialized = false;
-        if (File.Exists(MarkerPath))
+        if (PathProbe.FileExists(MarkerPath))
         {
             File.Delete(MarkerPath);
         }
@@ -78,7 +78,7 @@ internal sealed class ControlDatabaseFile(string path)
     // The database contains secrets, so it is created with restricted permissions before SQLite opens it.
     private static void CreateIfMissing(string file)
     {
-        if (File.Exists(file))
+        if (PathProbe.FileExists(file))
         {
             return;
         }

@@ -51,7 +51,7 @@ internal sealed class DiskReserve(string directory)
     {
         try
         {
-            if (!File.Exists(_path) || DiskSpace.Read(directory).Available >= bytes + HeadroomBytes)
+            if (!PathProbe.FileExists(_path) || DiskSpace.Read(directory).Available >= bytes + HeadroomBytes)
             {
                 return false;
             }
@@ -72,7 +72,7 @@ internal sealed class DiskReserve(string directory)
     {
         try
         {
-            if (!File.Exists(_path))
+            if (!PathProbe.FileExists(_path))
             {
                 FileModes.WriteAtomically(_path, [], FileModes.OwnerFile);
             }

@@ -71,7 +71,7 @@ internal sealed class HistoryMarker
     {
         try
         {
-            return File.Exists(_path) && File.ReadAllText(_path) == _location;
+            return PathProbe.FileExists(_path) && File.ReadAllText(_path) == _location;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -82,7 +82,7 @@ internal sealed class HistoryMarker
     private bool IsDatabaseEmpty()
     {
         // Opening an empty file would delete its write-ahead log.
-        if (_database.FilePath is { } file && FileStamp.FromPath(file).Length <= 0)
+        if (_database.FilePath is { } file && FileStamp.FromPath(file).Length == 0)
         {
             return true;
         }

@@ -103,7 +103,7 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
     {
         try
         {
-            if (!File.Exists(path))
+            if (!PathProbe.FileExists(path))
             {
                 return empty;
             }

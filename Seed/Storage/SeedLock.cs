@@ -88,7 +88,7 @@ internal sealed class SeedLock(DataFolder folder, FileStream file) : IDisposable
         // Skip the write if the address is unchanged, so that a restart usually succeeds on a full disk.
         void WriteIfChanged(string path, UnixFileMode mode)
         {
-            if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(line))
+            if (!PathProbe.FileExists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(line))
             {
                 new DiskReserve(folder.SeedDirectory).ReleaseIfNeeded();
                 FileModes.WriteAtomically(path, line, mode);

@@ -10,14 +10,14 @@ internal static class SqliteFiles
     private static readonly string[] Suffixes = ["-shm", "-wal", "-journal", ""];
 
     /// <summary>Determines whether the database or any of its side files exists.</summary>
-    public static bool AnyExists(string database) => Suffixes.Any(suffix => File.Exists(database + suffix));
+    public static bool AnyExists(string database) => Suffixes.Any(suffix => PathProbe.FileExists(database + suffix));
 
     /// <summary>Moves the files that exist, without opening them, and replaces all files of the destination.</summary>
     public static void Move(string database, string destination)
     {
         foreach (var suffix in Suffixes)
         {
-            if (File.Exists(database + suffix))
+            if (PathProbe.FileExists(database + suffix))
             {
                 FileModes.Move(database + suffix, destination + suffix);
             }
@@ -30,7 +30,7 @@ internal static class SqliteFiles
 
     public static void Delete(string database)
     {
-        foreach (var suffix in Suffixes.Where(suffix => File.Exists(database + suffix)))
+        foreach (var suffix in Suffixes.Where(suffix => PathProbe.FileExists(database + suffix)))
         {
             File.Delete(database + suffix);
         }

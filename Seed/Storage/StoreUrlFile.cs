@@ -15,7 +15,7 @@ internal static class StoreUrlFile
         var url = settings.GetString(SeedStorageOptions.StoreKey);
         try
         {
-            if (!File.Exists(path) || File.ReadAllText(path) != url)
+            if (!PathProbe.FileExists(path) || File.ReadAllText(path) != url)
             {
                 FileModes.WriteAtomically(path, Encoding.UTF8.GetBytes(url), FileModes.OwnerFile);
             }
@@ -32,7 +32,7 @@ internal static class StoreUrlFile
         var path = GetPath(folder);
         try
         {
-            return File.Exists(folder.StoreMarkerFile) && File.Exists(path)
+            return PathProbe.FileExists(folder.StoreMarkerFile) && PathProbe.FileExists(path)
                 && SeedStorageOptions.FromSettings(settings).ConnectionString is null
                 ? settings.WithDefault(SeedStorageOptions.StoreKey, File.ReadAllText(path).Trim(), path)
                 : settings;

@@ -43,7 +43,7 @@ internal sealed class WebUrlFile(DataFolder folder)
                 new DiskReserve(folder.SeedDirectory).ReleaseIfNeeded();
                 FileModes.WriteAtomically(_path, Encoding.UTF8.GetBytes(url + "\n"), FileModes.OwnerFile);
             }
-            else if (File.Exists(_path))
+            else if (PathProbe.FileExists(_path))
             {
                 File.Delete(_path);
             }

@@ -61,12 +61,12 @@ internal sealed record WebSettings(
         var hostText = settings.GetHost("monitor.seed.web.host");
         var host = IPAddress.TryParse(hostText, out var parsedHost)
             ? parsedHost
-            : throw new UserError($"invalid monitor.seed.web.host \"{hostText}\": must be a local IP address such as 127.0.0.1 or 0.0.0.0");
+            : throw CreateError($"invalid monitor.seed.web.host \"{hostText}\": must be a local IP address such as 127.0.0.1 or 0.0.0.0");
         var certificate = settings.GetOptionalString("monitor.seed.web.certificate");
         var key = settings.GetOptionalString("monitor.seed.web.key");
         if (certificate is null != key is null)
         {
-            throw new UserError($"monitor.seed.web.certificate and monitor.seed.web.key must be set together");
+            throw CreateError("monitor.seed.web.certificate and monitor.seed.web.key must be set together");
         }
 
         var proxies = settings.GetStrings("monitor.seed.web.proxies").Select(ParseProxy).ToList();
@@ -76,7 +76,7 @@ internal sealed record WebSettings(
                 PublicUrl = ReadPublicUrl(settings),
                 Oidc = ReadOidc(settings),
             }
-            : throw new UserError(
+            : throw CreateError(
                 "monitor.seed.web.host would expose the web UI without TLS; set monitor.seed.web.certificate and "
                     + "monitor.seed.web.key, or list a TLS-terminating proxy in monitor.seed.web.proxies");
     }
@@ -100,10 +100,12 @@ internal sealed record WebSettings(
             }
         }
 
-        throw new UserError(
+        throw CreateError(
             $"invalid entry \"{text}\" in monitor.seed.web.proxies: must be an IP address such as 10.0.0.2 "
                 + "or a network such as 10.0.0.0/24");
     }
+
+    private static UserError CreateError(string message) => new(message) { ExitCode = ExitCodes.Usage };
 
     private static string? FormatBaseUrl(string? publicUrl, bool usesTls, int port) =>
         publicUrl is not null ? publicUrl.TrimEnd('/') + "/"

@@ -130,7 +130,7 @@ internal sealed record ApplicationTls(string? CaFile = null, bool SkipVerify = f
 
     private static TrustedRootStore LoadRoots(string path)
     {
-        var lines = File.Exists(path) ? File.ReadLines(path) : throw new FileNotFoundException($"{path} does not exist");
+        var lines = PathProbe.FileExists(path) ? File.ReadLines(path) : throw new FileNotFoundException($"{path} does not exist");
         return lines.Any(line => line.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal))
             ? new TrustedRootStore(path)
             : throw new IOException($"{path} contains no PEM certificate");

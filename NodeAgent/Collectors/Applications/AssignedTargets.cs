@@ -48,7 +48,7 @@ internal sealed class AssignedTargets
         _log = log;
         try
         {
-            if (File.Exists(cacheFile))
+            if (PathProbe.FileExists(cacheFile))
             {
                 _cached = ScrapeAssignment.Parser.ParseFrom(File.ReadAllBytes(cacheFile));
                 Apply(_cached);

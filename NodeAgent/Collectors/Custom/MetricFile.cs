@@ -50,8 +50,9 @@ internal sealed class MetricFile(string path, IProgramRunner programs)
         {
             _lastFileState = null;
             var error = e is NotSupportedException ? "not a regular file"
-                : !File.Exists(path) ? null // The file was deleted after the directory was listed.
-                : FileStamp.FromPath(path) == default ? "the symbolic link target is missing or inaccessible"
+                : PathProbe.GetKind(path) == PathKind.Missing ? null // The file was deleted after the directory was listed.
+                : FileStamp.FromPath(path).LastWriteTicks <= 0 && PathProbe.GetKind(path) == PathKind.File
+                    ? "the symbolic link target is missing or inaccessible"
                 : "cannot read the file; check that the agent user has read permission";
             return new CustomMetricSource(name, [], error);
         }

@@ -29,6 +29,12 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
     private Task<long> _scanTask = Task.FromResult(0L);
     private long _scanStartTimestamp;
     private bool _isStalled;
+    private bool _hasExisted;
+
+    /// <summary>
+    /// Gets a value indicating whether the directory is only a default, and may be inside the private directory of another program.
+    /// </summary>
+    public bool IsOptional { get; init; }
 
     public IReadOnlyList<CustomMetricSource> Sources => _isStalled
         ? [new CustomMetricSource(
@@ -80,8 +86,10 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
     private long Scan(long tick, CancellationToken cancellationToken)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
-        var exists = Directory.Exists(path);
-        var error = exists ? ListEntries(names) : File.Exists(path) ? "not a directory" : null;
+        var kind = PathProbe.GetKind(path);
+        _hasExisted |= kind == PathKind.Directory;
+        var exists = kind == PathKind.Directory || (kind == PathKind.Inaccessible && (_hasExisted || !IsOptional));
+        var error = exists ? ListEntries(names) : kind == PathKind.File ? "not a directory" : null;
         foreach (var name in _files.Keys.Concat(_programs.Keys).Where(name => !names.Contains(name)).ToList())
         {
             RemoveSource(name);

@@ -25,10 +25,10 @@ internal sealed class MetricFolderSet
         var nodeExporterPaths = NodeExporterFolders.Select(NormalizePath).ToList();
         foreach (var path in ResolvePaths(FoldersKey, folders).Union(textfiles))
         {
-            var allowPrograms = !textfiles.Contains(path)
-                && !nodeExporterPaths.Exists(exporterPath =>
-                    path == exporterPath || path.StartsWith(exporterPath + Path.DirectorySeparatorChar, StringComparison.Ordinal));
-            _folders.Add(new MetricFolder(path, allowPrograms, _store, programs, time));
+            var isExporterPath = nodeExporterPaths.Exists(exporterPath =>
+                path == exporterPath || path.StartsWith(exporterPath + Path.DirectorySeparatorChar, StringComparison.Ordinal));
+            var allowPrograms = !textfiles.Contains(path) && !isExporterPath;
+            _folders.Add(new MetricFolder(path, allowPrograms, _store, programs, time) { IsOptional = isExporterPath });
         }
 
         string NormalizePath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(programs.ResolvePath(path)));

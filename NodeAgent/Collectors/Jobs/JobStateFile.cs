@@ -24,7 +24,7 @@ internal static class JobStateFile
         var jobs = ImmutableSortedDictionary.Create<string, Job>(StringComparer.Ordinal);
         try
         {
-            foreach (var fields in (path is not null && File.Exists(path) ? File.ReadAllLines(path) : []).Select(line => line.Split('\t')))
+            foreach (var fields in (PathProbe.FileExists(path) ? File.ReadAllLines(path) : []).Select(line => line.Split('\t')))
             {
                 if (ApplyLine(jobs.GetValueOrDefault(fields[0]) ?? new Job(fields[0], []), fields[1..], nowMs) is { } job)
                 {

@@ -52,7 +52,7 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
         var isUnreadable = false;
         try
         {
-            if (File.Exists(file.Path))
+            if (PathProbe.GetKind(file.Path) != PathKind.Missing)
             {
                 entries = FstabReader.Parse(file.Read(), isContainer: File.Exists($"{root}/run/systemd/container"));
             }

@@ -191,7 +191,7 @@ internal sealed class HardwareInventory(string? path = null)
             return;
         }
 
-        var lines = File.Exists(path) ? File.ReadAllLines(path) : [];
+        var lines = PathProbe.FileExists(path) ? File.ReadAllLines(path) : [];
         _lastWriteTime = lastWriteTime;
         _parts.Clear();
         foreach (var fields in lines.Select(line => line.Split('\t', 2)))

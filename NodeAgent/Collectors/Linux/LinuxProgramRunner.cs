@@ -31,7 +31,7 @@ internal sealed partial class LinuxProgramRunner(string root) : IProgramRunner
         {
             // Check explicitly for a broken symbolic link. These exceptions are also thrown for pipes, sockets, unreadable files and files
             // that were renamed after the directory was listed.
-            return new FileInfo(path).LinkTarget is not null && FileStamp.FromPath(path) == default;
+            return new FileInfo(path).LinkTarget is not null && FileStamp.FromPath(path).LastWriteTicks <= 0;
         }
     }
 

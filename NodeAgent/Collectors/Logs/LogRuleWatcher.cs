@@ -199,7 +199,7 @@ internal sealed class LogRuleWatcher : IDisposable
 
     private void LoadCheckpoint()
     {
-        if (!File.Exists(CheckpointPath))
+        if (PathProbe.GetKind(CheckpointPath) == PathKind.Missing)
         {
             return;
         }

@@ -57,7 +57,8 @@ internal sealed partial class LogFile : IDisposable
             }
         }
 
-        return [.. paths.Where(path => File.Exists(root + path)).Order(StringComparer.Ordinal)];
+        return [.. paths.Where(path => PathProbe.GetKind(root + path) is PathKind.File or PathKind.Inaccessible)
+            .Order(StringComparer.Ordinal)];
     }
 
     /// <summary>Opens a file if both its path and the path that remains after resolving symbolic links are allowed.</summary>
@@ -203,7 +204,8 @@ internal sealed partial class LogFile : IDisposable
         return count;
     }
 
-    private static IEnumerable<string> FindNames(string directory, string pattern) => !Directory.Exists(directory) ? []
+    private static IEnumerable<string> FindNames(string directory, string pattern) =>
+        PathProbe.GetKind(directory) is PathKind.Missing or PathKind.File ? []
         : !ActionPermissions.HasWildcard(pattern) ? [pattern]
         : Directory.EnumerateFileSystemEntries(directory)
             .Select(entry => Path.GetFileName(entry))

@@ -285,12 +285,17 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
 
     private void ReloadConfig()
     {
-        var previousError = _config.File.ErrorMessage;
+        var previous = _config.File;
         _config = _dependencies.Config.Current.Checks;
         var checks = _config.Enabled;
-        if (_config.File.Error is { } error && error.Message != previousError)
+        if (_config.File.Error is { } error && error.Message != previous.ErrorMessage)
         {
             _log.Error("Failed to load the checks file ({Effect}): {Error}", _config.File.Effect, error.Message);
+        }
+
+        foreach (var problem in _config.File.Warnings.Except(previous.Warnings))
+        {
+            _log.Warning("Checks file loaded with a problem: {Problem}", problem.Text);
         }
 
         if (checks.Count > 0 || _engine.Services.Count > 0)

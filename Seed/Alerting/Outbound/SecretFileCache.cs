@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Seed.Alerting.Outbound;
 
-/// <summary>Keeps the last value of the secret files of receivers, so that notifications continue if their mount hangs.</summary>
+/// <summary>Keeps the last value of the secret files of receivers, so that notifications continue if one is unreadable.</summary>
 internal static class SecretFileCache
 {
     private static readonly ConcurrentDictionary<string, string?> ValuesByPath = new(StringComparer.Ordinal);
@@ -27,6 +27,11 @@ internal static class SecretFileCache
         if (secret.FilePath is not { } path || !ValuesByPath.TryGetValue(path, out var lastValue))
         {
             return secret.Read(getEnvironmentVariable);
+        }
+
+        if (lastValue is not null && GuardedFile.GetStamp(path) == FileStamp.Unreadable)
+        {
+            return lastValue;
         }
 
         if (!GuardedFile.TryRun(path, () => secret.Read(getEnvironmentVariable), out var value))

@@ -32,7 +32,7 @@ internal sealed class EnrollmentStore(DataFolder folder, ClockMonitor time)
     /// <exception cref="UserError">The file cannot be written, or acquiring the file lock timed out.</exception>
     public async Task<T> UpdateAsync<T>(Func<EnrollmentRegistry, (EnrollmentRegistry Document, T Result)> update)
     {
-        if (!Directory.Exists(folder.SeedDirectory))
+        if (!PathProbe.DirectoryExists(folder.SeedDirectory))
         {
             folder.CreateSubdirectory(folder.SeedDirectory);
         }

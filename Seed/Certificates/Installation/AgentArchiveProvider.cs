@@ -37,7 +37,7 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
 
         var fileName = $"agent-{architecture}.tar.gz";
         var packaged = Path.Combine(programDirectory, "agents", fileName);
-        if (File.Exists(packaged))
+        if (PathProbe.FileExists(packaged))
         {
             return CreateFileResponse(packaged);
         }
@@ -76,7 +76,7 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
 
     /// <summary>The build needs a Unix shell and file modes.</summary>
     private static DownloadResponse GetPrebuilt(string architecture, string archive) =>
-        File.Exists(archive) && File.Exists(archive + ".sha256")
+        PathProbe.FileExists(archive) && PathProbe.FileExists(archive + ".sha256")
             ? CreateFileResponse(archive)
             : new DownloadResponse(
                 HttpStatusCode.InternalServerError,

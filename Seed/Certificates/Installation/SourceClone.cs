@@ -11,7 +11,7 @@ internal static class SourceClone
     {
         var root = Path.GetFullPath("../../../..", programDirectory);
         var isBuildOutput = Path.GetRelativePath(root, programDirectory).Split(Path.DirectorySeparatorChar) is ["Seed", "bin", _, ..];
-        return isBuildOutput && Directory.Exists(Path.Combine(root, "packaging")) ? root : null;
+        return isBuildOutput && PathProbe.GetKind(Path.Combine(root, "packaging")) == PathKind.Directory ? root : null;
     }
 
     /// <summary>Determines whether a source has been changed, added or deleted, by the same rule as the shell launcher.</summary>

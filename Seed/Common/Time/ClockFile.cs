@@ -18,7 +18,7 @@ internal static class ClockFile
         {
             // Releases before 0.3.0 did not write the file. If it is missing or corrupt, use the journal's modification time.
             var journal = new FileInfo(folder.SeedDatabaseFile);
-            if (!journal.Exists || journal.LastWriteTimeUtc > time.GetUtcNow())
+            if (!PathProbe.FileExists(journal.FullName) || journal.LastWriteTimeUtc > time.GetUtcNow())
             {
                 return new ClockMonitor(time, saved: null, references);
             }

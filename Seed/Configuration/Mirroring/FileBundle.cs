@@ -27,7 +27,7 @@ internal sealed record FileBundle(ImmutableSortedDictionary<string, string> File
         string path, Func<string, string?> environment, out IReadOnlyList<Secret> references, string? previousPath = null)
     {
         references = [];
-        if (!File.Exists(path))
+        if (!PathProbe.FileExists(path))
         {
             return null;
         }
@@ -36,7 +36,8 @@ internal sealed record FileBundle(ImmutableSortedDictionary<string, string> File
         try
         {
             references = [.. FindSecrets(HoconFile.ReadChecked(path, environment, fallback: null, paths.Add)).Distinct()];
-            paths.AddRange(references.Select(s => s.FilePath).OfType<string>().Select(Relocate).Where(File.Exists));
+            paths.AddRange(references.Select(s => s.FilePath).OfType<string>().Select(Relocate)
+                .Where(secret => IsContained(GetKey(path, secret)) && PathProbe.FileExists(secret)));
         }
         catch (HoconException)
         {
@@ -67,7 +68,8 @@ internal sealed record FileBundle(ImmutableSortedDictionary<string, string> File
     public IEnumerable<string> GetPaths(string path) => Files.Keys.Select(key => GetPath(path, key));
 
     /// <summary>Returns true if <see cref="Write"/> would replace a file that has different content.</summary>
-    public bool WouldOverwrite(string path, string suffix) => Files.Any(f => GetPath(path, f.Key) + suffix is var file && File.Exists(file)
+    public bool WouldOverwrite(string path, string suffix) => Files.Any(f => GetPath(path, f.Key) + suffix is var file
+        && PathProbe.FileExists(file)
         && TextFile.Read(file, 2 * MaxLength) != f.Value.Replace(DirectoryPlaceholder, GetSecretPrefix(path), StringComparison.Ordinal));
 
     /// <summary>Writes the files. The config file is written last, because its timestamp triggers the reload.</summary>
@@ -78,7 +80,7 @@ internal sealed record FileBundle(ImmutableSortedDictionary<string, string> File
         {
             var file = new FileInfo(GetPath(path, key) + suffix);
             var target = file.LinkTarget is null ? file.FullName : file.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
-            if (!Directory.Exists(Path.GetDirectoryName(target)))
+            if (!PathProbe.DirectoryExists(Path.GetDirectoryName(target)))
             {
                 FileModes.CreateFolder(Path.GetDirectoryName(target)!, FileModes.OwnerFolder);
             }
@@ -86,7 +88,7 @@ internal sealed record FileBundle(ImmutableSortedDictionary<string, string> File
             FileModes.WriteAtomically(
                 target,
                 Encoding.UTF8.GetBytes(text.Replace(DirectoryPlaceholder, GetSecretPrefix(path), StringComparison.Ordinal)),
-                File.Exists(target) && !OperatingSystem.IsWindows() ? File.GetUnixFileMode(target) : FileModes.OwnerFile);
+                PathProbe.FileExists(target) && !OperatingSystem.IsWindows() ? File.GetUnixFileMode(target) : FileModes.OwnerFile);
         }
     }
 

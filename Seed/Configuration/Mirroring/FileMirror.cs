@@ -42,7 +42,6 @@ internal sealed class FileMirror(
             ? $"a local change to {file.Name} conflicted with another seed's version; merge and delete {string.Join(", ", rejected)}"
             : null;
 
-        // Retry unreadable secrets, because correcting the permissions of a file does not change its FileStamp.
         return _failedSecrets.Select(GetSecretError).Prepend(conflict).Prepend(_error).OfType<string>();
     }
 
@@ -186,7 +185,7 @@ internal sealed class FileMirror(
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The directory is missing or cannot be listed.
-            return File.Exists(file.Path + RejectedSuffix) ? [file.Path + RejectedSuffix] : [];
+            return PathProbe.GetKind(file.Path + RejectedSuffix) == PathKind.File ? [file.Path + RejectedSuffix] : [];
         }
     }
 

@@ -46,10 +46,12 @@ internal sealed record LocalSettings(SeedSettings Explicit, ImmutableDictionary<
                 settings.GetOrigin($"{StatusPagePath}.enabled")));
         }
 
-        var isJoined = File.Exists(folder.JoinedSeedFile) && !folder.HasCaKey;
+
+        // These files are inaccessible only to commands of other users, which do not publish the settings.
+        var isJoined = PathProbe.GetKind(folder.JoinedSeedFile) == PathKind.File && !folder.HasCaKey;
         return new LocalSettings(new SeedSettings(seed, time.LocalTimeZone.Id, [.. values]), defaults.ToImmutable(), isJoined)
         {
-            HasHistory = File.Exists(Path.Combine(folder.SeedDirectory, HistoryMarker.FileName)),
+            HasHistory = PathProbe.GetKind(Path.Combine(folder.SeedDirectory, HistoryMarker.FileName)) == PathKind.File,
         };
     }
 

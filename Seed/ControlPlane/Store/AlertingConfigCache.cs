@@ -28,7 +28,7 @@ internal sealed class AlertingConfigCache(DataFolder folder)
         {
             ConfigEntry[] entries = [.. Kinds.SelectMany(kind => snapshot.GetAll(kind).Values)];
             var content = JsonSerializer.SerializeToUtf8Bytes(entries, ConfigEntryJsonContext.Default.ConfigEntryArray);
-            if (File.Exists(_path) ? !File.ReadAllBytes(_path).AsSpan().SequenceEqual(content) : entries.Length > 0)
+            if (PathProbe.FileExists(_path) ? !File.ReadAllBytes(_path).AsSpan().SequenceEqual(content) : entries.Length > 0)
             {
                 FileModes.WriteAtomically(_path, content, FileModes.OwnerFile);
             }
@@ -46,7 +46,7 @@ internal sealed class AlertingConfigCache(DataFolder folder)
     {
         try
         {
-            var entries = File.Exists(_path)
+            var entries = PathProbe.FileExists(_path)
                 ? JsonSerializer.Deserialize(File.ReadAllBytes(_path), ConfigEntryJsonContext.Default.ConfigEntryArray)
                 : null;
             return (entries ?? []).Aggregate(ConfigSnapshot.Empty, (snapshot, entry) => snapshot.With(entry));

@@ -25,6 +25,7 @@ internal static class ConfigProblems
         [
             .. error.Length == 0 || fallback is { ExplainsError: true } ? [] : new[] { new ConfigProblem(fileName, prefix + error) },
             .. (fallback?.Skipped ?? []).Select(entry => new ConfigProblem($"{fileName} ({entry.Source})", prefix + entry.Text)),
+            .. file.Warnings,
             .. skippedStoredEntries,
         ];
         return Truncate(fileName, problems);

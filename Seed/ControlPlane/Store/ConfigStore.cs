@@ -59,7 +59,7 @@ internal sealed class ConfigStore(ControlDatabase database, ClockMonitor time) :
 
     public static ConfigStore Create(ControlDatabase database, DataFolder folder, ClockMonitor time) => new(database, time)
     {
-        RequiresInitialSync = !database.IsShared && !folder.HasCaKey && File.Exists(folder.JoinedSeedFile),
+        RequiresInitialSync = !database.IsShared && !folder.HasCaKey && PathProbe.FileExists(folder.JoinedSeedFile),
     };
 
     /// <summary>

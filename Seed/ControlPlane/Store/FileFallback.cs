@@ -28,7 +28,7 @@ internal sealed class FileFallbackReader<T>(IConfigFileReader<T> reader, ConfigS
     public FileFallback<T>? Find(T? lastValid, FileFallback<T>? previous)
     {
         var stored = SharedFile.GetOverrides(snapshot, reader.Name, reader.FilePath);
-        lastValid ??= stored is null ? null : TryRead(stored, null)?.Content;
+        lastValid ??= ReadStored();
         if (TryRead(null, new InvalidEntryFilter()) is { } current)
         {
             current = current with { ExplainsError = current.Skipped.Count > 0 };
@@ -45,6 +45,10 @@ internal sealed class FileFallbackReader<T>(IConfigFileReader<T> reader, ConfigS
             : stored is null ? null
             : TryRead(stored, new InvalidEntryFilter());
     }
+
+    /// <summary>Returns the content of the stored version, or null if it is missing or invalid.</summary>
+    public T? ReadStored() =>
+        SharedFile.GetOverrides(snapshot, reader.Name, reader.FilePath) is { } stored ? TryRead(stored, null)?.Content : null;
 
     private FileFallback<T>? TryRead(Func<string, string?>? getOverride, InvalidEntryFilter? filter)
     {

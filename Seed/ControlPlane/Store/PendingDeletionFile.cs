@@ -14,7 +14,7 @@ internal sealed class PendingDeletionFile(DataFolder folder)
     {
         try
         {
-            return _saved = File.Exists(_path)
+            return _saved = PathProbe.FileExists(_path)
                 ? JsonSerializer.Deserialize(File.ReadAllBytes(_path), ConfigEntryJsonContext.Default.ConfigEntryArray) ?? []
                 : [];
         }

@@ -24,11 +24,15 @@ internal sealed partial record SharedFile(ImmutableSortedDictionary<string, stri
 
     /// <summary>Returns the overrides that make <see cref="HoconFile.ReadWithOverrides"/> read the stored version of a file.</summary>
     /// <returns>The overrides, or null if the stored version is missing or corrupt.</returns>
-    public static Func<string, string?>? GetOverrides(ConfigSnapshot snapshot, string name, string path)
+    public static Func<string, string?>? GetOverrides(ConfigSnapshot snapshot, string name, string path) =>
+        Find(snapshot, name) is { } shared ? file => shared.GetText(path, file) : null;
+
+    /// <summary>Returns the stored version of a file, or null if it is missing or corrupt.</summary>
+    public static SharedFile? Find(ConfigSnapshot snapshot, string name)
     {
         try
         {
-            return snapshot.Find(Kind, name) is { } entry && Parse(entry) is var shared ? file => shared.GetText(path, file) : null;
+            return snapshot.Find(Kind, name) is { } entry ? Parse(entry) : null;
         }
         catch (JsonException)
         {
@@ -51,10 +55,19 @@ internal sealed partial record SharedFile(ImmutableSortedDictionary<string, stri
 
     public string Serialize() => JsonSerializer.Serialize(this, JsonContext.Default.SharedFile);
 
-    // An include that was created after this version is treated as empty.
-    private string? GetText(string path, string file) => GetKey(path, file) is var key && Files.TryGetValue(key, out var text)
-        ? text.Replace(DirectoryPlaceholder, GetSecretPrefix(path), StringComparison.Ordinal)
-        : IsContained(key) && File.Exists(file) ? "" : null;
+    private string? GetText(string path, string file)
+    {
+        // The parser tries an include without an extension first, which fails if its directory is inaccessible.
+        var key = GetKey(path, file);
+        string[] keys = key.Length == 0 || Path.HasExtension(key) ? [key] : [key, key + ".conf", key + ".json"];
+        if (Array.Find(keys, Files.ContainsKey) is { } storedKey)
+        {
+            return Files[storedKey].Replace(DirectoryPlaceholder, GetSecretPrefix(path), StringComparison.Ordinal);
+        }
+
+        // An include that was created after this version is treated as empty.
+        return IsContained(key) && PathProbe.GetKind(file) is PathKind.File or PathKind.Inaccessible ? "" : null;
+    }
 
     [JsonSourceGenerationOptions(
         PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,

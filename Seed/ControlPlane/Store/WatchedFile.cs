@@ -19,6 +19,9 @@ internal interface IConfigFileReader<T>
     /// <summary>Adds the new, valid entries of an invalid file to its last valid version.</summary>
     T AddNewEntries(T lastValid, T current);
 
+    /// <summary>Names the entries in effect, such as "check shop". The content is null if the file is missing.</summary>
+    IEnumerable<string> ListEntries(T? content);
+
     /// <summary>Loads the secret files that the content refers to, and returns their paths.</summary>
     IEnumerable<string> LoadSecrets(T content) => [];
 }
@@ -31,6 +34,17 @@ internal sealed record FileState<T>(T? LastValid, HoconException? Error = null, 
 {
     /// <summary>Gets whether the file has been valid or missing at any time since the seed started.</summary>
     public bool HasBeenValid { get; init; } = Error is null;
+
+    /// <summary>Gets the file and the includes from which <see cref="LastValid"/> was read.</summary>
+    public IReadOnlyCollection<string> Paths { get; init; } = [];
+
+    /// <summary>Gets a problem for each file or include that has disappeared together with entries. Its source is the path.</summary>
+    public IReadOnlyList<ConfigProblem> MissingFiles { get; init; } = [];
+
+    public IReadOnlyList<ConfigProblem> UnreadableSecrets { get; init; } = [];
+
+    /// <summary>Gets the problems that do not make the file invalid.</summary>
+    public IEnumerable<ConfigProblem> Warnings => MissingFiles.Concat(UnreadableSecrets);
 
     /// <summary>Gets the content that is in effect, or null if there is none.</summary>
     public T? Content => Fallback?.Content ?? LastValid;
@@ -111,7 +125,14 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
         FileState<T> state;
         try
         {
-            state = new(stamps[reader.FilePath] == default ? null : reader.ReadContent(store, GuardedFile.ReadHocon(Watch), filter: null));
+            var isMissing = stamps[reader.FilePath] == default;
+            var valid = isMissing ? null : reader.ReadContent(store, GuardedFile.ReadHocon(Watch), filter: null);
+            var missingPaths = stamps.Keys.Where(path => stamps[path] == default).ToList();
+            state = new(valid)
+            {
+                Paths = [.. stamps.Keys.Except(missingPaths)],
+                MissingFiles = new MissingFileDetector<T>(reader, store).Find(_settled.HasBeenValid ? _settled : null, valid, missingPaths),
+            };
         }
         catch (HoconException e)
         {
@@ -119,15 +140,18 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
             state = _settled with { Error = e, Fallback = fallback };
         }
 
-        if (state.Content is { } content)
+        List<ConfigProblem> unreadableSecrets = [];
+        foreach (var path in state.Content is { } content ? reader.LoadSecrets(content) : [])
         {
-            foreach (var secretFile in reader.LoadSecrets(content))
+            Watch(path);
+            if (stamps[path] == FileStamp.Unreadable)
             {
-                Watch(secretFile);
+                unreadableSecrets.Add(new ConfigProblem(
+                    path, $"cannot read secret file {path} of {reader.Name}; check its permissions, its directory and any link target"));
             }
         }
 
-        return new Reading(state, stamps, store);
+        return new Reading(state with { UnreadableSecrets = unreadableSecrets }, stamps, store);
 
         string? Watch(string path)
         {

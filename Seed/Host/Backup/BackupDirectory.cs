@@ -71,12 +71,12 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
     private void Prepare(DateTimeOffset now)
     {
         // If the parent is missing too, a disk is probably not mounted.
-        if (Path.GetDirectoryName(schedule.Directory) is { } parent && !Directory.Exists(parent))
+        if (Path.GetDirectoryName(schedule.Directory) is { } parent && !PathProbe.DirectoryExists(parent))
         {
             throw new UserError($"directory {parent} not found; create or mount it, or change monitor.seed.backup.directory");
         }
 
-        if (File.Exists(schedule.Directory))
+        if (PathProbe.FileExists(schedule.Directory))
         {
             throw new UserError($"{schedule.Directory} is not a directory; remove it, or change monitor.seed.backup.directory");
         }

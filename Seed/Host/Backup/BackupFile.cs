@@ -22,12 +22,12 @@ internal static class BackupFile
     /// <exception cref="UserError">There is nothing to back up, or the backup cannot be written.</exception>
     public static BackupFileSet Write(DataFolder folder, string? database, string file, ProgramContext? context)
     {
-        if (database is null && !File.Exists(folder.SeedCertificate.CaCertificate))
+        if (database is null && !PathProbe.FileExists(folder.SeedCertificate.CaCertificate))
         {
             throw new UserError($"no seed data found in {folder.Path}; set --data to the seed's data directory");
         }
 
-        if (database is not null && !File.Exists(database))
+        if (database is not null && !PathProbe.FileExists(database))
         {
             throw new UserError($"database {database} not found; set --data to the seed's data directory");
         }
@@ -172,7 +172,7 @@ internal static class BackupFile
                 throw new UserError($"cannot keep the history, because {folder.Path} has a different CA; omit --keep-history");
             }
 
-            if (keepHistory && database is not null && FileStamp.FromPath(database).Length <= 0)
+            if (keepHistory && database is not null && FileStamp.FromPath(database).Length == 0)
             {
                 throw new UserError($"cannot keep the history, because {database} is missing or empty; omit --keep-history");
             }
@@ -190,7 +190,7 @@ internal static class BackupFile
             {
                 var preservedPath = $"{target}.{BackupFileSet.PreRestorePrefix}{timestamp}";
                 SqliteFiles.Move(target, preservedPath);
-                messages.Add(File.Exists(preservedPath)
+                messages.Add(PathProbe.FileExists(preservedPath)
                     ? $"Moved the previous database to {preservedPath}"
                     : $"Moved the remaining files of the previous database to {preservedPath}-*");
             }
@@ -247,17 +247,17 @@ internal static class BackupFile
     private static void ValidateDestination(string file)
     {
         using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
-        if (Directory.Exists(file))
+        if (PathProbe.DirectoryExists(file))
         {
             throw new UserError($"{file} is a directory; specify a file, such as {Path.Combine(file, "seed.backup")}");
         }
 
-        if (File.Exists(file))
+        if (PathProbe.FileExists(file))
         {
             throw new UserError($"{file} already exists; choose a different file name");
         }
 
-        if (Path.GetDirectoryName(file) is { } parentDirectory && !Directory.Exists(parentDirectory))
+        if (Path.GetDirectoryName(file) is { } parentDirectory && !PathProbe.DirectoryExists(parentDirectory))
         {
             throw new UserError($"directory {parentDirectory} not found; create it or choose a different path");
         }
@@ -268,7 +268,7 @@ internal static class BackupFile
     {
         using var progress = context is null ? null : new ConsoleProgressBar(context, "Verify");
         using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
-        if (!File.Exists(file))
+        if (!PathProbe.FileExists(file))
         {
             throw new UserError($"file {file} not found; specify a file created by `clustermonitor backup`");
         }

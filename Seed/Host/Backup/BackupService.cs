@@ -112,7 +112,7 @@ internal sealed class BackupService(
             var isDue = settings.GetDueMs(status, seed, nowMs) <= nowMs || (isStartup && isOwn && status.Error is not null);
 
             // A missing file does not count, because scripts may move backups to another host.
-            isDue |= isOwn && status.Error is null && !Directory.Exists(settings.Directory);
+            isDue |= isOwn && status.Error is null && PathProbe.GetKind(settings.Directory) != PathKind.Directory;
 
             // The interval may have changed since the last backup.
             var updated = isOwn && status.LastGoodMs > 0 ? status with { OverdueMs = GetOverdueMs(settings, status.LastGoodMs) } : status;

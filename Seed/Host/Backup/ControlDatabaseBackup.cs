@@ -78,7 +78,7 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
 
             List<string> messages = [];
             var preservedPath = $"{_file.FilePath}.{BackupFileSet.PreRestorePrefix}{timestamp}";
-            var hadDatabase = File.Exists(_file.FilePath);
+            var hadDatabase = PathProbe.FileExists(_file.FilePath);
             MoveTo(preservedPath);
             if (hadDatabase)
             {
@@ -106,7 +106,7 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
     {
         try
         {
-            if (_file.IsDeleted || File.Exists(_file.FilePath))
+            if (_file.IsDeleted || PathProbe.FileExists(_file.FilePath))
             {
                 _file.EnsureExists();
                 Verify(_file.FilePath);

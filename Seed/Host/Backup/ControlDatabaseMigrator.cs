@@ -17,7 +17,7 @@ internal static class ControlDatabaseMigrator
     /// <exception cref="UserError">A database cannot be accessed, or the file cannot be renamed. The source is unchanged.</exception>
     public static string? Run(DataFolder folder, ControlDatabase target, ClockMonitor time)
     {
-        if (!File.Exists(folder.ConfigDatabaseFile))
+        if (!PathProbe.FileExists(folder.ConfigDatabaseFile))
         {
             return null;
         }

@@ -38,7 +38,7 @@ internal sealed partial class DataFolderRestorer
             Path.Combine(folder.CaDirectory, "ca.crt"),
             folder.SeedCertificate.CaCertificate,
         ];
-        var comparable = _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path)).ToList();
+        var comparable = _identityFiles.Where(path => _files.ContainsKey(path) && PathProbe.FileExists(path)).ToList();
         IsDifferentInstallation = comparable.Count > 0 && comparable.TrueForAll(IdentityDiffersFromBackup);
         IsSameInstallation = comparable.Count > 0 && !IsDifferentInstallation;
     }
@@ -61,7 +61,7 @@ internal sealed partial class DataFolderRestorer
         MoveAside(IsDifferentInstallation ? GetOtherInstallationFiles(database) : GetDamagedFiles());
         foreach (var (path, file) in _files)
         {
-            if (!File.Exists(path))
+            if (!PathProbe.FileExists(path))
             {
                 _folder.CreateSubdirectory(Path.GetDirectoryName(path)!);
                 FileModes.WriteAtomically(
@@ -116,7 +116,7 @@ internal sealed partial class DataFolderRestorer
         }
     }
 
-    private List<string> GetDamagedFiles() => [.. _files.Keys.Where(path => File.Exists(path) && IsDamaged(path))];
+    private List<string> GetDamagedFiles() => [.. _files.Keys.Where(path => PathProbe.FileExists(path) && IsDamaged(path))];
 
     private bool IsDamaged(string path)
     {
@@ -134,12 +134,12 @@ internal sealed partial class DataFolderRestorer
     private List<string> GetOtherInstallationFiles(string database)
     {
         var created = ManagedDirectories
-            .Where(Directory.Exists)
+            .Where(PathProbe.DirectoryExists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
             .Where(path => !path.StartsWith(database, StringComparison.Ordinal))
             .Where(path => !path.StartsWith(_folder.ConfigDatabaseFile, StringComparison.Ordinal))
             .Where(path => Path.GetFileName(path) is not ("lock" or DiskReserve.FileName));
-        var replaced = _files.Keys.Where(path => File.Exists(path) && DiffersFromBackup(path));
+        var replaced = _files.Keys.Where(path => PathProbe.FileExists(path) && DiffersFromBackup(path));
 
         // Move the identity files last so that the other installation is still detected after an interrupted restore.
         return [.. created.Union(replaced).Where(path => !BelongsToJoinedAgent(path)).OrderBy(_identityFiles.Contains)];
@@ -148,8 +148,8 @@ internal sealed partial class DataFolderRestorer
     // The host may run an agent that joined another seed with a token. That agent trusts a different CA, so its files must be kept.
     private bool BelongsToJoinedAgent(string path) =>
         BackupFileSet.IsInside(_folder.AgentsDirectory, path)
-        && Path.Combine(Path.GetDirectoryName(path)!, "ca.crt") is var agentCaPath && File.Exists(agentCaPath)
-        && File.Exists(_folder.SeedCertificate.CaCertificate)
+        && Path.Combine(Path.GetDirectoryName(path)!, "ca.crt") is var agentCaPath && PathProbe.FileExists(agentCaPath)
+        && PathProbe.FileExists(_folder.SeedCertificate.CaCertificate)
         && !IsSameCa(File.ReadAllBytes(agentCaPath), File.ReadAllBytes(_folder.SeedCertificate.CaCertificate));
 
     private void MoveAside(List<string> paths)
@@ -168,7 +168,7 @@ internal sealed partial class DataFolderRestorer
         }
 
         // A joined seed must not have a CA directory.
-        if (Directory.Exists(_folder.CaDirectory) && !Directory.EnumerateFileSystemEntries(_folder.CaDirectory).Any())
+        if (PathProbe.DirectoryExists(_folder.CaDirectory) && !Directory.EnumerateFileSystemEntries(_folder.CaDirectory).Any())
         {
             Directory.Delete(_folder.CaDirectory);
         }
@@ -210,7 +210,7 @@ internal sealed partial class DataFolderRestorer
     {
         try
         {
-            return File.Exists(original)
+            return PathProbe.FileExists(original)
                 && (Path.GetDirectoryName(restored) != Path.GetDirectoryName(configPath)
                     || !BackupFileSet.ReadBytes(original).AsSpan().SequenceEqual(_files[restored].Data));
         }

@@ -64,7 +64,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
     /// <exception cref="UserError">The directory is not a seed data directory, or the database does not belong to it.</exception>
     public void ValidateForCommand()
     {
-        if (!Directory.Exists(folder.SeedDirectory))
+        if (!PathProbe.DirectoryExists(folder.SeedDirectory))
         {
             throw new UserError(
                 $"{folder.Path} is not a seed data directory; specify --data (the service uses /var/lib/clustermonitor) "
@@ -120,7 +120,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
     // The certificate is preferred because the seed may have been named with a command-line option.
     private string GetSeedName()
     {
-        if (!File.Exists(folder.SeedCertificate.Certificate))
+        if (!PathProbe.FileExists(folder.SeedCertificate.Certificate))
         {
             return settings.GetNodeName("monitor.name", Environment.MachineName);
         }
@@ -133,8 +133,9 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
     {
         // Earlier releases did not write a marker, so also check for the renamed database file.
         var movedPath = folder.SeedDatabaseFile + ".moved";
-        var markerPath = File.Exists(folder.StoreMarkerFile) ? folder.StoreMarkerFile
-            : storage.ConnectionString is null && File.Exists(movedPath) && !File.Exists(folder.SeedDatabaseFile) ? movedPath
+        var markerPath = PathProbe.FileExists(folder.StoreMarkerFile) ? folder.StoreMarkerFile
+            : storage.ConnectionString is null && PathProbe.FileExists(movedPath) && !PathProbe.FileExists(folder.SeedDatabaseFile)
+                ? movedPath
             : null;
         if (markerPath is not null)
         {
@@ -155,7 +156,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
     /// Checks whether a database from an earlier release belongs to this cluster. Earlier releases stored a name but no fingerprint.
     /// </summary>
     private bool BelongsToCluster(string clusterName, string seedName) =>
-        File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (seedName == clusterName
+        PathProbe.FileExists(folder.JoinedSeedFile) || (folder.HasCaKey && (seedName == clusterName
             || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));
 
     private UserError CreateClusterMismatchError() => new(
@@ -167,7 +168,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
     };
 
     private string? ReadMarkerFingerprint() =>
-        File.Exists(folder.StoreMarkerFile) ? File.ReadLines(folder.StoreMarkerFile).LastOrDefault() : null;
+        PathProbe.FileExists(folder.StoreMarkerFile) ? File.ReadLines(folder.StoreMarkerFile).LastOrDefault() : null;
 
     /// <summary>Hashes the public key rather than the certificate, because a lost CA certificate is reissued from the same key.</summary>
     /// <returns>The fingerprint, or null if the directory has no CA.</returns>
@@ -176,12 +177,12 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
         var file = SeedTrustManager.IsJoinedSeed(folder)
             ? folder.SeedCertificate.CaCertificate
             : Path.Combine(folder.CaDirectory, "ca.crt");
-        if (folder.HasCaKey && !File.Exists(file))
+        if (folder.HasCaKey && !PathProbe.FileExists(file))
         {
             file = folder.SeedCertificate.CaCertificate;
         }
 
-        if (!File.Exists(file))
+        if (!PathProbe.FileExists(file))
         {
             return null;
         }

@@ -54,9 +54,10 @@ internal static partial class PostgresDump
 
     /// <summary>Npgsql falls back to the system's trust store if no root certificate is configured, but libpq does not.</summary>
     private static string? FindSystemTrustStore(Func<string, string?> getVariable) =>
-        getVariable("PGSSLROOTCERT") is not null || File.Exists(Path.Combine(getVariable("HOME") ?? "/", ".postgresql", "root.crt"))
+        getVariable("PGSSLROOTCERT") is not null
+            || PathProbe.GetKind(Path.Combine(getVariable("HOME") ?? "/", ".postgresql", "root.crt")) == PathKind.File
             ? null
-            : SystemTrustStores.Prepend(getVariable("SSL_CERT_FILE")).FirstOrDefault(File.Exists);
+            : SystemTrustStores.Prepend(getVariable("SSL_CERT_FILE")).FirstOrDefault(path => PathProbe.GetKind(path) == PathKind.File);
 
     private static void Run(string program, string[] arguments, Dictionary<string, string?> variables, CancellationToken cancellationToken)
     {

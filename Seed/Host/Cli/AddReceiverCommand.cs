@@ -51,7 +51,7 @@ internal sealed class AddReceiverCommand
             _secrets.Add(field.Key, value);
         }
 
-        var existingFile = _secrets.Keys.Select(GetSecretPath).FirstOrDefault(File.Exists);
+        var existingFile = _secrets.Keys.Select(GetSecretPath).FirstOrDefault(PathProbe.FileExists);
         if (existingFile is not null)
         {
             throw new UserError($"{existingFile} already exists; delete it or choose a different --name");

@@ -24,7 +24,7 @@ internal static class AuditCommand
         }
 
         var database = run.OpenControlDatabase();
-        if (!database.IsShared && !File.Exists(run.GetDataFolder().ConfigDatabaseFile))
+        if (!database.IsShared && !PathProbe.FileExists(run.GetDataFolder().ConfigDatabaseFile))
         {
             throw new UserError($"no audit log found in {run.GetDataFolder().Path}; set --data to the data directory of the seed");
         }

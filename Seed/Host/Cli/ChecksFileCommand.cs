@@ -48,7 +48,7 @@ internal static class ChecksFileCommand
         }
 
         var folder = run.GetDataFolder();
-        if (!Directory.Exists(folder.Path))
+        if (!PathProbe.DirectoryExists(folder.Path))
         {
             throw new UserError(
                 $"directory {folder.Path} not found; set --data to the seed's data directory, or start the seed first");
@@ -78,7 +78,7 @@ internal static class ChecksFileCommand
             await run.PrintAsync(hint).ConfigureAwait(false);
         }
 
-        if (!Directory.Exists(folder.SeedDirectory))
+        if (!PathProbe.DirectoryExists(folder.SeedDirectory))
         {
             await run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(
                 $"no seed data found in {folder.Path}; if the seed uses a different directory, specify it with --data"))
@@ -91,7 +91,7 @@ internal static class ChecksFileCommand
     private static async Task<int> RemoveAsync(CommandInvocation run, string name)
     {
         var path = run.GetDataFolder().ChecksFile;
-        if (!File.Exists(path))
+        if (!PathProbe.FileExists(path))
         {
             throw CreateNotFoundError($"check {name} not found: {path} does not exist; set --data to the seed's data directory");
         }
@@ -153,7 +153,7 @@ internal static class ChecksFileCommand
             run.Context.WriteError(warning);
         }
 
-        if (checks.Count == 0 && !File.Exists(path))
+        if (checks.Count == 0 && !PathProbe.FileExists(path))
         {
             return await run.PrintAsync(
                 $"No checks configured ({path} does not exist). Add one with `clustermonitor check add https://shop.example/`")

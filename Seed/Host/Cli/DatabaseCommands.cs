@@ -88,7 +88,7 @@ internal static class DatabaseCommands
         run.EnsureLocalSeed();
 
         // Without --config the store setting is unavailable, so use the marker file to detect an external database.
-        var isShared = File.Exists(run.GetDataFolder().StoreMarkerFile) || SeedStorageOptions.FromSettings(run.Settings).IsShared;
+        var isShared = PathProbe.FileExists(run.GetDataFolder().StoreMarkerFile) || SeedStorageOptions.FromSettings(run.Settings).IsShared;
         var database = isShared ? null : GetSqlitePath(run);
         var files = BackupFile.Write(run.GetDataFolder(), database, Path.GetFullPath(file), run.Context);
         var skipped = files.Skipped.ToList();
@@ -140,9 +140,9 @@ internal static class DatabaseCommands
             throw new UserError("no target database configured; set monitor.seed.store (MONITOR_SEED_STORE) to a PostgreSQL database");
         }
 
-        if (!File.Exists(folder.SeedDatabaseFile))
+        if (!PathProbe.FileExists(folder.SeedDatabaseFile))
         {
-            throw new UserError(File.Exists(folder.JoinedSeedFile)
+            throw new UserError(PathProbe.FileExists(folder.JoinedSeedFile)
                 ? "nothing to migrate: this seed already stores its history in PostgreSQL"
                 : $"database {folder.SeedDatabaseFile} not found; set --data to the seed's data directory");
         }
@@ -199,7 +199,7 @@ internal static class DatabaseCommands
         var settingsProblem = new ControlDatabaseBackup(run.GetDataFolder()).Check();
         var database = GetSqlitePath(run) ?? throw new UserError(
             settingsProblem ?? "verification supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
-        if (!File.Exists(database))
+        if (!PathProbe.FileExists(database))
         {
             throw new UserError($"database {database} not found; set --data to the seed's data directory");
         }

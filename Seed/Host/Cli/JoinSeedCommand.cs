@@ -65,7 +65,7 @@ internal static class JoinSeedCommand
     /// </summary>
     public static MonitorSettings ApplySavedSettings(DataFolder folder, MonitorSettings settings)
     {
-        if (!File.Exists(folder.JoinedSeedFile))
+        if (!PathProbe.FileExists(folder.JoinedSeedFile))
         {
             return settings;
         }
@@ -89,7 +89,7 @@ internal static class JoinSeedCommand
         var settings = run.Settings;
         var folder = new DataFolder(settings.GetString("monitor.data"));
         using var account = ServiceAccountScope.Enter(folder);
-        if (Directory.Exists(folder.CaDirectory))
+        if (PathProbe.DirectoryExists(folder.CaDirectory))
         {
             throw new UserError($"{folder.Path} already contains a cluster CA; specify a different directory with --data");
         }
@@ -98,7 +98,7 @@ internal static class JoinSeedCommand
         using var seedLock = SeedLock.TryAcquire(folder, out _)
             ?? throw new UserError($"a seed is already running in {folder.Path}; stop it or specify a different directory with --data");
         var name = settings.GetNodeName("monitor.name", Environment.MachineName);
-        if (File.Exists(folder.JoinedSeedFile)
+        if (PathProbe.FileExists(folder.JoinedSeedFile)
             && LocalCertificateFile.IsValidForCluster(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
         {
             context.WriteError(

@@ -70,7 +70,7 @@ internal static class NotifyCommand
         || (name == DeadMansSwitchConfig.Key && ReadRulesFile(run).Find(["receivers", name]) is not HoconObject
             && run.ReadStoredConfig().Current.Find(RulesDocument.ReceiversKey, name) is null);
 
-    private static HoconObject ReadRulesFile(CommandInvocation run) => run.GetRulesFilePath() is var path && File.Exists(path)
+    private static HoconObject ReadRulesFile(CommandInvocation run) => run.GetRulesFilePath() is var path && PathProbe.FileExists(path)
         ? LegacyKeyMap.RulesFile.Upgrade(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault))
         : HoconObject.Empty;
 

@@ -19,7 +19,7 @@ internal static class ReportCommand
     {
         var message = options.CreateRequest(run);
         var environment = run.Context.Environment;
-        var receiverConfig = message.HasReceiver && File.Exists(run.GetRulesFilePath())
+        var receiverConfig = message.HasReceiver && PathProbe.FileExists(run.GetRulesFilePath())
             ? HoconFile.Read(run.GetRulesFilePath(), environment.GetValueOrDefault).Find(["receivers", message.Receiver]) as HoconObject
             : null;
         var request = new ReportRequest(message, receiverConfig, run.Context.Time);

@@ -15,7 +15,7 @@ internal static class SeedCommandExtensions
     /// <exception cref="UserError">The data directory contains no seed data (<c>clustermonitor</c> only).</exception>
     public static void EnsureLocalSeed(this CommandInvocation run)
     {
-        if (run.Context.IsUnifiedCli && run.GetDataFolder() is var folder && !Directory.Exists(folder.SeedDirectory))
+        if (run.Context.IsUnifiedCli && run.GetDataFolder() is var folder && !PathProbe.DirectoryExists(folder.SeedDirectory))
         {
             throw new UserError(
                 $"no seed data found in {folder.Path}; run this command on the seed host "
@@ -44,11 +44,11 @@ internal static class SeedCommandExtensions
         try
         {
             var store = run.OpenConfigStore();
-            return store.IsShared || store.IsDatabaseDeleted || File.Exists(run.GetDataFolder().ConfigDatabaseFile)
+            return store.IsShared || store.IsDatabaseDeleted || PathProbe.FileExists(run.GetDataFolder().ConfigDatabaseFile)
                 ? new StaticConfigSource(store.Refresh())
                 : StaticConfigSource.Empty;
         }
-        catch (DatabaseUnavailableError e)
+        catch (Exception e) when (IsStoreUnavailable(e))
         {
             run.Context.WriteError($"ignoring stored entries: {e.Message}");
             return StaticConfigSource.Empty;
@@ -75,11 +75,11 @@ internal static class SeedCommandExtensions
     {
         try
         {
-            return run.OpenControlDatabase().IsShared || File.Exists(run.GetDataFolder().ConfigDatabaseFile)
+            return run.OpenControlDatabase().IsShared || PathProbe.FileExists(run.GetDataFolder().ConfigDatabaseFile)
                 ? run.OpenConfigStore().Refresh()
                 : ConfigSnapshot.Empty;
         }
-        catch (DatabaseUnavailableError e)
+        catch (Exception e) when (IsStoreUnavailable(e))
         {
             run.Context.Error.WriteLine($"warning: using only the local settings: {e.Message}");
             return ConfigSnapshot.Empty;
@@ -110,4 +110,7 @@ internal static class SeedCommandExtensions
             .ConfigureAwait(false);
         return await run.PrintAsync(response.Text).ConfigureAwait(false);
     }
+
+    private static bool IsStoreUnavailable(Exception e) =>
+        e is DatabaseUnavailableError or UnauthorizedAccessException or UserError { InnerException: UnauthorizedAccessException };
 }

@@ -20,7 +20,7 @@ internal sealed class StopRequestFile(DataFolder folder)
 
         void Poll()
         {
-            if (File.Exists(_path))
+            if (PathProbe.GetKind(_path) == PathKind.File)
             {
                 onRequested();
             }

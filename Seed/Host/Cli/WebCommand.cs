@@ -208,7 +208,7 @@ internal static class WebCommand
     public static DataFolder GetSeedDataFolder(CommandInvocation run)
     {
         var folder = run.GetDataFolder();
-        return Directory.Exists(folder.SeedDirectory)
+        return PathProbe.DirectoryExists(folder.SeedDirectory)
             ? folder
             : throw new UserError(
                 $"{folder.Path} is not a seed data directory; "

@@ -71,7 +71,7 @@ internal static class WindowsSeedProgram
             FileModes.CreateFolder(Service.DataDirectory, FileModes.GroupFolder);
             WindowsPermissions.EnsureTrustedOwner(Service.DataDirectory);
             WindowsPermissions.EnsureNotWritableByAll(Service.DataDirectory);
-            if (!File.Exists(path))
+            if (!PathProbe.FileExists(path))
             {
                 FileModes.WriteAtomically(path, Encoding.UTF8.GetBytes(CreateConfig().ReplaceLineEndings()), FileModes.OwnerFile);
             }

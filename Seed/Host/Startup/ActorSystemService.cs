@@ -92,8 +92,8 @@ internal sealed class ActorSystemService(
     private void ReportMissingEnrollmentFile()
     {
         var path = Path.Combine(options.Folder.SeedDirectory, EnrollmentStore.FileName);
-        var hasRunBefore = File.Exists(Path.Combine(options.Folder.SeedDirectory, HistoryMarker.FileName));
-        if (hasRunBefore && !SeedTrustManager.IsJoinedSeed(options.Folder) && !File.Exists(path))
+        var hasRunBefore = PathProbe.FileExists(Path.Combine(options.Folder.SeedDirectory, HistoryMarker.FileName));
+        if (hasRunBefore && !SeedTrustManager.IsJoinedSeed(options.Folder) && !PathProbe.FileExists(path))
         {
             var text = $"{path} was missing, so revoked certificates are accepted again; restore it with "
                 + "`clustermonitor restore --keep-history FILE`, or revoke them again";

@@ -82,7 +82,7 @@ internal sealed class EmbeddedDashboard : IDisposable
 
     /// <summary>The directory exists only if the host was booted with systemd. See sd_booted(3).</summary>
     private static bool CanInstallService() =>
-        SourceClone.Find(AppContext.BaseDirectory) is not null && Directory.Exists("/run/systemd/system");
+        SourceClone.Find(AppContext.BaseDirectory) is not null && PathProbe.GetKind("/run/systemd/system") == PathKind.Directory;
 
     private async Task ListenAsync()
     {

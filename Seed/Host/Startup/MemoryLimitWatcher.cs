@@ -42,7 +42,7 @@ internal sealed class MemoryLimitWatcher : IDisposable
         for (; group is not null; group = Path.GetDirectoryName(group))
         {
             var file = Path.Join(root, group, fileName);
-            var text = File.Exists(file) ? File.ReadAllText(file) : "max";
+            var text = PathProbe.FileExists(file) ? File.ReadAllText(file) : "max";
             limits.Add(long.TryParse(text, CultureInfo.InvariantCulture, out var bytes) ? bytes : null);
         }
 
@@ -55,7 +55,8 @@ internal sealed class MemoryLimitWatcher : IDisposable
         using var scope = _lock.EnterScope();
         try
         {
-            if (File.Exists(GroupsFile) && SeedMemory.Update(ReadLimit(File.ReadAllLines(GroupsFile), "/sys/fs/cgroup") ?? long.MaxValue))
+            if (PathProbe.FileExists(GroupsFile)
+                && SeedMemory.Update(ReadLimit(File.ReadAllLines(GroupsFile), "/sys/fs/cgroup") ?? long.MaxValue))
             {
                 OnLimitApplied();
             }

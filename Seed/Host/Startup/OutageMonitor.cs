@@ -18,7 +18,7 @@ internal static class OutageMonitor
     /// </summary>
     public static async Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger)
     {
-        if (error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile))
+        if (error.InnerException is DbException && PathProbe.FileExists(options.Folder.StoreMarkerFile))
         {
             var config = options.CreateAlertingConfig(LoadCachedConfig(options.Folder, logger));
             config.Poll();

@@ -168,7 +168,8 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
         if (!_isLoaded)
         {
             _isLoaded = true;
-            AccessFileOrLogError(() => _outage = File.Exists(_stateFilePath) ? OutageState.Parse(File.ReadAllText(_stateFilePath)) : null);
+            AccessFileOrLogError(
+                () => _outage = PathProbe.FileExists(_stateFilePath) ? OutageState.Parse(File.ReadAllText(_stateFilePath)) : null);
         }
 
         return _outage;

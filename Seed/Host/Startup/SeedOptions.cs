@@ -1,3 +1,4 @@
+using System.Data.Common;
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
 using ClusterMonitor.NodeAgent.Profile;
@@ -10,6 +11,8 @@ using ClusterMonitor.Seed.History.Archive;
 using ClusterMonitor.Seed.Host.Backup;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
+using Microsoft.Data.Sqlite;
+using Npgsql;
 
 namespace ClusterMonitor.Seed.Host.Startup;
 
@@ -53,14 +56,10 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         // Validate eagerly so that startup fails if seed.conf contains an invalid output or status page.
         _ = Output.LoadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault));
         _ = StatusPageSettings.From(settings);
-        if (SeedStorageOptions.FromSettings(settings) is { IsPostgres: true, ConnectionString: null })
-        {
-            throw settings.CreateInvalidValueError(
-                "monitor.seed.storage.provider", "SQLite.MS unless monitor.seed.storage.connection-string is set");
-        }
+        ValidateStorage(settings);
 
         var seeds = SeedRosterStore.Read(folder.SeedListFile);
-        if (seeds.Seeds.Length > 1 || File.Exists(folder.JoinedSeedFile))
+        if (seeds.Seeds.Length > 1 || PathProbe.FileExists(folder.JoinedSeedFile))
         {
             SupportedPlatforms.EnsureSeveralSeedsAreSupported();
         }
@@ -111,6 +110,33 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         {
             GetWebUrl = () => shared.Current.ExternalUrl is { Length: > 0 } url ? url : localUrl,
         };
+    }
+
+    private static void ValidateStorage(MonitorSettings settings)
+    {
+        const string Key = "monitor.seed.storage.connection-string";
+        var storage = SeedStorageOptions.FromSettings(settings);
+        if (storage is { IsPostgres: true, ConnectionString: null })
+        {
+            throw settings.CreateInvalidValueError("monitor.seed.storage.provider", $"SQLite.MS unless {Key} is set");
+        }
+
+        try
+        {
+            _ = storage.IsPostgres ? ParsePostgres() : new SqliteConnectionStringBuilder(storage.ConnectionString);
+        }
+        catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
+        {
+            // The parser's message can contain a part of the password.
+            var key = storage.IsShared ? SeedStorageOptions.StoreKey : Key;
+            throw new UserError($"{settings.GetOrigin(key)}: invalid {key}: an option is malformed, or unknown to {storage.Provider}")
+            {
+                ExitCode = ExitCodes.Usage,
+            };
+        }
+
+        // A separate method, so that Npgsql is loaded only if it is used.
+        DbConnectionStringBuilder ParsePostgres() => new NpgsqlConnectionStringBuilder(storage.ConnectionString);
     }
 
     private static int ReadBlockSeconds(MonitorSettings settings)

@@ -146,7 +146,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         {
             database.ValidateAndInitialize(text => logger.LogInformation("{Text}", text));
             JournalSchema.Prepare(system, database);
-            if (File.Exists(file) && database.IsEmpty())
+            if (PathProbe.FileExists(file) && database.IsEmpty())
             {
                 throw new UserError(
                     $"history is stored in {file}, but the PostgreSQL database in monitor.seed.store is empty; migrate the history "
@@ -156,7 +156,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             new DatabaseOwnershipValidator(options.Settings, folder, clock).Register(database, text => logger.LogWarning("{Text}", text));
             var metadata = new DatabaseMetadataStore(database);
             var name = metadata.GetOrAdd(DatabaseMetadataStore.SharedSeedNameKey, self.Name);
-            if (File.Exists(file))
+            if (PathProbe.FileExists(file))
             {
                 logger.LogWarning("Ignoring the history in {File} because this seed uses the shared database", file);
             }

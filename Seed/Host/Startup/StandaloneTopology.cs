@@ -284,7 +284,10 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
             {
                 throw new UserError(
                     "this PostgreSQL database is shared by other seeds; to join them, set monitor.seed.store "
-                        + "instead of monitor.seed.storage");
+                        + "instead of monitor.seed.storage")
+                {
+                    ExitCode = ExitCodes.Usage,
+                };
             }
         }
         catch (Exception e) when (e is InvalidDataException

@@ -12,7 +12,7 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
     public static LegacyComponentHistory Read(string folder)
     {
         var path = Path.Combine(folder, "services.json");
-        if (!File.Exists(path))
+        if (!PathProbe.FileExists(path))
         {
             return new LegacyComponentHistory(0, ImmutableDictionary<string, ServicePast>.Empty);
         }

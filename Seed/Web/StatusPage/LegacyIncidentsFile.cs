@@ -27,7 +27,7 @@ internal sealed class LegacyIncidentsFile(DataFolder folder)
     /// <exception cref="UserError">The file is corrupt or cannot be read, or the database cannot be written.</exception>
     public string? ImportInto(IncidentStore store)
     {
-        if (!File.Exists(_path))
+        if (!PathProbe.FileExists(_path))
         {
             return null;
         }

@@ -90,6 +90,20 @@ public sealed class CustomSourcesTests : IDisposable
     }
 
     [Fact]
+    public async Task An_inaccessible_directory_is_reported_unless_it_is_a_default_of_node_exporter()
+    {
+        // A loop of links also stops root, unlike a file mode.
+        _harness.Tree.WithFile("var/lib/placeholder", "");
+        File.CreateSymbolicLink($"{_harness.Tree.Root}/loop", "loop");
+        File.CreateSymbolicLink($"{_harness.Tree.Root}/var/lib/prometheus", "prometheus");
+
+        using var set = await _harness.LoadAsync(["/loop/metrics", "/var/lib/prometheus/node-exporter"]);
+
+        CollectUntil(set, () => set.Messages.Count > 0);
+        Assert.StartsWith($"{_harness.Tree.Root}/loop/metrics (", Assert.Single(set.Messages), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Hanging_directory_is_reported_and_does_not_block_other_directories()
     {
         var clock = new ManualTimeProvider(DateTimeOffset.UnixEpoch);

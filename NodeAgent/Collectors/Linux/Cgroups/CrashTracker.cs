@@ -20,7 +20,7 @@ internal sealed class CrashTracker(string? path)
     private HashSet<string>? _savedIds;
 
     /// <summary>Gets whether this or an earlier agent process has saved a crash.</summary>
-    public bool HasSavedCrashes => File.Exists(path);
+    public bool HasSavedCrashes => PathProbe.GetKind(path) != PathKind.Missing;
 
     /// <summary>Gets the error message if the last update could not read or write the file; otherwise, null.</summary>
     public string? Error { get; private set; }
@@ -62,7 +62,7 @@ internal sealed class CrashTracker(string? path)
     {
         if (_savedIds is null)
         {
-            _savedIds = File.Exists(file) ? [.. File.ReadAllLines(file)] : [];
+            _savedIds = PathProbe.FileExists(file) ? [.. File.ReadAllLines(file)] : [];
             foreach (var id in _savedIds)
             {
                 _lastListedAt[id] = now;

@@ -133,7 +133,8 @@ internal sealed class FileSetMatchCounter : IFileMatchCounter
         {
             // On resuming, a missing file is reported as lost lines, unless it was old enough to have been cleaned up.
             var stalePaths = _counters.Values
-                .Where(c => c.ModifiedTicks < _buffer.WindowStart.UtcTicks && !File.Exists(_request.Root + c.LogPath)
+                .Where(c => c.ModifiedTicks < _buffer.WindowStart.UtcTicks
+                    && PathProbe.GetKind(_request.Root + c.LogPath) == PathKind.Missing
                     && RotatedLogFile.Find(_request, c.LogPath).Count == 0)
                 .Select(c => c.LogPath).ToList();
             foreach (var logPath in stalePaths)

@@ -23,6 +23,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
 
     public IEnumerable<string> StoredDependencies => StoredRuleMerger.Kinds;
 
+    private bool IsMissing => PathProbe.GetKind(path) == PathKind.Missing;
+
     /// <summary>Reads the user's file, which must exist, and combines it with the default rules and stored entries.</summary>
     /// <exception cref="HoconException">The file is invalid.</exception>
     public RuleSet Read()
@@ -32,7 +34,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     }
 
     /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>
-    public RuleSet ReadOrDefault() => File.Exists(path) ? Read() : Merge(new(LastValid: null), config.Current).RuleSet;
+    public RuleSet ReadOrDefault() => IsMissing ? Merge(new(LastValid: null), config.Current).RuleSet : Read();
 
     /// <summary>Merges the stored entries, parsing only those that have changed since the last call. Not thread-safe.</summary>
     public LoadedRules Merge(FileState<RulesFileContent> file, ConfigSnapshot store)
@@ -50,7 +52,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         var document = RulesDocument.Default;
         try
         {
-            if (File.Exists(path))
+            if (!IsMissing)
             {
                 document = RulesDocument.Read(path, environment);
             }
@@ -71,7 +73,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
             names.Count > 0
                 ? $"receiver {name} not found in {path} or the store; available receivers: {string.Join(", ", names)}"
                     + SpellingSuggester.FormatHint(name, names)
-            : File.Exists(path) ? $"no receivers configured in {path}; see docs/notifications.md"
+            : !IsMissing ? $"no receivers configured in {path}; see docs/notifications.md"
             : $"no receivers configured: {path} does not exist; see docs/notifications.md");
     }
 
@@ -85,6 +87,18 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         }
 
         return files;
+    }
+
+    public IEnumerable<string> ListEntries(RulesFileContent? content)
+    {
+        var (rules, document) = content ?? new RulesFileContent(DefaultRules.RuleSet, RulesDocument.Default);
+        return
+        [
+            .. document.Receivers.Keys.Select(name => $"receiver {name}"),
+            .. document.Rules.Keys.Select(name => $"rule {name}"),
+            .. rules.Routes.IsEmpty ? [] : new[] { "the routes" },
+            .. rules.Heartbeat is null ? [] : new[] { "the heartbeat" },
+        ];
     }
 
     /// <summary>Adds only rules. Receivers and routes depend on each other, so a partial change could misroute alerts.</summary>

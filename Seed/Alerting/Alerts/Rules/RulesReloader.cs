@@ -38,6 +38,11 @@ internal sealed class RulesReloader(IAlertingConfigSource config, ILoggingAdapte
                 rules.Receivers.Count);
         }
 
+        foreach (var problem in loaded.File.Warnings.Except(_applied?.File.Warnings ?? []))
+        {
+            log.Warning("Rules file loaded with a problem: {Problem}", problem.Text);
+        }
+
         Warning = ReportWarnings(rules);
         _applied = loaded;
         return true;

@@ -99,7 +99,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public LoadedChecks Read()
     {
         var store = config.Current;
-        return Merge(new(Path.Exists(path) ? ReadContent(store, getOverride: null, filter: null) : null), store);
+        var isMissing = PathProbe.GetKind(path) == PathKind.Missing;
+        return Merge(new(isMissing ? null : ReadContent(store, getOverride: null, filter: null)), store);
     }
 
     /// <exception cref="HoconException">The file is invalid. Viewers can see the message, so tokens in URLs are masked.</exception>
@@ -131,6 +132,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             [.. lastValid.Paused, .. current.Paused.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
             entries);
     }
+
+    public IEnumerable<string> ListEntries(ChecksFileContent? content) => content?.Entries.Keys.Select(name => $"check {name}") ?? [];
 
     /// <summary>Merges the stored checks, parsing only those that have changed since the last call. Not thread-safe.</summary>
     public LoadedChecks Merge(FileState<ChecksFileContent> state, ConfigSnapshot store)

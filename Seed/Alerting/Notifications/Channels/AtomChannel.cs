@@ -36,7 +36,7 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
         {
             // Feed IDs must be globally unique (RFC 4287, section 4.2.6). An existing feed keeps its ID so that readers do not show its
             // entries again.
-            var existing = System.IO.File.Exists(File)
+            var existing = PathProbe.FileExists(File)
                 ? Load(File)
                 : new ExistingFeed($"{FeedIdPrefix}{Name}:{RandomNumberGenerator.GetHexString(32, lowercase: true)}", []);
             if (existing is null)

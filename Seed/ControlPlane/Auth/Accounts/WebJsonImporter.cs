@@ -65,7 +65,7 @@ internal static partial class WebJsonImporter
     {
         try
         {
-            return File.Exists(path) ? File.ReadAllBytes(path) : null;
+            return PathProbe.FileExists(path) ? File.ReadAllBytes(path) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
