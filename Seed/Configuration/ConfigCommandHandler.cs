@@ -21,6 +21,9 @@ internal sealed class ConfigCommandHandler(
     ChannelDependencies channels,
     Random random)
 {
+    /// <summary>Shorter than the timeout of the request, so that the result can name a recipient for which the server hangs.</summary>
+    private static readonly TimeSpan TestStepTimeout = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
 
     public OperatorDone Save(KeepRule request, Caller caller)
@@ -62,8 +65,9 @@ internal sealed class ConfigCommandHandler(
             : files.ReadReceiver(request.Name);
         if (receiver.Channel is EmailChannel email)
         {
-            // Shorten the 5-minute RFC 5321 timeout because a user is waiting. Postfix can delay its greeting by up to 6 seconds.
-            receiver = receiver with { Channel = email with { GreetingTimeout = TimeSpan.FromSeconds(15) } };
+            // Shorten the 5-minute RFC 5321 timeouts because a user is waiting. Postfix can delay its greeting by up to 6 seconds.
+            var stepTimeout = email.StepTimeout < TestStepTimeout ? email.StepTimeout : TestStepTimeout;
+            receiver = receiver with { Channel = email with { GreetingTimeout = TimeSpan.FromSeconds(15), StepTimeout = stepTimeout } };
         }
 
         Notification notification;
@@ -72,20 +76,22 @@ internal sealed class ConfigCommandHandler(
             notification = TestNotificationFactory.Create(request.Name, seedName, channels.Clock, random);
         }
 
-        var delivery = await receiver.TrySendAsync(notification, channels).ConfigureAwait(false);
-        await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
+        var summary = await receiver.TrySendToAllAsync(notification, channels).ConfigureAwait(false);
         if (saved is not null)
         {
-            receivers.RecordTest(saved, delivery.Outcome == DeliveryOutcome.Delivered);
+            receivers.RecordTest(saved, summary.IsDelivered);
         }
 
-        if (delivery.Outcome == DeliveryOutcome.Delivered)
+        if (summary.IsDelivered)
         {
-            return new OperatorDone { Text = $"Test notification delivered: {receiver.Channel.Destination}" };
+            return new OperatorDone
+            {
+                Text = $"Test notification {summary.SuccessWord}: {receiver.Channel.Destination}{summary.FormatDetails()}",
+            };
         }
 
-        var detail = $"({receiver.Channel.PublicDestination}): {delivery.RedactedReason ?? delivery.Reason}";
-        var suggestion = request.Receiver.Length > 0 ? delivery.Suggestion : null;
+        var detail = $"({receiver.Channel.PublicDestination}): {summary.FormatFailure(hideResponses: true)}";
+        var suggestion = request.Receiver.Length > 0 ? summary.Suggestion : null;
         throw new UserError($"test notification failed {detail}")
         {
             Field = suggestion?.Key ?? "",

@@ -34,6 +34,8 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     public static DeliveryResult Retry(SettingSuggestion suggestion, string alternative = "") =>
         Retry($"{suggestion.Problem}, set {suggestion.Key} = {suggestion.Value}{alternative}") with { Suggestion = suggestion };
 
+    public static DeliveryResult ConnectTimeout { get; } = Retry("timed out while connecting");
+
     public static DeliveryResult Delivered(string details = "") => new(DeliveryOutcome.Delivered, details);
 
     /// <summary>Creates a result for a recoverable failure, such as a timeout, an overloaded server or a configuration error.</summary>

@@ -19,8 +19,19 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
     /// <summary>Whether server responses must be hidden from users.</summary>
     public bool IsRestricted { get; init; }
 
+    /// <summary>Makes one attempt for each recipient and then disconnects. Used when a user is waiting for the result.</summary>
+    public async Task<DeliverySummary> TrySendToAllAsync(Notification notification, ChannelDependencies dependencies)
+    {
+        var results = await Task.WhenAll(Channel.Recipients.Select(async recipient => new RecipientResult(
+            recipient, await TrySendAsync(notification with { Recipient = recipient }, dependencies).ConfigureAwait(false))))
+            .ConfigureAwait(false);
+        await Channel.DisconnectAsync().ConfigureAwait(false);
+        return new DeliverySummary([.. results], Channel.OnlyQueues);
+    }
+
     /// <summary>
-    /// Makes one delivery attempt. Failures are returned as a one-line reason with secrets and control characters removed.
+    /// Makes one delivery attempt for <see cref="Notification.Recipient"/>. Failures are returned as a one-line reason with secrets and
+    /// control characters removed.
     /// </summary>
     public async Task<DeliveryResult> TrySendAsync(Notification notification, ChannelDependencies dependencies)
     {
@@ -46,7 +57,8 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            delivery = DeliveryResult.Retry($"timed out after {SendTimeout.TotalSeconds:0.#}s");
+            // A channel that knows that it has not sent the message returns its own result.
+            delivery = DeliveryResult.Retry($"timed out after {SendTimeout.TotalSeconds:0.#}s") with { MayHaveArrived = true };
         }
         catch (Exception e)
         {

@@ -29,13 +29,12 @@ internal sealed class ReportRequestHandler(ICanTell router, ChannelDependencies 
         var output = request.Render(report);
         if (receiver is not null)
         {
-            var delivery = await receiver.TrySendAsync(request.CreateEmail(report, channels.Clock.GetUtcNow()), channels)
+            var summary = await receiver.TrySendToAllAsync(request.CreateEmail(report, channels.Clock.GetUtcNow()), channels)
                 .ConfigureAwait(false);
-            await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
-            output.DeliveredTo = delivery.Outcome == DeliveryOutcome.Delivered
+            output.DeliveredTo = summary.IsDelivered
                 ? receiver.Channel.Destination
                 : throw new UserError(
-                    $"failed to send the report ({receiver.Channel.PublicDestination}): {delivery.RedactedReason ?? delivery.Reason}");
+                    $"failed to send the report ({receiver.Channel.PublicDestination}): {summary.FormatFailure(hideResponses: true)}");
         }
 
         return output;

@@ -51,17 +51,15 @@ internal static class NotifyCommand
     {
         var context = run.Context;
         var startTimestamp = context.Time.GetTimestamp();
-        var delivery = await receiver.TrySendAsync(notification, dependencies).ConfigureAwait(false);
-        await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
+        var summary = await receiver.TrySendToAllAsync(notification, dependencies).ConfigureAwait(false);
         var elapsedSeconds = context.Time.GetElapsedTime(startTimestamp).TotalSeconds;
-        if (delivery.Outcome != DeliveryOutcome.Delivered)
+        if (!summary.IsDelivered)
         {
-            var retryHint = delivery.Outcome == DeliveryOutcome.Retry ? "retryable" : "not retryable";
-            throw new UserError($"failed to notify {receiver.Name} ({receiver.Channel.Destination}): {delivery.Reason} ({retryHint})");
+            throw new UserError(
+                $"failed to notify {receiver.Name} ({receiver.Channel.Destination}): {summary.FormatFailure(hideResponses: false)}");
         }
 
-        var details = delivery.Reason.Length > 0 ? $"; {delivery.Reason}" : "";
-        var line = $"Notification delivered in {elapsedSeconds:0.0}s: {receiver.Channel.Destination}{details}";
+        var line = $"Notification {summary.SuccessWord} in {elapsedSeconds:0.0}s: {receiver.Channel.Destination}{summary.FormatDetails()}";
         await context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
     }
 

@@ -62,17 +62,18 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
         var problem = cause is null ? outageKind.Problem : $"{outageKind.Problem}: {cause}";
         var text = $"seed {options.Name} {problem}; alerting is unavailable unless another seed is healthy";
         var alert = CreateAlert(outage, rule, AlertState.Firing, text);
-        var receivers = AlertRouter.GetDestinations(alert, rules)
+        var targets = AlertRouter.GetDestinations(alert, rules)
             .SelectMany(destination => destination.Steps[0].Receivers)
-            .Except(outage.Notified)
-            .Where(name => rules.QuietHoursByReceiver.GetValueOrDefault(name)?.ShouldDefer(alert.Severity, NowMs) != true);
-        var completed = await SendAsync(NotificationKind.Firing, alert, receivers, rules).ConfigureAwait(false);
+            .Where(name => rules.QuietHoursByReceiver.GetValueOrDefault(name)?.ShouldDefer(alert.Severity, NowMs) != true)
+            .SelectMany(name => GetTargets(name, rules))
+            .Except(GetNotifiedTargets(outage, rules));
+        var completed = await SendAsync(NotificationKind.Firing, alert, targets, rules).ConfigureAwait(false);
         Save(outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = [.. outage.Notified, .. completed] });
     }
 
     /// <summary>
-    /// Sends a resolved notification to the receivers that were notified of the outage. Must be called periodically while alerts are being
-    /// evaluated.
+    /// Sends a resolved notification to the recipients that were notified of the outage. Must be called periodically while alerts are
+    /// being evaluated.
     /// </summary>
     public async Task ResolveAsync()
     {
@@ -91,12 +92,24 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
 
             var text = $"seed {options.Name} {outageKind.Recovery}";
             var alert = CreateAlert(outage, rules.Find(outageKind.RuleName), AlertState.Resolved, text);
-            var completed = await SendAsync(NotificationKind.Resolved, alert, outage.Notified, rules).ConfigureAwait(false);
-            outage = outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = outage.Notified.RemoveRange(completed) };
+            var targets = GetNotifiedTargets(outage, rules);
+            var completed = await SendAsync(NotificationKind.Resolved, alert, targets, rules).ConfigureAwait(false);
+            outage = outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = [.. targets.Except(completed)] };
         }
 
         Save(outage.Notified.IsEmpty ? null : outage);
     }
+
+    private static IEnumerable<Target> GetTargets(string name, RuleSet rules) =>
+        (rules.Channels.ByName.GetValueOrDefault(name)?.Channel.Recipients ?? []).Select(recipient => new Target(name, recipient));
+
+    /// <summary>Omits recipients that were removed. Earlier releases recorded only the receiver, which stands for all recipients.</summary>
+    private static List<Target> GetNotifiedTargets(OutageState outage, RuleSet rules) =>
+    [
+        .. outage.Notified
+            .SelectMany(notified => GetTargets(notified.Receiver, rules).Where(target => notified.Recipient == "" || target == notified))
+            .Distinct(),
+    ];
 
     private ChannelDependencies CreateChannelDependencies() =>
         new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
@@ -138,29 +151,31 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
         ResolvedMs = state == AlertState.Resolved ? NowMs : 0,
     };
 
-    /// <returns>The receivers that do not need a retry.</returns>
-    private async Task<IEnumerable<string>> SendAsync(NotificationKind kind, AlertInfo alert, IEnumerable<string> receivers, RuleSet rules)
+    /// <returns>The recipients that do not need a retry.</returns>
+    private async Task<IEnumerable<Target>> SendAsync(NotificationKind kind, AlertInfo alert, IEnumerable<Target> targets, RuleSet rules)
     {
         var title = NotificationBuilder.FormatTitle(kind, alert.Severity, [alert]);
-        var results = await Task.WhenAll(receivers.Select(async name =>
+        var results = await Task.WhenAll(targets.Select(async target =>
         {
-            if (!rules.Channels.ByName.TryGetValue(name, out var receiver))
+            var receiver = rules.Channels.ByName[target.Receiver];
+            var key = $"{alert.Id}/{receiver.Name}/{(int)kind}";
+            var notification = new Notification(key, receiver.Name, kind, alert.Severity, title, [alert], options.Time.GetUtcNow())
             {
-                return name;
-            }
-
-            var key = $"{alert.Id}/{name}/{(int)kind}";
-            var notification = new Notification(key, name, kind, alert.Severity, title, [alert], options.Time.GetUtcNow());
+                Recipient = target.Recipient,
+            };
             var delivery = await receiver.TrySendAsync(notification, CreateChannelDependencies()).ConfigureAwait(false);
             await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
-            if (delivery.Outcome != DeliveryOutcome.Delivered)
+            if (delivery.Outcome == DeliveryOutcome.Delivered)
             {
-                logger.LogWarning("Failed to notify {Receiver} about the seed outage: {Reason}", name, delivery.Reason);
+                return target;
             }
 
-            return delivery.Outcome == DeliveryOutcome.Retry ? null : name;
+            logger.LogWarning("Failed to notify {Receiver} about the seed outage: {Reason}", target.Format(), delivery.Reason);
+
+            // The retries of a firing notification end with the outage, but those of a rejected resolution would never end.
+            return kind == NotificationKind.Resolved && delivery.Outcome == DeliveryOutcome.Rejected ? target : null;
         })).ConfigureAwait(false);
-        return results.OfType<string>();
+        return results.OfType<Target>();
     }
 
     private OutageState? Load()
@@ -196,17 +211,28 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
         }
     }
 
-    /// <param name="Notified">The receivers that were notified of the outage but not yet of its resolution.</param>
-    private sealed record OutageState(long SinceMs, long RetryAtMs, bool IsResolved, ImmutableArray<string> Notified)
+    /// <param name="Recipient">One of the <see cref="IChannel.Recipients"/>, which contain no spaces.</param>
+    private sealed record Target(string Receiver, string Recipient)
+    {
+        public static Target Parse(string text) => text.Split('/', 2) is [var receiver, var recipient]
+            ? new Target(receiver, recipient)
+            : new Target(text, "");
+
+        public string Format() => Recipient.Length == 0 ? Receiver : $"{Receiver}/{Recipient}";
+    }
+
+    /// <param name="Notified">The recipients that were notified of the outage but not yet of its resolution.</param>
+    private sealed record OutageState(long SinceMs, long RetryAtMs, bool IsResolved, ImmutableArray<Target> Notified)
     {
         public static OutageState? Parse(string text) =>
             text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is [var since, var retry, var state, .. var notified]
             && long.TryParse(since, CultureInfo.InvariantCulture, out var sinceMs)
             && long.TryParse(retry, CultureInfo.InvariantCulture, out var retryAtMs)
-                ? new OutageState(sinceMs, retryAtMs, state == "resolved", [.. notified])
+                ? new OutageState(sinceMs, retryAtMs, state == "resolved", [.. notified.Select(Target.Parse)])
                 : null;
 
         public string Format() => string.Create(
-            CultureInfo.InvariantCulture, $"{SinceMs} {RetryAtMs} {(IsResolved ? "resolved" : "firing")} {string.Join(' ', Notified)}\n");
+            CultureInfo.InvariantCulture,
+            $"{SinceMs} {RetryAtMs} {(IsResolved ? "resolved" : "firing")} {string.Join(' ', Notified.Select(t => t.Format()))}\n");
     }
 }

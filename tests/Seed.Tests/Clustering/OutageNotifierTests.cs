@@ -61,6 +61,48 @@ public sealed class OutageNotifierTests : DataFolderTestBase
         Assert.Empty(webhook.Kinds);
     }
 
+    [Fact]
+    public async Task Tracks_each_recipient_separately()
+    {
+        await using var twilio = CreateSmsReceiver(failingNumber: "+4930222");
+        await CreateNotifier().ReportAsync(isShuttingDown: true);
+        await CreateNotifier().ReportAsync(isShuttingDown: true);
+        await CreateNotifier().ResolveAsync();
+
+        Assert.Equal(["+4930111 CRITICAL", "+4930111 RESOLVED", "+4930222 CRITICAL", "+4930222 CRITICAL"], GetMessages(twilio));
+        Assert.False(CreateNotifier().HasOutage);
+    }
+
+    [Fact]
+    public async Task A_receiver_in_the_state_file_of_an_earlier_release_stands_for_all_recipients()
+    {
+        await using var twilio = CreateSmsReceiver(failingNumber: "");
+        await File.WriteAllTextAsync(Path.Combine(Folder.SeedDirectory, OutageKind.Database.FileName), "1000 2000 firing sms\n");
+
+        await CreateNotifier().ReportAsync();
+        await CreateNotifier().ResolveAsync();
+
+        Assert.Equal(["+4930111 RESOLVED", "+4930222 RESOLVED"], GetMessages(twilio));
+    }
+
+    private static IEnumerable<string> GetMessages(FakeHttpServer twilio) =>
+        twilio.Requests.Select(request => $"{request.Form["To"]} {request.Form["Body"].Split(':')[0]}").Order(StringComparer.Ordinal);
+
+    private FakeHttpServer CreateSmsReceiver(string failingNumber)
+    {
+        var twilio = new FakeHttpServer((request, _) => (request.Form["To"] == failingNumber ? "400 Bad Request" : "201 Created", "{}"));
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        var tokenFile = Path.Combine(Folder.SeedDirectory, "token");
+        File.WriteAllText(tokenFile, "s3cret");
+        File.WriteAllText(Folder.RulesFile, $$"""
+            receivers.sms {
+              type = twilio, url = "{{twilio.Url}}", account = AC{{new string('a', 32)}}, from = monitor, to = ["+4930111", "+4930222"]
+              token = {{JsonSerializer.Serialize($"file:{tokenFile}")}}
+            }
+            """);
+        return twilio;
+    }
+
     private WebhookRecorder CreateReceiver(string rules = "")
     {
         var webhook = new WebhookRecorder();

@@ -75,6 +75,19 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     }
 
     [Fact]
+    public async Task A_test_that_reaches_only_some_recipients_fails_and_names_the_others()
+    {
+        await using var server = new FakeHttpServer((request, _) => (request.Form["To"] == "+4930222" ? "400 No" : "201 Created", "{}"));
+        var sms = $"type = twilio, url = \"{server.Url}\", account = AC{new string('a', 32)}, token = s3cret, from = monitor";
+
+        var error = await GetTestErrorAsync("sms", $"{sms}, to = [\"+4930111\", \"+4930222\"]");
+        var done = (OperatorDone)await TestAsync("sms", $"{sms}, to = \"+4930111\"", Operator);
+
+        Assert.EndsWith("): +4930222: server returned HTTP 400; accepted for +4930111", error, StringComparison.Ordinal);
+        Assert.Equal($"Test notification accepted: SMS to +4930111 via {server.Url}", done.Text);
+    }
+
+    [Fact]
     public async Task Webhook_error_includes_the_status_code_but_not_the_response_text()
     {
         await using var server = FakeHttpServer.WithResponse("403 Inner words", "INNER-42");

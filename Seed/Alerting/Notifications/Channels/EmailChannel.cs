@@ -17,8 +17,8 @@ internal enum SmtpTlsMode
 }
 
 /// <summary>
-/// Sends notifications by SMTP. The Message-ID is derived from the notification key so that duplicates can be detected. A rejected
-/// recipient does not prevent delivery to the others.
+/// Sends notifications by SMTP. The Message-ID is derived from the notification key so that duplicates can be detected. Each recipient
+/// has its own SMTP session, because a server can delay its response to one recipient for minutes.
 /// </summary>
 internal sealed partial record EmailChannel(
     HostPort Server,
@@ -27,7 +27,7 @@ internal sealed partial record EmailChannel(
     string? User,
     Secret? Password,
     string From,
-    RecipientTracker To,
+    ImmutableArray<string> Recipients,
     EmailSubjectStyle Subject,
     TimeSpan StepTimeout,
     TimeProvider Clock) : IChannel
@@ -37,7 +37,14 @@ internal sealed partial record EmailChannel(
     /// </summary>
     public static readonly TimeSpan DefaultStepTimeout = TimeSpan.FromMinutes(5);
 
+    /// <summary>The number of concurrent connections that Microsoft 365 allows for a mailbox.</summary>
+    private const int MaxConnections = 3;
+
+    private readonly SmtpConnectionLimiter _connections = new(MaxConnections, Clock);
+
     public bool HandlesTimeouts => true;
+
+    public bool OnlyQueues => true;
 
     /// <summary>The policy that restricts which server addresses may be contacted, or null if there is no restriction.</summary>
     public EgressPolicy? EgressPolicy { get; init; }
@@ -47,7 +54,7 @@ internal sealed partial record EmailChannel(
     /// <summary>The timeout for the server greeting, capped at <see cref="StepTimeout"/>.</summary>
     public TimeSpan GreetingTimeout { get; init; } = TimeSpan.MaxValue;
 
-    public string Destination => $"email to {string.Join(", ", To.All)} via {Server}";
+    public string Destination => $"email to {string.Join(", ", Recipients)} via {Server}";
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
@@ -73,7 +80,7 @@ internal sealed partial record EmailChannel(
                 user,
                 password,
                 fields.GetValidatedString("from", ValidateAddress),
-                new RecipientTracker(fields.GetValidatedStrings("to", ValidateAddress)),
+                fields.GetValidatedStrings("to", ValidateAddress),
                 fields.GetChoice("subject", "title", "title", "incident") == "title"
                     ? EmailSubjectStyle.Title
                     : EmailSubjectStyle.AlertGroup,
@@ -88,15 +95,15 @@ internal sealed partial record EmailChannel(
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var password = Password is null ? null : redactor.Resolve(Password);
-        using var timeouts = new SmtpTimeoutTracker(StepTimeout, Clock) { GreetingTimeout = GreetingTimeout };
+        using var lease = await _connections.AcquireAsync(cancellationToken).ConfigureAwait(false);
+        using var timeouts = new SmtpTimeoutTracker(StepTimeout, Clock) { GreetingTimeout = GreetingTimeout, OnCommand = lease.Renew };
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeouts.Token);
         using var session = new SmtpSession(Trust, timeouts);
         try
         {
-            var mail = EmailMessageBuilder.Create(notification, From, To.All, Subject);
-            var delivery = await session.DeliverAsync(this, password, mail, To.GetPending(notification), redactor, linkedSource.Token)
+            var mail = EmailMessageBuilder.Create(notification, From, Recipients, Subject);
+            var delivery = await session.DeliverAsync(this, password, mail, notification.Recipient, redactor, linkedSource.Token)
                 .ConfigureAwait(false);
-            To.MarkCompleted(notification, session.DeliveredRecipients);
             await session.QuitAsync(Clock).ConfigureAwait(false);
             return delivery;
         }
@@ -105,7 +112,7 @@ internal sealed partial record EmailChannel(
             // A missing greeting suggests implicit TLS, where the server waits for the client to start the handshake.
             return timeouts.IsAwaitingGreeting && Tls != SmtpTlsMode.Implicit
                 ? DeliveryResult.Retry(new SettingSuggestion($"{timeouts.TimeoutMessage}; for port 465", "tls", "implicit"))
-                : DeliveryResult.Retry(timeouts.TimeoutMessage);
+                : DeliveryResult.Retry(timeouts.TimeoutMessage) with { MayHaveArrived = timeouts.IsSendingData };
         }
     }
 

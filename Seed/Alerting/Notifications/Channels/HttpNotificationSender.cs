@@ -61,11 +61,22 @@ internal static class HttpNotificationSender
         return $"Basic {encoded}";
     }
 
+    /// <summary>Like <see cref="ExchangeAsync"/>, for callers that do not need the response body.</summary>
+    public static async Task<DeliveryResult> SendAsync(
+        HttpRequestMessage request,
+        HttpServiceDescriptor service,
+        TlsTrustOptions tls,
+        ChannelDependencies dependencies,
+        SecretRedactor redactor,
+        CancellationToken cancellationToken) =>
+        (await ExchangeAsync(request, service, tls, dependencies, redactor, cancellationToken).ConfigureAwait(false)).Delivery;
+
     /// <summary>
     /// Sends the request on a new connection. Notifications are infrequent, so pooled connections would usually be stale.
     /// </summary>
     /// <param name="redactor">Redacts secrets from error messages, which may contain the URL.</param>
-    public static async Task<DeliveryResult> SendAsync(
+    /// <exception cref="OperationCanceledException">The request may have been sent, but there was no response in time.</exception>
+    public static async Task<(DeliveryResult Delivery, string Body)> ExchangeAsync(
         HttpRequestMessage request,
         HttpServiceDescriptor service,
         TlsTrustOptions tls,
@@ -73,6 +84,7 @@ internal static class HttpNotificationSender
         SecretRedactor redactor,
         CancellationToken cancellationToken)
     {
+        var isConnected = false;
         var proxies = new EnvironmentWebProxy(dependencies.GetEnvironmentVariable);
         using var handler = new SocketsHttpHandler
         {
@@ -80,15 +92,48 @@ internal static class HttpNotificationSender
             UseCookies = false,
             SslOptions = tls.CreateClientOptions(request.RequestUri!.Host),
             Proxy = proxies,
-        };
-        if (dependencies.ActiveEgressPolicy is { } egressPolicy)
-        {
-            await ApplyEgressPolicyAsync(handler, request.RequestUri, proxies, egressPolicy, cancellationToken).ConfigureAwait(false);
-        }
 
-        using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
-            .ConfigureAwait(false);
+            // Called after the TLS handshake, and also for the connection on which a proxy is asked for a tunnel.
+            PlaintextStreamFilter = (context, _) =>
+            {
+                isConnected |= context.InitialRequestMessage.Method != HttpMethod.Connect;
+                return ValueTask.FromResult(context.PlaintextStream);
+            },
+        };
+        try
+        {
+            if (dependencies.ActiveEgressPolicy is { } egressPolicy)
+            {
+                await ApplyEgressPolicyAsync(handler, request.RequestUri, proxies, egressPolicy, cancellationToken).ConfigureAwait(false);
+            }
+
+            using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+            using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
+                .ConfigureAwait(false);
+            var body = response.IsSuccessStatusCode && service.AllowsHtmlResponse
+                ? ""
+                : await TryReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
+            return (ClassifyResponse(request.RequestUri, response, body, service, dependencies, redactor), body);
+        }
+        catch (OperationCanceledException) when (!isConnected)
+        {
+            return (DeliveryResult.ConnectTimeout, "");
+        }
+        catch (HttpRequestException e)
+        {
+            var mayHaveArrived = isConnected && e.HttpRequestError != HttpRequestError.InvalidResponse;
+            return (DeliveryResult.Retry(Receiver.GetErrorMessage(e)) with { Exception = e, MayHaveArrived = mayHaveArrived }, "");
+        }
+    }
+
+    private static DeliveryResult ClassifyResponse(
+        Uri uri,
+        HttpResponseMessage response,
+        string body,
+        HttpServiceDescriptor service,
+        ChannelDependencies dependencies,
+        SecretRedactor redactor)
+    {
         if (response.StatusCode == HttpStatusCode.NoContent && service.NoContentError is { } noContentError)
         {
             return DeliveryResult.Retry(noContentError);
@@ -96,25 +141,22 @@ internal static class HttpNotificationSender
 
         if (response.IsSuccessStatusCode)
         {
-            dependencies.OnDelivered?.Invoke(request.RequestUri.IdnHost);
-            var successBody = service.AllowsHtmlResponse ? "" : await TryReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
-            return successBody.StartsWith('<')
+            dependencies.OnDelivered?.Invoke(uri.IdnHost);
+            return body.StartsWith('<')
                 ? DeliveryResult.Retry(
                     $"unexpected HTML response from {service.Name}; check the url setting, "
                         + $"and whether a proxy or login page is intercepting requests")
                 : DeliveryResult.Delivered() with
                 {
-                    MessageId = HttpServiceDescriptor.GetJsonValue(
-                        successBody, service.MessageIdPath) is { Length: <= MaxMessageIdLength } id
+                    MessageId = HttpServiceDescriptor.GetJsonValue(body, service.MessageIdPath) is { Length: <= MaxMessageIdLength } id
                         ? id
                         : "",
                 };
         }
 
-        var body = await ReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
         var responseBody = body.Length == 0 ? response.ReasonPhrase ?? "" : body;
         var delivery = (int)response.StatusCode is >= 300 and < 400
-            ? DeliveryResult.Retry(FormatRedirectError(response, request.RequestUri))
+            ? DeliveryResult.Retry(FormatRedirectError(response, uri))
             : ClassifyError(response.StatusCode, GetRetryAfter(response.Headers, dependencies.Clock)
                 ?? GetRetryAfter(responseBody), responseBody, service);
         return delivery with
@@ -152,8 +194,8 @@ internal static class HttpNotificationSender
     }
 
     /// <summary>
-    /// Classifies an error response. Only errors caused by the message itself are permanent. Server errors and configuration errors (401,
-    /// 403, 404) are retried because they can be fixed.
+    /// Classifies an error response. Only errors caused by the message itself are rejections. Server errors and configuration errors (401,
+    /// 403, 404) affect all messages.
     /// </summary>
     public static DeliveryResult ClassifyError(
         HttpStatusCode status, TimeSpan? retryAfter, string responseBody, HttpServiceDescriptor? service = null)
@@ -222,28 +264,20 @@ internal static class HttpNotificationSender
                 : null;
     }
 
-    /// <summary>
-    /// Reads the body of a success response. Read errors are ignored, because the server has already accepted the message and a retry would
-    /// duplicate it.
-    /// </summary>
+    /// <summary>Returns an empty string if the body cannot be read, because the status already determines the outcome.</summary>
     private static async Task<string> TryReadBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
+            var buffer = new byte[MaxResponseBytes];
+            using var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+            var length = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken)
+                .ConfigureAwait(false);
+            return Encoding.UTF8.GetString(buffer, 0, length).Trim('\ufeff', ' ', '\t', '\r', '\n');
         }
         catch (Exception e) when (e is IOException or HttpRequestException or OperationCanceledException)
         {
             return "";
         }
-    }
-
-    private static async Task<string> ReadBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
-    {
-        var buffer = new byte[MaxResponseBytes];
-        using var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        var length = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken)
-            .ConfigureAwait(false);
-        return Encoding.UTF8.GetString(buffer, 0, length).Trim('\ufeff', ' ', '\t', '\r', '\n');
     }
 }

@@ -70,13 +70,11 @@ internal sealed partial record IrcChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
+        var isSent = false;
         try
         {
-            await ConnectionCache.SendAsync(
-                () => ConnectAsync(redactor, cancellationToken),
-                session => session.SendLinesAsync(Target, FormatLines(notification), "said", cancellationToken),
-                cancellationToken)
-                    .ConfigureAwait(false);
+            await ConnectionCache.SendAsync(() => ConnectAsync(redactor, cancellationToken), SendLinesAsync, cancellationToken)
+                .ConfigureAwait(false);
             OnDelivered?.Invoke(Server.Host);
             return DeliveryResult.Delivered();
         }
@@ -84,6 +82,20 @@ internal sealed partial record IrcChannel(
         {
             // Retry, because a ban, an incorrect channel key or a nickname conflict can be resolved by a configuration change.
             return DeliveryResult.Retry(e.Message);
+        }
+        catch (OperationCanceledException) when (!isSent)
+        {
+            return DeliveryResult.ConnectTimeout;
+        }
+        catch (IOException e) when (isSent)
+        {
+            return DeliveryResult.Retry(Receiver.GetErrorMessage(e)) with { MayHaveArrived = true };
+        }
+
+        Task SendLinesAsync(IrcSession session)
+        {
+            isSent = true;
+            return session.SendLinesAsync(Target, FormatLines(notification), "said", cancellationToken);
         }
     }
 

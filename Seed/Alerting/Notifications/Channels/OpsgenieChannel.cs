@@ -25,43 +25,82 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
 
     public bool TracksIncidents => true;
 
+    public bool OnlyQueues => true;
+
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new OpsgenieChannel(
         fields.GetUrl("url", "https://api.opsgenie.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
+        var (delivery, responseBody) = (DeliveryResult.Delivered(), "");
+        foreach (var (method, path, payload) in GetRequests(notification))
+        {
+            using var content = HttpNotificationSender.CreateJsonContent(payload);
+            using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, path), notification, content);
+            request.Method = method;
+            (delivery, responseBody) = await ExchangeAsync(request).ConfigureAwait(false);
+            if (delivery.Outcome != DeliveryOutcome.Delivered)
+            {
+                return delivery;
+            }
+        }
+
+        if (notification.Kind != NotificationKind.Test || HttpServiceDescriptor.GetJsonValue(responseBody, "requestId") is not { } id)
+        {
+            return delivery;
+        }
+
+        return await DeliveryStatusPoller.WaitAsync(Service.Name, GetStatusAsync, Dependencies.Clock, cancellationToken)
+            .ConfigureAwait(false);
+
+        async Task<DeliveryResult?> GetStatusAsync()
+        {
+            using var request = new HttpRequestMessage(
+                HttpMethod.Get, Server.Resolve(redactor, $"v2/alerts/requests/{Uri.EscapeDataString(id)}"));
+            return ParseFinalStatus((await ExchangeAsync(request).ConfigureAwait(false)).Body);
+        }
+
+        Task<(DeliveryResult Delivery, string Body)> ExchangeAsync(HttpRequestMessage request)
+        {
+            request.Headers.TryAddWithoutValidation("Authorization", $"GenieKey {redactor.Resolve(Key)}");
+            return HttpNotificationSender.ExchangeAsync(request, Service, Tls, Dependencies, redactor, cancellationToken);
+        }
+    }
+
+    private static IEnumerable<(HttpMethod Method, string Path, JsonObject Payload)> GetRequests(Notification notification)
+    {
         if (notification.Kind == NotificationKind.Resolved)
         {
-            return await RequestAsync(HttpMethod.Post, GetActionPath("close"), CreateClosePayload(notification)).ConfigureAwait(false);
+            yield return (HttpMethod.Post, GetActionPath("close"), CreateClosePayload(notification));
+            yield break;
         }
 
         var alert = CreateAlertPayload(notification);
-        var delivery = await RequestAsync(HttpMethod.Post, "v2/alerts", alert).ConfigureAwait(false);
+        yield return (HttpMethod.Post, "v2/alerts", alert);
         if (!notification.PreviousSeverities.IsEmpty)
         {
             foreach (var field in UpdatedFields)
             {
-                if (delivery.Outcome == DeliveryOutcome.Delivered)
-                {
-                    var update = new JsonObject { [field] = alert[field]!.DeepClone() };
-                    delivery = await RequestAsync(HttpMethod.Put, GetActionPath(field), update).ConfigureAwait(false);
-                }
+                yield return (HttpMethod.Put, GetActionPath(field), new JsonObject { [field] = alert[field]!.DeepClone() });
             }
         }
 
-        return delivery;
-
         string GetActionPath(string action) => $"v2/alerts/{notification.ThreadId}/{action}?identifierType=alias";
+    }
 
-        async Task<DeliveryResult> RequestAsync(HttpMethod method, string path, JsonObject body)
+    /// <summary>Opsgenie responds with 404 until it has processed the request.</summary>
+    private static DeliveryResult? ParseFinalStatus(string responseBody)
+    {
+        const string Failure = "Opsgenie accepted the request but did not create the alert";
+        if (!bool.TryParse(HttpServiceDescriptor.GetJsonValue(responseBody, "data.isSuccess"), out var isSuccess))
         {
-            using var content = HttpNotificationSender.CreateJsonContent(body);
-            using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, path), notification, content);
-            request.Method = method;
-            request.Headers.TryAddWithoutValidation("Authorization", $"GenieKey {redactor.Resolve(Key)}");
-            return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
-                .ConfigureAwait(false);
+            return null;
         }
+
+        var status = HttpServiceDescriptor.GetJsonValue(responseBody, "data.status");
+        return isSuccess
+            ? DeliveryResult.Delivered("Opsgenie has created the alert")
+            : DeliveryResult.Rejected($"{Failure}: {status}") with { RedactedReason = $"{Failure}; check its logs" };
     }
 
     private static JsonObject CreateClosePayload(Notification notification) => new()

@@ -22,6 +22,8 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
 
     public bool TracksIncidents => true;
 
+    public bool OnlyQueues => true;
+
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new PagerDutyChannel(
         fields.GetUrl("url", "https://events.pagerduty.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 

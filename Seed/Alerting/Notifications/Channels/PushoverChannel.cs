@@ -31,6 +31,8 @@ internal sealed record PushoverChannel(
 
     public string Destination => $"Pushover at {Server.DisplayText}";
 
+    public bool OnlyQueues => true;
+
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new PushoverChannel(
         fields.GetUrl("url", "https://api.pushover.net"),
         fields.GetSecret("token"),

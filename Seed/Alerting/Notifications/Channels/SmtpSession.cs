@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Alerting.Outbound;
 using MailKit;
 using MailKit.Net.Smtp;
@@ -10,17 +9,13 @@ using MimeKit;
 
 namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 
-/// <summary>
-/// A single SMTP session based on MailKit. Continues with the remaining recipients when one is rejected, and maps MailKit exceptions to
-/// delivery results.
-/// </summary>
-internal sealed partial class SmtpSession : SmtpClient
+/// <summary>An SMTP session for one recipient, based on MailKit. Maps MailKit exceptions to delivery results.</summary>
+internal sealed class SmtpSession : SmtpClient
 {
     private static readonly TimeSpan QuitTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TlsTrustOptions _trust;
-    private readonly List<(string Recipient, SmtpResponse Reply)> _rejectedRecipients = [];
-    private readonly List<string> _acceptedRecipients = [];
+    private readonly SmtpTimeoutTracker _timeouts;
     private string? _certificateError;
     private bool _isConnected;
 
@@ -29,6 +24,7 @@ internal sealed partial class SmtpSession : SmtpClient
         : base(timeouts)
     {
         _trust = trust;
+        _timeouts = timeouts;
         Timeout = System.Threading.Timeout.Infinite; // Timeouts are enforced by SmtpTimeoutTracker instead.
         ServerCertificateValidationCallback = (_, _, chain, errors) =>
         {
@@ -37,19 +33,15 @@ internal sealed partial class SmtpSession : SmtpClient
         };
     }
 
-    /// <summary>The recipients that accepted the message. Empty until delivery completes.</summary>
-    public IReadOnlyList<string> DeliveredRecipients { get; private set; } = [];
-
     /// <summary>Connects, authenticates and sends the message.</summary>
     public async Task<DeliveryResult> DeliverAsync(
         EmailChannel channel,
         string? password,
         MimeMessage mail,
-        IEnumerable<string> recipients,
+        string recipient,
         SecretRedactor redactor,
         CancellationToken cancellationToken)
     {
-        var failureDescription = "refused the SMTP session";
         try
         {
             var socket = await OpenSocketAsync(channel.Server, channel.EgressPolicy, cancellationToken).ConfigureAwait(false);
@@ -61,24 +53,16 @@ internal sealed partial class SmtpSession : SmtpClient
                 await AuthenticateAsync(CreateSaslMechanism(channel.User, password!, redactor), cancellationToken).ConfigureAwait(false);
             }
 
-            failureDescription = "refused the message";
-            await SendAsync(mail, ToMailbox(channel.From), recipients.Select(ToMailbox), cancellationToken).ConfigureAwait(false);
-            DeliveredRecipients = _acceptedRecipients;
+            await SendAsync(mail, ToMailbox(channel.From), [ToMailbox(recipient)], cancellationToken).ConfigureAwait(false);
             channel.OnDelivered?.Invoke(channel.Server.Host);
         }
         catch (SmtpCommandException e)
-            when (_acceptedRecipients.Count == 0 && _rejectedRecipients.Count > 0 && e.ErrorCode != SmtpErrorCode.SenderNotAccepted)
         {
-            // All recipients were rejected. The failure is reported below.
+            return ClassifyError(e, channel.From);
         }
-        catch (SmtpCommandException e)
+        catch (Exception e) when (e is ProtocolException or IOException && _timeouts.IsSendingData)
         {
-            var reason = $"{(int)e.StatusCode} {e.Message}";
-            // A rejected sender is a configuration error, so retry.
-            return e.ErrorCode == SmtpErrorCode.SenderNotAccepted ? DeliveryResult.Retry($"server rejected sender {channel.From}: {reason}")
-                : failureDescription == "refused the message" && IsPermanentFailure(e.StatusCode, e.Message)
-                    ? DeliveryResult.Rejected($"server {failureDescription}: {reason}")
-                : DeliveryResult.Retry($"server {failureDescription}: {reason}");
+            return DeliveryResult.Retry(e is IOException ? Receiver.GetErrorMessage(e) : e.Message) with { MayHaveArrived = true };
         }
         catch (ProtocolException e)
         {
@@ -108,7 +92,7 @@ internal sealed partial class SmtpSession : SmtpClient
             return SuggestNoEncryption("server does not support STARTTLS; for a local relay without encryption");
         }
 
-        return GetDeliveryResult();
+        return DeliveryResult.Delivered();
 
         static DeliveryResult SuggestNoEncryption(string problem) => DeliveryResult.Retry(
             new SettingSuggestion(problem, "tls", "none"), " or pass --tls none to `clustermonitor receiver add`");
@@ -128,12 +112,6 @@ internal sealed partial class SmtpSession : SmtpClient
         options.RemoteCertificateValidationCallback = remoteCertificateValidationCallback;
         return options;
     }
-
-    protected override void OnRecipientAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response) =>
-        _acceptedRecipients.Add(mailbox.Address);
-
-    protected override void OnRecipientNotAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response) =>
-        _rejectedRecipients.Add((mailbox.Address, response));
 
     /// <summary>
     /// Opens the socket and uses its local IP address in the SMTP greeting. Servers often reject unresolvable host names but accept address
@@ -210,39 +188,26 @@ internal sealed partial class SmtpSession : SmtpClient
     private static string ToBase64(string text) => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>
-    /// Returns true for a 5xx reply, unless its enhanced status code (RFC 3463, section 3) indicates a recoverable error. Recoverable
-    /// errors are policy errors (X.7), a full mailbox (X.2.2), network errors (X.4), and mail system errors (X.3) other than "message too
-    /// big" (X.3.4). For servers without enhanced codes, such as Exim, relay and authentication errors are detected from the response text.
+    /// Classifies a reply by the step at which it arrived, because servers do not use enhanced status codes consistently. Only a reply to
+    /// the data, or to the size that MAIL declares (RFC 1870, section 6.1), can concern this message alone.
     /// </summary>
-    private static bool IsPermanentFailure(SmtpStatusCode status, string responseText) =>
-        (int)status >= 500 && EnhancedStatusCodeRegex().Match(responseText) switch
-        {
-            { Success: false } => !RelayOrAuthErrorRegex().IsMatch(responseText),
-            { Groups: var code } => (code[1].Value, code[2].Value) is not (("7" or "4", _) or ("2", "2") or ("3", not "4")),
-        };
-
-    /// <summary>
-    /// Returns a retry result if delivery to any recipient failed temporarily. Permanent failures are reported, but the notification is
-    /// rejected only if no recipient accepted it.
-    /// </summary>
-    private DeliveryResult GetDeliveryResult()
+    private static DeliveryResult ClassifyError(SmtpCommandException error, string sender)
     {
-        if (_rejectedRecipients.Count == 0)
+        var reply = $"{(int)error.StatusCode} {error.Message}";
+        var isPermanent = (int)error.StatusCode >= 500;
+        return error.ErrorCode switch
         {
-            return DeliveryResult.Delivered();
-        }
+            SmtpErrorCode.MessageNotAccepted when isPermanent => DeliveryResult.Rejected($"server refused the message: {reply}"),
+            SmtpErrorCode.SenderNotAccepted when error.StatusCode == SmtpStatusCode.ExceededStorageAllocation =>
+                DeliveryResult.Rejected($"server refused the message: {reply}"),
+            SmtpErrorCode.SenderNotAccepted => DeliveryResult.Retry($"server rejected sender {sender}: {reply}"),
 
-        var reason = string.Join("; ", _rejectedRecipients.Select(r => $"{r.Recipient}: {(int)r.Reply.StatusCode} {r.Reply.Response}"));
-        return _rejectedRecipients.Any(r => !IsPermanentFailure(r.Reply.StatusCode, r.Reply.Response))
-            ? DeliveryResult.Retry(
-                $"server {(_rejectedRecipients.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} recipient {reason}")
-            : _acceptedRecipients.Count > 0 ? DeliveryResult.Delivered($"not delivered to {reason}")
-            : DeliveryResult.Rejected($"server rejected recipient {reason}");
+            // The reason does not blame the recipient, because Postfix also reports a refused sender at this step.
+            SmtpErrorCode.RecipientNotAccepted when isPermanent =>
+                DeliveryResult.Retry($"server refused delivery: {reply}") with { IsConfigError = true },
+            SmtpErrorCode.RecipientNotAccepted or SmtpErrorCode.MessageNotAccepted =>
+                DeliveryResult.Retry($"server deferred delivery: {reply}"),
+            _ => DeliveryResult.Retry($"server refused the SMTP session: {reply}"),
+        };
     }
-
-    [GeneratedRegex(@"(?<![.\d])5\.(\d{1,3})\.(\d{1,3})(?![.\d])")]
-    private static partial Regex EnhancedStatusCodeRegex();
-
-    [GeneratedRegex(@"\b(relay|authenticat|log ?in\b)", RegexOptions.IgnoreCase)]
-    private static partial Regex RelayOrAuthErrorRegex();
 }

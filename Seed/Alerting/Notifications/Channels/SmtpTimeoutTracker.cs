@@ -19,7 +19,6 @@ internal sealed class SmtpTimeoutTracker : IProtocolLogger
     private readonly CancellationTokenSource _timeoutCts;
     private TimeSpan _currentTimeout;
     private bool _isDataCommandPending;
-    private bool _isSendingData;
     private int _responseBytes;
 
     /// <param name="commandTimeout">The timeout for each response before the message data is sent.</param>
@@ -38,11 +37,17 @@ internal sealed class SmtpTimeoutTracker : IProtocolLogger
     /// <summary>Whether the connection is open and the server has not sent anything yet.</summary>
     public bool IsAwaitingGreeting { get; private set; }
 
+    /// <summary>Whether the client has started to send the message data.</summary>
+    public bool IsSendingData { get; private set; }
+
+    /// <summary>Called whenever the client sends a command or data.</summary>
+    public Action? OnCommand { get; init; }
+
     public CancellationToken Token => _timeoutCts.Token;
 
     public string TimeoutMessage =>
         $"timed out after {_currentTimeout.TotalSeconds:0.#}s"
-            + (_isSendingData ? "; the message data was already sent, so the email may be delivered twice" : "")
+            + (IsSendingData ? "; the message data was already sent, so the email may be delivered twice" : "")
             + (IsAwaitingGreeting ? "; the server accepted the connection but sent no greeting" : "");
 
     public void LogConnect(Uri uri)
@@ -55,15 +60,16 @@ internal sealed class SmtpTimeoutTracker : IProtocolLogger
     {
         var command = buffer.AsSpan(offset, count);
         _isDataCommandPending = command.SequenceEqual("DATA\r\n"u8);
-        _isSendingData = (_isSendingData || command.StartsWith("BDAT "u8)) && !command.SequenceEqual("RSET\r\n"u8);
+        IsSendingData = (IsSendingData || command.StartsWith("BDAT "u8)) && !command.SequenceEqual("RSET\r\n"u8);
         _responseBytes = 0;
+        OnCommand?.Invoke();
         ResetTimeout();
     }
 
     public void LogServer(byte[] buffer, int offset, int count)
     {
         IsAwaitingGreeting = false;
-        _isSendingData |= _isDataCommandPending;
+        IsSendingData |= _isDataCommandPending;
         _responseBytes += count;
         if (_responseBytes > MaxResponseBytes)
         {
@@ -77,7 +83,7 @@ internal sealed class SmtpTimeoutTracker : IProtocolLogger
 
     private void ResetTimeout()
     {
-        _currentTimeout = _isSendingData ? DataTerminationTimeout
+        _currentTimeout = IsSendingData ? DataTerminationTimeout
             : IsAwaitingGreeting && GreetingTimeout < _commandTimeout ? GreetingTimeout
             : _commandTimeout;
         _timeoutCts.CancelAfter(_currentTimeout);

@@ -25,6 +25,8 @@ internal sealed record TeamsChannel(EndpointUrl Address, TlsTrustOptions Tls, Ch
 
     public string PublicDestination => "Teams";
 
+    public bool OnlyQueues => true;
+
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new TeamsChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 

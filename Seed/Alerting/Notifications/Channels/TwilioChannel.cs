@@ -14,25 +14,22 @@ internal sealed partial record TwilioChannel(
     string User,
     Secret Token,
     string From,
-    RecipientTracker To,
+    ImmutableArray<string> Recipients,
     int MaxLength,
     TlsTrustOptions Tls,
     ChannelDependencies Dependencies) : IChannel
 {
     /// <summary>
-    /// Twilio also returns 400 for configuration errors, such as a sender from another account or a disabled country. The listed codes
-    /// indicate a problem with the text (empty or too long) or the recipient (invalid, unsubscribed or not a mobile number). See
-    /// twilio.com/docs/api/errors.
+    /// A 400 response can concern the text, the recipient or the sender. Twilio advises against logic that depends on its error codes.
     /// </summary>
-    private static readonly HttpServiceDescriptor Service = new("Twilio", (status, responseBody) =>
-        status == HttpStatusCode.BadRequest
-        && HttpServiceDescriptor.JsonValueMatches(
-            responseBody, "code", code => code is "21602" or "21617" or "21211" or "21610" or "21614"))
+    private static readonly HttpServiceDescriptor Service = new("Twilio", (status, _) => status == HttpStatusCode.BadRequest)
     {
         ErrorMessagePath = "message",
     };
 
-    public string Destination => $"SMS to {string.Join(", ", To.All)} via {Address.DisplayText}";
+    public string Destination => $"SMS to {string.Join(", ", Recipients)} via {Address.DisplayText}";
+
+    public bool OnlyQueues => true;
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
@@ -49,8 +46,8 @@ internal sealed partial record TwilioChannel(
                     ? null
                     : "must be a phone number such as +4930123456, an alphanumeric sender ID of up to 11 characters, "
                         + "or a messaging service SID"),
-            new RecipientTracker(fields.GetValidatedStrings(
-                "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a phone number in international format, such as +4930123456")),
+            fields.GetValidatedStrings(
+                "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a phone number in international format, such as +4930123456"),
             fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),
             fields.ReadTlsTrust(),
             dependencies);
@@ -59,42 +56,31 @@ internal sealed partial record TwilioChannel(
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var authorization = HttpNotificationSender.CreateBasicAuthHeader(User, redactor.Resolve(Token), redactor);
-        var uri = new Uri(Address.Resolve(redactor), $"/2010-04-01/Accounts/{Account}/Messages.json");
-        var delivery = DeliveryResult.Delivered();
-        var firstRetry = (DeliveryResult?)null;
-        foreach (var number in To.GetPending(notification))
+        var messagesUrl = new Uri(Address.Resolve(redactor), $"/2010-04-01/Accounts/{Account}/Messages");
+        using var content = new FormUrlEncodedContent(CreateFormFields(notification, notification.Recipient));
+        using var request = HttpNotificationSender.CreateRequest(
+            new Uri($"{messagesUrl}.json"), notification with { Key = $"{notification.Key}:{notification.Recipient}" }, content);
+        var (delivery, body) = await ExchangeAsync(request).ConfigureAwait(false);
+        if (notification.Kind != NotificationKind.Test || delivery.Outcome != DeliveryOutcome.Delivered
+            || HttpServiceDescriptor.GetJsonValue(body, "sid") is not { } sid)
         {
-            using var content = new FormUrlEncodedContent(CreateFormFields(notification, number));
-            using var request = HttpNotificationSender.CreateRequest(
-                uri, notification with { Key = $"{notification.Key}:{number}" }, content);
-            request.Headers.TryAddWithoutValidation("Authorization", authorization);
-            var result = await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
-                .ConfigureAwait(false);
-            if (result.Outcome != DeliveryOutcome.Delivered)
-            {
-                result = result with { Reason = $"{number}: {result.Reason}" };
-            }
-
-            if (result.Outcome != DeliveryOutcome.Retry)
-            {
-                To.MarkCompleted(notification, [number]);
-                if (result.Outcome == DeliveryOutcome.Rejected)
-                {
-                    delivery = result;
-                }
-
-                continue;
-            }
-
-            // The error may affect only this number, so continue with the remaining numbers unless Twilio requested a delay.
-            firstRetry ??= result;
-            if (result.RetryAfter is not null)
-            {
-                return result;
-            }
+            return delivery;
         }
 
-        return firstRetry ?? delivery;
+        return await DeliveryStatusPoller.WaitAsync(Service.Name, GetStatusAsync, Dependencies.Clock, cancellationToken)
+            .ConfigureAwait(false);
+
+        async Task<DeliveryResult?> GetStatusAsync()
+        {
+            using var statusRequest = new HttpRequestMessage(HttpMethod.Get, $"{messagesUrl}/{Uri.EscapeDataString(sid)}.json");
+            return ParseFinalStatus((await ExchangeAsync(statusRequest).ConfigureAwait(false)).Body);
+        }
+
+        Task<(DeliveryResult Delivery, string Body)> ExchangeAsync(HttpRequestMessage message)
+        {
+            message.Headers.TryAddWithoutValidation("Authorization", authorization);
+            return HttpNotificationSender.ExchangeAsync(message, Service, Tls, Dependencies, redactor, cancellationToken);
+        }
     }
 
     public IEnumerable<KeyValuePair<string, string>> CreateFormFields(Notification notification, string number) =>
@@ -103,6 +89,20 @@ internal sealed partial record TwilioChannel(
         new(MessagingServiceSidRegex().IsMatch(From) ? "MessagingServiceSid" : "From", From),
         new("Body", SmsFormatter.Format(notification, MaxLength)),
     ];
+
+    /// <summary>A carrier can block a message that Twilio has queued, for example with error 30034 for an unregistered sender.</summary>
+    private static DeliveryResult? ParseFinalStatus(string message)
+    {
+        var error = int.TryParse(HttpServiceDescriptor.GetJsonValue(message, "error_code"), CultureInfo.InvariantCulture, out var code)
+            ? $"; see https://www.twilio.com/docs/api/errors/{code}"
+            : "";
+        return HttpServiceDescriptor.GetJsonValue(message, "status") switch
+        {
+            "delivered" => DeliveryResult.Delivered("Twilio has confirmed the delivery"),
+            "failed" or "undelivered" => DeliveryResult.Rejected($"Twilio accepted the message but could not deliver it{error}"),
+            _ => null,
+        };
+    }
 
     [GeneratedRegex("^AC[0-9a-fA-F]{32}$")]
     private static partial Regex AccountSidRegex();

@@ -68,7 +68,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
         var alerts = ExtremeValues.All.Select((value, i) =>
             new AlertInfo(NotificationTestData.CreateAlert($"a{i}", text: Quantity.Say(value, "s"))) { Value = value, Unit = "s" });
 
-        var delivery = await Read(type, destination).ByName["test"].TrySendAsync(
+        var delivery = await Read(type, destination).ByName["test"].TrySendToFirstAsync(
             NotificationTestData.Create(alerts: [.. alerts]), NotificationTestData.CreateDependencies(("SECRET", "123:abc")));
 
         Assert.Equal((DeliveryOutcome.Delivered, ""), (delivery.Outcome, delivery.Reason));

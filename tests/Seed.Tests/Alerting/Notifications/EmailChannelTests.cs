@@ -19,7 +19,7 @@ public sealed class EmailChannelTests
         var notification = NotificationTestData.CreateWithInjectionPayload() with { Key = CreateUniqueKey() };
 
         var delivery = await CreateRealServerReceiver("\"ops@mail.test\", \"boss@mail.test\"")
-            .TrySendAsync(notification, CreateDependencies());
+            .TrySendToFirstAsync(notification, CreateDependencies());
 
         Assert.Equal(DeliveryResult.Delivered(), delivery);
         var id = GetMessageId(notification);
@@ -30,34 +30,19 @@ public sealed class EmailChannelTests
     }
 
     [FactRequires(SmtpServerVariable)]
-    public async Task Retries_only_the_recipient_that_a_real_server_deferred()
+    public async Task Reports_the_response_of_a_real_server_for_each_recipient()
     {
-        var receiver = CreateRealServerReceiver("\"ops@mail.test\", \"later@mail.test\"");
         var notification = NotificationTestData.Create(CreateUniqueKey());
 
-        var first = await receiver.TrySendAsync(notification, CreateDependencies());
-        var second = await receiver.TrySendAsync(notification, CreateDependencies());
+        var summary = await CreateRealServerReceiver("\"nobody@mail.test\", \"ops@mail.test\", \"later@mail.test\"")
+            .TrySendToAllAsync(notification, CreateDependencies());
 
-        Assert.Equal(DeliveryOutcome.Retry, first.Outcome);
-        Assert.Contains("later@mail.test: 451 come back later", first.Reason, StringComparison.Ordinal);
-        Assert.Equal(DeliveryOutcome.Retry, second.Outcome);
-        var id = GetMessageId(notification);
-        await WaitForMessageAsync(id);
-        Assert.Single(ReadMailbox(), m => m.GetHeader("Message-ID") == id);
-    }
-
-    [FactRequires(SmtpServerVariable)]
-    public async Task Reports_recipients_that_a_real_server_rejects_as_unknown()
-    {
-        var allRejected = await CreateRealServerReceiver("\"nobody@mail.test\"")
-            .TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
-        var partiallyRejected = await CreateRealServerReceiver("\"nobody@mail.test\", \"ops@mail.test\"")
-            .TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
-
-        Assert.Equal(DeliveryOutcome.Rejected, allRejected.Outcome);
-        Assert.Contains("nobody@mail.test: 550 there is no such user", allRejected.Reason, StringComparison.Ordinal);
-        Assert.Equal(DeliveryOutcome.Delivered, partiallyRejected.Outcome);
-        Assert.Contains("not delivered to nobody@mail.test", partiallyRejected.Reason, StringComparison.Ordinal);
+        Assert.Equal(
+            "nobody@mail.test: server refused delivery: 550 there is no such user; "
+                + "later@mail.test: server deferred delivery: 451 come back later; accepted for ops@mail.test",
+            summary.FormatFailure(hideResponses: true));
+        var mail = await WaitForMessageAsync(GetMessageId(notification));
+        Assert.Contains("later@mail.test", mail.GetHeader("To"), StringComparison.Ordinal);
     }
 
     [FactRequires(SmtpServerVariable)]
@@ -70,14 +55,14 @@ public sealed class EmailChannelTests
         var delivery = await NotificationTestData.TrySendAsync(
             anonymousConfig, CreateDependencies(), NotificationTestData.Create(CreateUniqueKey()));
 
-        Assert.Equal(DeliveryResult.Retry("server rejected recipient ops@mail.test: 550 log in first"), delivery);
+        Assert.Equal(DeliveryResult.Retry("server refused delivery: 550 log in first") with { IsConfigError = true }, delivery);
     }
 
     [FactRequires(SmtpServerVariable)]
     public async Task Reports_and_retries_a_wrong_password_or_an_untrusted_certificate()
     {
         var wrongPassword = await CreateRealServerReceiver("\"ops@mail.test\"")
-            .TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "not sesame")));
+            .TrySendToFirstAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "not sesame")));
         var untrustedCertificate = await NotificationTestData.TrySendAsync(
             FormatConfig(FactRequiresAttribute.GetServerSettings(SmtpServerVariable)[0], "\"ops@mail.test\""), CreateDependencies());
 
@@ -156,17 +141,14 @@ public sealed class EmailChannelTests
     [InlineData("greeting", "421 busy", DeliveryOutcome.Retry)]
     [InlineData("MAIL", "550 you are not allowed to send", DeliveryOutcome.Retry)]
     [InlineData("RCPT", "450 greylisted", DeliveryOutcome.Retry)]
-    [InlineData("RCPT", "550 no such user", DeliveryOutcome.Rejected)]
+    [InlineData("MAIL", "552 5.3.4 message size exceeds fixed limit", DeliveryOutcome.Rejected)]
+    [InlineData("RCPT", "550 5.1.1 no such user", DeliveryOutcome.Retry)]
     [InlineData("RCPT", "554 5.7.1 <ops@mail.test>: Relay access denied", DeliveryOutcome.Retry)]
-    [InlineData("RCPT", "550 5.7.54 SMTP; Unable to relay recipient in non-accepted domain", DeliveryOutcome.Retry)]
-    [InlineData("RCPT", "553 sorry, that domain isn't in my list of allowed rcpthosts (#5.7.1)", DeliveryOutcome.Retry)]
-    [InlineData("RCPT", "550 relay not permitted", DeliveryOutcome.Retry)]
-    [InlineData("RCPT", "550 5.1.1 no such user", DeliveryOutcome.Rejected)]
     [InlineData("DATA", "451 try later", DeliveryOutcome.Retry)]
-    [InlineData("DATA", "554 no valid recipients", DeliveryOutcome.Rejected)]
+    [InlineData("DATA", "554 no valid recipients", DeliveryOutcome.Retry)]
     [InlineData("end", "452 disk full", DeliveryOutcome.Retry)]
     [InlineData("end", "550 this is spam", DeliveryOutcome.Rejected)]
-    [InlineData("end", "552 5.2.2 mailbox full", DeliveryOutcome.Retry)]
+    [InlineData("end", "554 5.2.252 SendAsDenied", DeliveryOutcome.Rejected)]
     [InlineData("end", "552 5.3.4 message too big", DeliveryOutcome.Rejected)]
     [InlineData("end", "cut", DeliveryOutcome.Retry)]
     [InlineData("RCPT", "cut", DeliveryOutcome.Retry)]
@@ -177,10 +159,57 @@ public sealed class EmailChannelTests
         await using var server = new ScriptedServer(t => ServeSmtpAsync(t, responseOverrides));
 
         var delivery = await CreatePlaintextReceiver(server, response == "stall" ? "1s" : "30s")
-            .TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
+            .TrySendToFirstAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
 
         Assert.Equal(outcome, delivery.Outcome);
         Assert.NotEmpty(delivery.Reason);
+        Assert.Equal((step, response) is ("end", "cut"), delivery.MayHaveArrived);
+    }
+
+    [Fact]
+    public async Task Sends_to_one_recipient_and_lists_all_in_the_same_thread()
+    {
+        await using var server = new ScriptedServer(t => ServeSmtpAsync(t));
+        var receiver = CreateTeamReceiver(server, "ann@mail.test", "bob@mail.test", "ann@mail.test");
+
+        await receiver.TrySendAsync(NotificationTestData.Create("i1-18b/it/1") with { Recipient = "ann@mail.test" }, CreateDependencies());
+        await receiver.TrySendAsync(NotificationTestData.Create("i1-18b/it/2") with { Recipient = "bob@mail.test" }, CreateDependencies());
+
+        Assert.Equal<string>(["ann@mail.test", "bob@mail.test"], receiver.Channel.Recipients);
+        Assert.Equal(
+            ["RCPT TO:<ann@mail.test>", "RCPT TO:<bob@mail.test>"],
+            _receivedCommands.Where(command => command.StartsWith("RCPT", StringComparison.Ordinal)));
+        var mails = _receivedMessages.Select(m => ParsedMail.Parse(Encoding.ASCII.GetBytes(m))).ToList();
+        Assert.All(mails, mail => Assert.Equal("ann@mail.test, bob@mail.test", mail.GetHeader("To")));
+        Assert.Single(mails.Select(mail => mail.GetHeader("References")).Distinct());
+    }
+
+    [Fact]
+    public async Task Recipients_for_which_the_server_hangs_do_not_block_another_one()
+    {
+        await using var server = new ScriptedServer(t => ServeSmtpAsync(t, t.ConnectionNumber <= 3 ? new() { ["RCPT"] = "stall" } : null));
+        var receiver = CreateTeamReceiver(server, "a@mail.test", "b@mail.test", "c@mail.test", "d@mail.test");
+
+        var attempts = receiver.Channel.Recipients
+            .Select(recipient => receiver.TrySendAsync(NotificationTestData.Create() with { Recipient = recipient }, CreateDependencies()))
+            .ToList();
+
+        Assert.Equal(DeliveryResult.Delivered(), await await Task.WhenAny(attempts));
+        Assert.Equal(3, attempts.Count(attempt => !attempt.IsCompleted));
+    }
+
+    [Fact]
+    public async Task A_connection_waits_until_another_one_is_closed()
+    {
+        var limiter = new SmtpConnectionLimiter(2, new RecordingTimeProvider());
+        using var first = await limiter.AcquireAsync(CancellationToken.None);
+        var second = await limiter.AcquireAsync(CancellationToken.None);
+
+        var third = limiter.AcquireAsync(CancellationToken.None);
+        Assert.False(third.IsCompleted);
+
+        second.Dispose();
+        (await third).Dispose();
     }
 
     [Fact]
@@ -229,8 +258,8 @@ public sealed class EmailChannelTests
         await using var server = new ScriptedServer(t => ServeSmtpAsync(t, t.ConnectionNumber == 1 ? new() { ["end"] = "cut" } : null));
         var receiver = CreatePlaintextReceiver(server);
 
-        var first = await receiver.TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
-        var second = await receiver.TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
+        var first = await receiver.TrySendToFirstAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
+        var second = await receiver.TrySendToFirstAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
 
         Assert.Equal((DeliveryOutcome.Retry, DeliveryOutcome.Delivered), (first.Outcome, second.Outcome));
         Assert.Equal(2, _receivedMessages.Count);
@@ -253,7 +282,7 @@ public sealed class EmailChannelTests
         Assert.Contains(
             expectedError,
             (await CreatePlaintextReceiver(server)
-                .TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Reason,
+                .TrySendToFirstAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Reason,
             StringComparison.Ordinal);
     }
 
@@ -292,6 +321,9 @@ public sealed class EmailChannelTests
     private static Receiver CreatePlaintextReceiver(ScriptedServer server, string timeout = "30s") => NotificationTestData.ParseReceiver(
         $"type = email, tls = none, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\", timeout = "
             + $"{timeout}");
+
+    private static Receiver CreateTeamReceiver(ScriptedServer server, params string[] to) => NotificationTestData.ParseReceiver(
+        $"type = email, tls = none, server = \"127.0.0.1:{server.Port}\", from = \"a@mail.test\", to = {JsonSerializer.Serialize(to)}");
 
     private static string GetMessageId(Notification notification) =>
         ParsedMail.Parse(EmailMessageBuilder.Create(notification, "monitor@mail.test", ["x@y"])).GetHeader("Message-ID");

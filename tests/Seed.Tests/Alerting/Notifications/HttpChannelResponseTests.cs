@@ -32,11 +32,8 @@ public sealed class HttpChannelResponseTests
     [InlineData(Json, 400, "no such field", true)]
     [InlineData(Json, 400, "Client sent an HTTP request to an HTTPS server.", false)]
     [InlineData(Json, 400, "<center>The plain HTTP request was sent to HTTPS port</center>", false)]
-    [InlineData(Twilio, 400, """{"code":21606,"message":"no","status":400}""", false)]
-    [InlineData(Twilio, 400, """{"code":21659,"message":"no","status":400}""", false)]
-    [InlineData(Twilio, 400, """{"code":21408,"message":"no","status":400}""", false)]
-    [InlineData(Twilio, 400, """{"code":21617,"message":"no","status":400}""", true)]
-    [InlineData(Twilio, 400, """{"code":21610,"message":"no","status":400}""", true)]
+    [InlineData(Twilio, 400, """{"code":21408,"message":"no","status":400}""", true)]
+    [InlineData(Twilio, 401, """{"code":20003,"message":"no","status":401}""", false)]
     [InlineData(Ntfy, 400, """{"code":40010,"http":400,"error":"invalid request"}""", false)]
     [InlineData(Ntfy, 400, """{"code":40011,"http":400,"error":"invalid request"}""", true)]
     [InlineData(Discord, 400, """{"message":"Invalid Form Body","code":50035,"errors":{}}""", true)]
@@ -69,7 +66,8 @@ public sealed class HttpChannelResponseTests
 
         Assert.Equal(isPermanent ? DeliveryOutcome.Rejected : DeliveryOutcome.Retry, delivery.Outcome);
         Assert.DoesNotContain("s3cret", delivery.Reason, StringComparison.Ordinal);
-        Assert.Equal(type == Twilio ? 2 : 1, server.Requests.Count); // Twilio tries both numbers.
+        Assert.False(delivery.MayHaveArrived);
+        Assert.Single(server.Requests);
     }
 
     [Theory]

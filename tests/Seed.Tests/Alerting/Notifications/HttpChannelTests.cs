@@ -120,11 +120,10 @@ public sealed class HttpChannelTests
     {
         await using var server = FakeHttpServer.WithResponse("201 Created", "{\"sid\":\"SM1\",\"status\":\"queued\"}");
 
-        var delivery = await CreateTwilioReceiver(server).TrySendAsync(NotificationTestData.Create(), Dependencies);
+        var delivery = await CreateTwilioReceiver(server).TrySendToFirstAsync(NotificationTestData.Create(), Dependencies);
 
         Assert.Equal(DeliveryOutcome.Delivered, delivery.Outcome);
-        Assert.Equal(2, server.Requests.Count);
-        var request = server.Requests[0];
+        var request = Assert.Single(server.Requests);
         Assert.Equal($"/2010-04-01/Accounts/{Account}/Messages.json", request.Target);
         Assert.Equal("application/x-www-form-urlencoded", request.Headers["Content-Type"]);
         Assert.Equal($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Account}:s3cret"))}", request.Headers["Authorization"]);
@@ -135,18 +134,69 @@ public sealed class HttpChannelTests
     }
 
     [Fact]
-    public async Task Twilio_retries_only_the_numbers_that_failed()
+    public async Task Twilio_reports_a_result_for_each_number()
     {
-        await using var server = new FakeHttpServer((r, requestNumber) => r.Form["To"] == "+4930999999" && requestNumber < 3
-            ? ("503 Busy", "")
-            : ("201 Created", "{}"));
-        var receiver = CreateTwilioReceiver(server);
+        await using var server = new FakeHttpServer((r, _) => r.Form["To"] == "+4930999999" ? ("503 Busy", "") : ("201 Created", "{}"));
 
-        var first = await receiver.TrySendAsync(NotificationTestData.Create(), Dependencies);
-        var second = await receiver.TrySendAsync(NotificationTestData.Create(), Dependencies);
+        var summary = await CreateTwilioReceiver(server).TrySendToAllAsync(NotificationTestData.Create(), Dependencies);
 
-        Assert.Equal((DeliveryOutcome.Retry, DeliveryOutcome.Delivered), (first.Outcome, second.Outcome));
-        Assert.Equal(["+4930123456", "+4930999999", "+4930999999"], server.Requests.Select(r => r.Form["To"]));
+        Assert.False(summary.IsDelivered);
+        Assert.Equal("+4930999999: server returned HTTP 503; accepted for +4930123456", summary.FormatFailure(hideResponses: true));
+        Assert.Equal(2, server.Requests.Count);
+    }
+
+    [Theory]
+    [InlineData("""{"status":"delivered","error_code":null}""", true, "Twilio has confirmed the delivery")]
+    [InlineData("""{"status":"undelivered","error_code":30034}""", false, "could not deliver it; see https://www.twilio.com/docs/api/")]
+    public async Task Twilio_test_waits_for_the_final_status(string status, bool isDelivered, string reason)
+    {
+        await using var server = new FakeHttpServer((_, number) => ("200 OK", number < 3 ? """{"sid":"SM1","status":"sent"}""" : status));
+
+        var delivery = await CreateTwilioReceiver(server)
+            .TrySendToFirstAsync(NotificationTestData.Create(kind: NotificationKind.Test), Dependencies);
+
+        Assert.Equal(isDelivered, delivery.Outcome == DeliveryOutcome.Delivered);
+        Assert.Contains(reason, delivery.Reason, StringComparison.Ordinal);
+        var request = server.Requests[^1];
+        Assert.Equal(("GET", $"/2010-04-01/Accounts/{Account}/Messages/SM1.json"), (request.Method, request.Target));
+        Assert.Equal(server.Requests[0].Headers["Authorization"], request.Headers["Authorization"]);
+    }
+
+    [Theory]
+    [InlineData("true", true, "Opsgenie has created the alert")]
+    [InlineData("false", false, "Opsgenie accepted the request but did not create the alert: Team not found")]
+    public async Task Opsgenie_test_waits_until_the_request_is_processed(string isSuccess, bool isDelivered, string reason)
+    {
+        await using var server = new FakeHttpServer((_, number) => number switch
+        {
+            1 => ("202 Accepted", """{"requestId":"r-1"}"""),
+            2 => ("404 Not Found", "{}"),
+            _ => ("200 OK", $$$"""{"data":{"isSuccess":{{{isSuccess}}},"status":"Team not found"}}"""),
+        });
+
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = opsgenie, key = \"env:TOKEN\", url = \"{server.Url}\"",
+            Dependencies,
+            NotificationTestData.Create(kind: NotificationKind.Test));
+
+        Assert.Equal((isDelivered, reason), (delivery.Outcome == DeliveryOutcome.Delivered, delivery.Reason));
+        Assert.Equal("/v2/alerts/requests/r-1", server.Requests[^1].Target);
+    }
+
+    [Fact]
+    public async Task An_accepted_test_without_a_final_status_succeeds_with_a_note()
+    {
+        using var timeout = new CancellationTokenSource();
+
+        var delivery = await DeliveryStatusPoller.WaitAsync("Twilio", GetStatusAsync, TimeProvider.System, timeout.Token);
+
+        Assert.Equal(DeliveryResult.Delivered("Twilio has not confirmed the delivery; check its logs"), delivery);
+
+        async Task<DeliveryResult?> GetStatusAsync()
+        {
+            await timeout.CancelAsync();
+            return null;
+        }
     }
 
     [Fact]
@@ -155,7 +205,7 @@ public sealed class HttpChannelTests
         await using var server = FakeHttpServer.WithResponse(
             "400 Bad Request", "{\"code\":21211,\"message\":\"The number +49 with token s3cret is not valid\",\"status\":400}");
 
-        var delivery = await CreateTwilioReceiver(server).TrySendAsync(NotificationTestData.Create(), Dependencies);
+        var delivery = await CreateTwilioReceiver(server).TrySendToFirstAsync(NotificationTestData.Create(), Dependencies);
 
         Assert.Equal(DeliveryOutcome.Rejected, delivery.Outcome);
         Assert.Contains("The number +49 with token *** is not valid", delivery.Reason, StringComparison.Ordinal);
@@ -268,14 +318,30 @@ public sealed class HttpChannelTests
         using var closedPort = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closedPort.Bind(new IPEndPoint(IPAddress.Loopback, 0)); // Reserves the port without listening.
 
-        Assert.Equal(DeliveryResult.Retry("timed out after 1s"), await NotificationTestData.TrySendAsync(
-            $"type = webhook, url = \"{stallingServer.Url}\", timeout = 1s"));
-        Assert.Equal(
-            DeliveryOutcome.Retry,
-            (await NotificationTestData.TrySendAsync($"type = webhook, url = \"{disconnectingServer.Url}\", timeout = 30s")).Outcome);
+        var stalled = await NotificationTestData.TrySendAsync($"type = webhook, url = \"{stallingServer.Url}\", timeout = 1s");
+        var disconnected = await NotificationTestData.TrySendAsync($"type = webhook, url = \"{disconnectingServer.Url}\"");
         var refused = await NotificationTestData.TrySendAsync($"type = webhook, url = \"http://{closedPort.LocalEndPoint}\"");
-        Assert.Equal(DeliveryOutcome.Retry, refused.Outcome);
+
+        // On a busy machine, the timeout can expire before the connection is established.
+        Assert.Contains(
+            stalled,
+            new[] { DeliveryResult.Retry("timed out after 1s") with { MayHaveArrived = true }, DeliveryResult.ConnectTimeout });
+        Assert.True(stalled.MayHaveArrived || stallingServer.Requests.Count == 0);
+        Assert.Equal((DeliveryOutcome.Retry, true), (disconnected.Outcome, disconnected.MayHaveArrived));
+        Assert.Equal((DeliveryOutcome.Retry, false), (refused.Outcome, refused.MayHaveArrived));
         Assert.Contains("refused", refused.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_message_cannot_have_arrived_if_the_TLS_handshake_or_the_proxy_tunnel_stalls()
+    {
+        await using var server = new ScriptedServer(connection => connection.StallAsync());
+        var config = $"type = webhook, url = \"https://127.0.0.1:{server.Port}\", timeout = 1s";
+        var proxied = NotificationTestData.CreateDependencies(("https_proxy", $"http://127.0.0.1:{server.Port}"));
+
+        var results = await Task.WhenAll(NotificationTestData.TrySendAsync(config), NotificationTestData.TrySendAsync(config, proxied));
+
+        Assert.All(results, result => Assert.Equal(DeliveryResult.ConnectTimeout, result));
     }
 
     [Fact]

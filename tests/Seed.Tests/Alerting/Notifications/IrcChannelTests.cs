@@ -202,7 +202,7 @@ public sealed class IrcChannelTests
     [InlineData(":s 484 * :you are restricted", "you are restricted")]
     [InlineData("ERROR :Closing Link", "Closing Link")]
     [InlineData("", "connection closed by")]
-    [InlineData("stall", "timed out after 1s")]
+    [InlineData("stall", "timed out while connecting")]
     public async Task Retries_when_the_server_rejects_the_connection_or_stalls(string response, string expectedError)
     {
         await using var server = response == "stall" ? new ScriptedServer(t => t.StallAsync()) : StartServer(("USER", response));

@@ -47,10 +47,14 @@ internal static class NotificationTestData
     public static Receiver ParseReceiver(string config, ChannelDependencies? dependencies = null) =>
         ParseReceivers($"it {{ {config} }}", dependencies).ByName["it"];
 
-    /// <summary>Parses the receiver configuration and makes a single delivery attempt.</summary>
+    /// <summary>Parses the receiver configuration and makes a single delivery attempt for the first recipient.</summary>
     public static Task<DeliveryResult> TrySendAsync(
         string config, ChannelDependencies? dependencies = null, Notification? notification = null) =>
-            ParseReceiver(config, dependencies).TrySendAsync(notification ?? Create(), dependencies ?? CreateDependencies());
+            ParseReceiver(config, dependencies).TrySendToFirstAsync(notification ?? Create(), dependencies ?? CreateDependencies());
+
+    public static Task<DeliveryResult> TrySendToFirstAsync(
+        this Receiver receiver, Notification notification, ChannelDependencies dependencies) =>
+            receiver.TrySendAsync(notification with { Recipient = receiver.Channel.Recipients[0] }, dependencies);
 
     public static ChannelDependencies CreateDependencies(params (string Name, string Value)[] variables)
     {
