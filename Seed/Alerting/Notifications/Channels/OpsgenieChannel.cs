@@ -6,12 +6,13 @@ namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 
 /// <summary>
 /// Creates alerts in Opsgenie (docs.opsgenie.com/docs/alert-api) or Jira Service Management, which has a compatible API. All notifications
-/// for an alert group share one alias, which is also used to close the alert.
+/// for an alert group share one alias, which is also used to acknowledge and close the alert.
 /// </summary>
 internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustOptions Tls, ChannelDependencies Dependencies) : IChannel
 {
     private const int MaxMessageLength = 130;
     private const int MaxDescriptionLength = 15_000;
+    private const int MaxNoteLength = 1_000;
 
     /// <summary>
     /// Creating an alert with an existing alias only increments its count, so these fields require separate update requests.
@@ -24,6 +25,8 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
     public string Destination => $"Opsgenie at {Server.DisplayText}";
 
     public bool TracksIncidents => true;
+
+    public bool AcceptsAcknowledgments => true;
 
     public bool OnlyQueues => true;
 
@@ -69,9 +72,10 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
 
     private static IEnumerable<(HttpMethod Method, string Path, JsonObject Payload)> GetRequests(Notification notification)
     {
-        if (notification.Kind == NotificationKind.Resolved)
+        if (notification.Kind is NotificationKind.Resolved or NotificationKind.Acknowledged)
         {
-            yield return (HttpMethod.Post, GetActionPath("close"), CreateClosePayload(notification));
+            var action = notification.Kind == NotificationKind.Resolved ? "close" : "acknowledge";
+            yield return (HttpMethod.Post, GetActionPath(action), CreateActionPayload(notification));
             yield break;
         }
 
@@ -83,6 +87,12 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
             {
                 yield return (HttpMethod.Put, GetActionPath(field), new JsonObject { [field] = alert[field]!.DeepClone() });
             }
+        }
+
+        // This restarts the notifications, so it follows the updates.
+        if (notification.Reopens)
+        {
+            yield return (HttpMethod.Post, GetActionPath("unacknowledge"), CreateActionPayload(notification));
         }
 
         string GetActionPath(string action) => $"v2/alerts/{notification.ThreadId}/{action}?identifierType=alias";
@@ -103,11 +113,17 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
             : DeliveryResult.Rejected($"{Failure}: {status}") with { RedactedReason = $"{Failure}; check its logs" };
     }
 
-    private static JsonObject CreateClosePayload(Notification notification) => new()
+    private static JsonObject CreateActionPayload(Notification notification) => new()
     {
         ["source"] = "ClusterMonitor",
-        ["note"] = NotificationTextFormatter.FormatSubject(notification),
+        ["note"] = FormatNote(notification),
     };
+
+    private static string FormatNote(Notification notification) =>
+        notification is { Kind: NotificationKind.Acknowledged, Alerts: [{ Acknowledged: { } acknowledgment }, ..] }
+            ? TextSanitizer.ToSingleLine(
+                $"Acknowledged by {acknowledgment.Who}{(acknowledgment.Why.Length > 0 ? ": " : "")}{acknowledgment.Why}", MaxNoteLength)
+            : NotificationTextFormatter.FormatSubject(notification);
 
     private static JsonObject CreateAlertPayload(Notification notification) => new()
     {

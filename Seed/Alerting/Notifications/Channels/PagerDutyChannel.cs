@@ -6,14 +6,14 @@ namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 
 /// <summary>
 /// Sends events to the PagerDuty Events API v2 (developer.pagerduty.com). A trigger with an existing <c>dedup_key</c> only adds a log
-/// entry, so a new key is used whenever the severity rises. All keys are resolved when the alert group resolves.
+/// entry, so a new key is used whenever the severity rises. All keys are acknowledged and resolved with the alert group.
 /// </summary>
 internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrustOptions Tls, ChannelDependencies Dependencies) : IChannel
 {
     private const int MaxSummaryLength = 1_024;
     private const int MaxDetailsLength = 8_000;
 
-    /// <summary>PagerDuty also returns 400 for an invalid routing key. That is a configuration error, so delivery is retried.</summary>
+    /// <summary>PagerDuty also returns 400 for an invalid routing key. That is a configuration error, which affects all events.</summary>
     private static readonly HttpServiceDescriptor Service = new("PagerDuty", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest && !responseBody.Contains("routing", StringComparison.OrdinalIgnoreCase)));
@@ -21,6 +21,8 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
     public string Destination => $"PagerDuty at {Server.DisplayText}";
 
     public bool TracksIncidents => true;
+
+    public bool AcceptsAcknowledgments => true;
 
     public bool OnlyQueues => true;
 
@@ -30,9 +32,10 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var delivery = DeliveryResult.Delivered();
-        foreach (var dedupKey in GetDedupKeys(notification))
+        foreach (var (action, dedupKey) in GetEvents(notification))
         {
-            using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification, redactor.Resolve(Key), dedupKey));
+            using var content = HttpNotificationSender.CreateJsonContent(
+                CreatePayload(notification, redactor.Resolve(Key), action, dedupKey));
             using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, "v2/enqueue"), notification, content);
             delivery = await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
                 .ConfigureAwait(false);
@@ -45,25 +48,32 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
         return delivery;
     }
 
-    private static string[] GetDedupKeys(Notification notification)
+    private static IEnumerable<(string Action, string DedupKey)> GetEvents(Notification notification)
     {
         var previousSeverities = notification.PreviousSeverities;
         string[] openKeys = [notification.ThreadId, .. previousSeverities.Skip(1).Select(GetSeverityKey)];
-        return notification.Kind == NotificationKind.Resolved ? openKeys
-            : previousSeverities is [.., var highest] && notification.Severity > highest ? [GetSeverityKey(notification.Severity)]
-            : [openKeys[^1]];
+        return notification switch
+        {
+            { Kind: NotificationKind.Resolved } => openKeys.Select(key => ("resolve", key)),
+            { Kind: NotificationKind.Acknowledged } => openKeys.Select(key => ("acknowledge", key)),
+            _ when previousSeverities is [.., var highest] && notification.Severity > highest =>
+                [("trigger", GetSeverityKey(notification.Severity))],
+
+            // The API cannot remove an acknowledgment, and a trigger for an acknowledged alert notifies nobody.
+            { Reopens: true } => [("resolve", openKeys[^1]), ("trigger", openKeys[^1])],
+            _ => [("trigger", openKeys[^1])],
+        };
 
         string GetSeverityKey(Severity severity) => $"{notification.ThreadId}-{severity.Word()}";
     }
 
-    private static JsonObject CreatePayload(Notification notification, string routingKey, string dedupKey)
+    private static JsonObject CreatePayload(Notification notification, string routingKey, string action, string dedupKey)
     {
-        var isResolved = notification.Kind == NotificationKind.Resolved;
         var node = notification.Alerts is [var firstAlert, ..] ? NotificationTextFormatter.FormatNodeName(firstAlert) : "";
         var body = new JsonObject
         {
             ["routing_key"] = routingKey,
-            ["event_action"] = isResolved ? "resolve" : "trigger",
+            ["event_action"] = action,
             ["dedup_key"] = dedupKey,
             ["payload"] = new JsonObject
             {

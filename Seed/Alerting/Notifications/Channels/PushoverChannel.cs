@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Alerting.Outbound;
 namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 
 /// <summary>
-/// Sends push notifications through Pushover (pushover.net/api). Emergency notifications repeat every minute until they are acknowledged in
-/// Pushover or the alerts resolve.
+/// Sends push notifications through Pushover (pushover.net/api). Emergency notifications repeat every minute, up to 50 times, until the
+/// alerts are acknowledged or resolve.
 /// </summary>
 internal sealed record PushoverChannel(
     EndpointUrl Server,
@@ -22,14 +22,16 @@ internal sealed record PushoverChannel(
     private const int MaxUrlLength = 512;
 
     /// <summary>
-    /// A 400 response lists the invalid fields as keys. An error in any field other than the message is a configuration error and is
-    /// retried.
+    /// A 400 response lists the invalid fields as keys. An error in any field other than the message is a configuration error, which
+    /// affects all messages.
     /// </summary>
     private static readonly HttpServiceDescriptor Service = new("Pushover", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest && HttpServiceDescriptor.GetJsonValue(responseBody, "message") is not null));
 
     public string Destination => $"Pushover at {Server.DisplayText}";
+
+    public bool AcceptsAcknowledgments => UseEmergencyPriority;
 
     public bool OnlyQueues => true;
 
@@ -45,9 +47,14 @@ internal sealed record PushoverChannel(
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var apiToken = redactor.Resolve(Token);
+        if (notification.Kind == NotificationKind.Acknowledged)
+        {
+            return await CancelRetriesAsync().ConfigureAwait(false);
+        }
+
         if (UseEmergencyPriority && notification is { Kind: NotificationKind.Resolved, IsPartial: false })
         {
-            var cancelResult = await PostAsync($"receipts/cancel_by_tag/{notification.ThreadId}.json", []).ConfigureAwait(false);
+            var cancelResult = await CancelRetriesAsync().ConfigureAwait(false);
             if (cancelResult.Outcome == DeliveryOutcome.Retry)
             {
                 return cancelResult;
@@ -55,6 +62,8 @@ internal sealed record PushoverChannel(
         }
 
         return await PostAsync("messages.json", CreateForm(notification, redactor.Resolve(User))).ConfigureAwait(false);
+
+        Task<DeliveryResult> CancelRetriesAsync() => PostAsync($"receipts/cancel_by_tag/{notification.ThreadId}.json", []);
 
         async Task<DeliveryResult> PostAsync(string path, IEnumerable<KeyValuePair<string, string>> form)
         {

@@ -61,6 +61,7 @@ internal static class NotificationTextFormatter
         NotificationKind.Reminder => $"STILL {FormatSeverity(notification.Severity)}",
         NotificationKind.Escalation => $"UNACKNOWLEDGED {FormatSeverity(notification.Severity)}",
         NotificationKind.Report => "REPORT",
+        NotificationKind.Acknowledged => "ACKNOWLEDGED",
         _ => "TEST",
     };
 
