@@ -80,6 +80,9 @@ internal sealed record Notification(
     /// <summary>Whether delivery was delayed. If true, the arrival time does not reflect the time of the event.</summary>
     public bool IsDelayed { get; init; }
 
+    /// <summary>The time zone for times in text. Machine-readable times are always in UTC.</summary>
+    public TimeZoneInfo Zone { get; init; } = TimeZoneInfo.Utc;
+
     /// <summary>A URL-safe ID shared by all notifications to this receiver about the same alert group.</summary>
     public string ThreadId => GetThreadId(Key);
 

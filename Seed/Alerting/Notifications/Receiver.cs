@@ -19,6 +19,8 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
     /// <summary>Whether server responses must be hidden from users.</summary>
     public bool IsRestricted { get; init; }
 
+    public TimeZoneInfo Zone { get; init; } = TimeZoneInfo.Utc;
+
     /// <summary>Makes one attempt for each recipient and then disconnects. Used when a user is waiting for the result.</summary>
     public async Task<DeliverySummary> TrySendToAllAsync(Notification notification, ChannelDependencies dependencies)
     {
@@ -39,7 +41,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         using var timeout = new CancellationTokenSource(SendTimeout, dependencies.Clock);
 
         // A message ID is only valid at the destination that issued it, and the receiver may have been reconfigured since.
-        var outgoing = notification with
+        var outgoing = NotificationTimeConverter.Convert(notification, Zone) with
         {
             IsDelayed = dependencies.Clock.GetUtcNow() - notification.Timestamp > DelayThreshold,
             FirstMessageId = ParseMessageId(notification.FirstMessageId, Channel.Destination)

@@ -77,7 +77,8 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         var isRestricted = fields.GetBoolean(RestrictedKey, defaultValue: false);
         var channel = ChannelFactory.Create(
             type, fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
-        _ = fields.Contains(QuietHoursKey) | fields.Contains(TimeZoneKey); // Mark these keys as used. They are parsed by RuleSetReader.
+        _ = fields.Contains(QuietHoursKey); // Marks the key as used. It is parsed by RuleSetReader.
+        var zone = fields.Contains(TimeZoneKey) ? FindZone(block) : null;
         if (fields.Contains(ReportKey) && !channelType.SupportsReports)
         {
             throw fields.CreateError(ReportKey, "is only supported for email receivers");
@@ -90,6 +91,11 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         {
             SecretFiles = fields.SecretFiles,
             IsRestricted = isRestricted,
+            Zone = zone ?? TimeZoneInfo.Utc,
         };
     }
+
+    /// <summary>An invalid zone is not an error here, because earlier releases accepted it without quiet hours or a report.</summary>
+    private static TimeZoneInfo? FindZone(HoconObject block) =>
+        block.Find([TimeZoneKey]) is HoconScalar name && TimeZoneLookup.TryFind(name.Text, out var zone) ? zone : null;
 }

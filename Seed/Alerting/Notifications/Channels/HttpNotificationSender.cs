@@ -155,10 +155,12 @@ internal static class HttpNotificationSender
         }
 
         var responseBody = body.Length == 0 ? response.ReasonPhrase ?? "" : body;
+
+        // Discord's API v6, which a webhook URL without a version selects, gives Retry-After in milliseconds.
+        TimeSpan?[] retryDelays = [GetRetryAfter(response.Headers, dependencies.Clock), GetRetryAfter(responseBody)];
         var delivery = (int)response.StatusCode is >= 300 and < 400
             ? DeliveryResult.Retry(FormatRedirectError(response, uri))
-            : ClassifyError(response.StatusCode, GetRetryAfter(response.Headers, dependencies.Clock)
-                ?? GetRetryAfter(responseBody), responseBody, service);
+            : ClassifyError(response.StatusCode, retryDelays.Min(), responseBody, service);
         return delivery with
         {
             Reason = redactor.Scrub(delivery.Reason),
@@ -211,7 +213,7 @@ internal static class HttpNotificationSender
         }
 
         // A Retry-After header marks the error as temporary, even for status 413 (RFC 9110, section 15.5.14).
-        return retryAfter is null && service.IsPermanentError(status, responseBody)
+        return retryAfter is null && service.IsRejection(status, responseBody)
             ? DeliveryResult.Rejected(reason)
             : DeliveryResult.Retry(reason, retryAfter is { } wait ? wait < MaxRetryDelay ? wait : MaxRetryDelay : null);
     }

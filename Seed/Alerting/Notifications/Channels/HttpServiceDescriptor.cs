@@ -3,10 +3,8 @@ using System.Text.Json;
 namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 
 /// <summary>Describes how to interpret the responses of a notification service.</summary>
-/// <param name="IsPermanentError">
-/// Returns true if the response means that the message itself is invalid, so that a configuration change would not help.
-/// </param>
-internal sealed record HttpServiceDescriptor(string Name, Func<HttpStatusCode, string, bool> IsPermanentError)
+/// <param name="IsRejection">Returns true if the response can concern this message alone, so that it must not delay others.</param>
+internal sealed record HttpServiceDescriptor(string Name, Func<HttpStatusCode, string, bool> IsRejection)
 {
     /// <summary>
     /// The JSON path of the message ID in a success response, such as <c>result.message_id</c>. Empty if the service returns no ID.

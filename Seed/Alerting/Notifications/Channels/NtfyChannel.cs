@@ -27,8 +27,8 @@ internal sealed partial record NtfyChannel(
     private const int MaxListedAlerts = 45;
 
     /// <summary>
-    /// Codes 40009 and 40010 indicate an invalid or disallowed topic (server/errors.go). These are configuration errors, so delivery is
-    /// retried.
+    /// Codes 40009 and 40010 indicate an invalid or disallowed topic (server/errors.go). These are configuration errors, which affect
+    /// all messages.
     /// </summary>
     private static readonly HttpServiceDescriptor Service = new("ntfy", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
@@ -74,8 +74,7 @@ internal sealed partial record NtfyChannel(
     {
         json.WriteString("topic", Topic);
         json.WriteString("title", TextSanitizer.TruncateUtf8(NotificationTextFormatter.FormatSubject(notification), MaxTitleBytes));
-        json.WriteString(
-            "message", TextSanitizer.TruncateUtf8(NotificationTextFormatter.FormatBody(notification, MaxListedAlerts), maxMessageBytes));
+        json.WriteString("message", FormatMessage(notification, maxMessageBytes));
         json.WriteNumber("priority", GetPriority(notification));
         if (notification.Link.Length > 0)
         {
@@ -87,7 +86,23 @@ internal sealed partial record NtfyChannel(
         json.WriteEndArray();
     });
 
-    /// <summary>Returns a priority from 1 to 5. Priority 5 overrides the phone's do-not-disturb mode.</summary>
+    /// <summary>Lists fewer alerts until the message fits, so that it keeps their count and the acknowledge command.</summary>
+    private static string FormatMessage(Notification notification, int maxBytes)
+    {
+        for (var count = Math.Min(notification.Alerts.Length, MaxListedAlerts); count > 0; count--)
+        {
+            var message = NotificationTextFormatter.FormatBody(notification, count);
+            if (Encoding.UTF8.GetByteCount(message) <= maxBytes)
+            {
+                return message;
+            }
+        }
+
+        // This format also shortens an alert. A UTF-16 code unit takes up to three bytes.
+        return TextSanitizer.TruncateUtf8(ChatMessageFormatter.FormatWithoutSubject(notification, maxBytes / 3), maxBytes);
+    }
+
+    /// <summary>Returns a priority from 1 to 5.</summary>
     private static int GetPriority(Notification notification) =>
         notification.Kind is NotificationKind.Resolved or NotificationKind.Test ? 3 : notification.Severity switch
         {

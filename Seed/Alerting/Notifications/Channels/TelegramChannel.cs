@@ -45,14 +45,27 @@ internal sealed partial record TelegramChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpNotificationSender.CreateRequest(
-            Server.Resolve(redactor, $"bot{redactor.Resolve(Token)}/sendMessage"), notification, content);
-        return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
-            .ConfigureAwait(false);
+        var (delivery, body) = await SendToAsync(Chat).ConfigureAwait(false);
+        if (HttpServiceDescriptor.GetJsonValue(body, "parameters.migrate_to_chat_id") is not { } newChat || !ChatIdRegex().IsMatch(newChat))
+        {
+            return delivery;
+        }
+
+        var hint = $"the group has become a supergroup; set chat = {newChat}";
+        (delivery, _) = await SendToAsync(newChat).ConfigureAwait(false);
+        return delivery with { Reason = delivery.Reason.Length == 0 ? hint : $"{delivery.Reason}; {hint}" };
+
+        async Task<(DeliveryResult Delivery, string Body)> SendToAsync(string chat)
+        {
+            using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification, chat));
+            using var request = HttpNotificationSender.CreateRequest(
+                Server.Resolve(redactor, $"bot{redactor.Resolve(Token)}/sendMessage"), notification, content);
+            return await HttpNotificationSender.ExchangeAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+                .ConfigureAwait(false);
+        }
     }
 
-    private JsonObject CreatePayload(Notification notification)
+    private JsonObject CreatePayload(Notification notification, string chat)
     {
         // Telegram rejects the entire message if a button links to a host name without a dot.
         var hasButton = Uri.TryCreate(notification.Link, UriKind.Absolute, out var link)
@@ -61,7 +74,7 @@ internal sealed partial record TelegramChannel(
         var text = ChatMessageFormatter.Format(notification with { Link = "" }, MaxTextLength - linkSuffix.Length);
         var body = new JsonObject
         {
-            ["chat_id"] = Chat,
+            ["chat_id"] = chat,
             ["text"] = text + linkSuffix,
 
             // Format the text as code to prevent Telegram from detecting commands (such as /var), mentions and links.

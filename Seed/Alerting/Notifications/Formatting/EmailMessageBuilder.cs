@@ -36,7 +36,7 @@ internal static class EmailMessageBuilder
             Body = CreateBody(
                 notification,
                 $"{NotificationTextFormatter.FormatSubject(notification)}\n"
-                    + $"{NotificationTextFormatter.FormatTime(notification.Timestamp)}\n\n"
+                    + $"{NotificationTextFormatter.FormatTime(notification.Timestamp, notification.Zone)}\n\n"
                     + NotificationTextFormatter.FormatBody(notification, MaxListedAlerts),
                 NotificationHtmlRenderer.Render(notification, MaxListedAlerts)),
         };

@@ -13,7 +13,8 @@ internal static class NotificationHtmlRenderer
         html.Append("<p style=\"border-left:6px solid ").Append(GetColor(notification)).Append(";padding:6px 10px;font-size:115%\"><b>")
             .Append(Encode(NotificationTextFormatter.FormatPrefix(notification))).Append("</b> ")
             .Append(EncodeWithCode(NotificationTextFormatter.FormatTitle(notification)))
-            .Append("<br><span style=\"font-size:85%\">").Append(NotificationTextFormatter.FormatTime(notification.Timestamp))
+            .Append("<br><span style=\"font-size:85%\">")
+            .Append(Encode(NotificationTextFormatter.FormatTime(notification.Timestamp, notification.Zone)))
             .Append("</span></p>\n");
         html.Append("<table cellpadding=\"4\" style=\"border-collapse:collapse;font-size:95%\">\n");
         foreach (var alert in notification.Alerts.Take(maxAlerts))
@@ -21,7 +22,8 @@ internal static class NotificationHtmlRenderer
             html.Append("<tr style=\"border-top:1px solid #ddd;vertical-align:top\"><td><b>")
                 .Append(Encode(NotificationTextFormatter.FormatDisplayName(alert)))
                 .Append("</b></td><td>").Append(EncodeWithCode(NotificationTextFormatter.FormatAlertLine(notification, alert)))
-                .Append("<br><span style=\"color:#777;font-size:85%\">").Append(Encode(NotificationTextFormatter.FormatAlertDetails(alert)))
+                .Append("<br><span style=\"color:#777;font-size:85%\">")
+                .Append(Encode(NotificationTextFormatter.FormatAlertDetails(alert, notification.Zone)))
                 .Append("</span></td></tr>\n");
         }
 

@@ -3,7 +3,6 @@ namespace ClusterMonitor.Seed.Alerting.Notifications.Formatting;
 /// <summary>Formats notifications as plain text. The text is sanitized here, so channels only need to escape their own markup.</summary>
 internal static class NotificationTextFormatter
 {
-    public const string TimeFormat = "yyyy-MM-dd HH:mm:ss 'UTC'";
     private const int MaxSubjectLength = 200;
     private const int MaxTextLength = 500;
     private const int MaxNameLength = 80;
@@ -17,8 +16,8 @@ internal static class NotificationTextFormatter
     /// Formats a one-line summary such as <c>CRITICAL: web-1: /var is 93% full</c>. Delayed notifications include the event time.
     /// </summary>
     public static string FormatSubject(Notification notification) =>
-        $"{FormatPrefix(notification)}: "
-            + $"{FormatTitle(notification)}{(notification.IsDelayed ? $" ({FormatTime(notification.Timestamp)})" : "")}";
+        $"{FormatPrefix(notification)}: {FormatTitle(notification)}"
+            + (notification.IsDelayed ? $" ({FormatTime(notification.Timestamp, notification.Zone)})" : "");
 
     /// <summary>Returns true if the notification has a single alert and the subject already identifies it.</summary>
     public static bool SubjectContainsAlertText(Notification notification) =>
@@ -98,7 +97,7 @@ internal static class NotificationTextFormatter
             yield return FormatAlertLine(notification, alert);
             if (includeDetails)
             {
-                yield return $"  {FormatAlertDetails(alert)}";
+                yield return $"  {FormatAlertDetails(alert, notification.Zone)}";
             }
         }
 
@@ -125,10 +124,10 @@ internal static class NotificationTextFormatter
             + (notification.Qualifiers.TryGetValue(alert.Id, out var qualifier) ? $" ({qualifier.Text})" : "");
     }
 
-    public static string FormatAlertDetails(AlertInfo alert)
+    public static string FormatAlertDetails(AlertInfo alert, TimeZoneInfo zone)
     {
         var labels = FormatPairs(alert.Labels);
-        return $"{FormatState(alert)}{FormatPeriod(alert)}, "
+        return $"{FormatState(alert)}{FormatPeriod(alert, zone)}, "
             + $"rule {TextSanitizer.ToSingleLine(alert.Rule, MaxNameLength)}, alert {TextSanitizer.ToSingleLine(alert.Id, MaxNameLength)}"
             + (labels.Length == 0 ? "" : $", {labels}");
     }
@@ -143,7 +142,9 @@ internal static class NotificationTextFormatter
 
         // The summary is computed when the alert fires. Reminders, escalations and postponed notifications repeat it.
         var time = Client.Formatting.TimestampFormat.ToDateTimeOffset(changes.ToMs);
-        var suffix = changes.ToMs > 0 && notification.Timestamp - time >= MaxCurrentChangesAge ? $" before {FormatTime(time)}" : "";
+        var suffix = changes.ToMs > 0 && notification.Timestamp - time >= MaxCurrentChangesAge
+            ? $" before {FormatTime(time, notification.Zone)}"
+            : "";
         return
         [
             $"What changed on {TextSanitizer.ToSingleLine(changes.Node, MaxNameLength)}{suffix}:",
@@ -189,7 +190,8 @@ internal static class NotificationTextFormatter
     /// <summary>Returns the state name, such as <c>firing</c> or <c>resolved</c>, or <c>test</c> for a test notification.</summary>
     public static string FormatState(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.Word();
 
-    public static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+    public static string FormatTime(DateTimeOffset time, TimeZoneInfo zone) =>
+        string.Create(CultureInfo.InvariantCulture, $"{TimeZoneInfo.ConvertTime(time, zone):yyyy-MM-dd HH:mm:ss} {zone.Id}");
 
     /// <summary>Formats key-value pairs as <c>a=b, c=d</c>, sorted by key.</summary>
     public static string FormatPairs(IEnumerable<KeyValuePair<string, string>> pairs) =>
@@ -200,16 +202,16 @@ internal static class NotificationTextFormatter
             MaxTextLength);
 
     /// <summary>The end is the time when the condition cleared, which precedes the notification by the rule's resolve delay.</summary>
-    private static string FormatPeriod(AlertInfo alert)
+    private static string FormatPeriod(AlertInfo alert, TimeZoneInfo zone)
     {
         var start = Client.Formatting.TimestampFormat.ToDateTimeOffset(alert.SinceMs);
         if (AlertFormatter.GetDurationMs(alert) is { } durationMs)
         {
-            var end = FormatTime(start.AddMilliseconds(durationMs));
-            return $", started {FormatTime(start)}, {(alert.IsEndUnobserved ? "ended by" : "ended")} {end}";
+            var end = FormatTime(start.AddMilliseconds(durationMs), zone);
+            return $", started {FormatTime(start, zone)}, {(alert.IsEndUnobserved ? "ended by" : "ended")} {end}";
         }
 
-        return $"{(alert.State == AlertState.Resolved ? ", started" : " since")} {FormatTime(start)}";
+        return $"{(alert.State == AlertState.Resolved ? ", started" : " since")} {FormatTime(start, zone)}";
     }
 
     private static string FormatSeverity(Severity severity) => severity.Word().ToUpperInvariant();

@@ -57,14 +57,14 @@ public sealed class HttpChannelResponseTests
     [InlineData(Opsgenie, 422, """{"message":"Request body is not processable."}""", true)]
     [InlineData(Opsgenie, 403, """{"message":"Could not authenticate"}""", false)]
     [InlineData(Opsgenie, 429, """{"message":"You are making too many requests!"}""", false)]
-    public async Task Payload_errors_are_permanent_and_config_errors_are_retried(
-        string type, int status, string responseBody, bool isPermanent)
+    public async Task Payload_errors_concern_one_message_and_config_errors_concern_all(
+        string type, int status, string responseBody, bool isRejected)
     {
         await using var server = FakeHttpServer.WithResponse($"{status} No", responseBody);
 
         var delivery = await NotificationTestData.TrySendAsync($"type = {type}, url = \"{server.Url}\"", Dependencies);
 
-        Assert.Equal(isPermanent ? DeliveryOutcome.Rejected : DeliveryOutcome.Retry, delivery.Outcome);
+        Assert.Equal(isRejected ? DeliveryOutcome.Rejected : DeliveryOutcome.Retry, delivery.Outcome);
         Assert.DoesNotContain("s3cret", delivery.Reason, StringComparison.Ordinal);
         Assert.False(delivery.MayHaveArrived);
         Assert.Single(server.Requests);
@@ -76,6 +76,7 @@ public sealed class HttpChannelResponseTests
     [InlineData("webhook", "429 No\r\nDate: Sat, 21 Nov 2026 20:00:00 GMT\r\nRetry-After: Sat, 21 Nov 2026 20:01:30 GMT", "", 90.0)]
     [InlineData("webhook", "429 No\r\nDate: Sat, 21 Nov 2026 20:00:00 GMT\r\nRetry-After: Sat, 21 Nov 2026 23:01:30 GMT", "", 3_600.0)]
     [InlineData(Discord, "429 No", """{"message":"You are being rate limited.","retry_after":64.5,"global":false}""", 64.5)]
+    [InlineData(Discord, "429 No\r\nRetry-After: 500", """{"retry_after":0.5}""", 0.5)]
     [InlineData(Discord, "429 No", """{"retry_after":1e9}""", 3_600.0)]
     [InlineData(Matrix, "429 No", """{"errcode":"M_LIMIT_EXCEEDED","error":"Too many requests","retry_after_ms":2500}""", 2.5)]
     [InlineData(Matrix, "429 No", """{"errcode":"M_LIMIT_EXCEEDED","error":"Too many requests","retry_after_ms":1e300}""", null)]
@@ -110,6 +111,20 @@ public sealed class HttpChannelResponseTests
         var delivery = await NotificationTestData.TrySendAsync($"{config}, url = \"{server.Url}\"");
 
         Assert.Equal(isDelivered ? DeliveryOutcome.Delivered : DeliveryOutcome.Retry, delivery.Outcome);
+    }
+
+    [Fact]
+    public async Task Telegram_follows_a_group_that_has_become_a_supergroup()
+    {
+        await using var server = new FakeHttpServer((request, _) => request.Json.GetProperty("chat_id").GetString() == "-42"
+            ? ("400 Bad Request", """{"ok":false,"description":"group chat was upgraded","parameters":{"migrate_to_chat_id":-10042}}""")
+            : ("200 OK", """{"ok":true}"""));
+
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = telegram, chat = \"-42\", token = \"env:TOKEN\", url = \"{server.Url}\"", Dependencies);
+
+        Assert.Equal(DeliveryResult.Delivered("the group has become a supergroup; set chat = -10042"), delivery);
+        Assert.Equal("-10042", server.Requests[^1].Json.GetProperty("chat_id").GetString());
     }
 
     [Fact]

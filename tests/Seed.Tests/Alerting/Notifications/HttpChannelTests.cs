@@ -241,12 +241,16 @@ public sealed class HttpChannelTests
     }
 
     [Fact]
-    public void Ntfy_message_is_truncated_to_the_display_limit()
+    public void Ntfy_message_omits_alerts_to_keep_their_count_and_the_acknowledge_command()
     {
-        var alerts = Enumerable.Range(0, 100)
-            .Select(i => NotificationTestData.CreateAlert($"a{i}", new string('ü', 200), new string('€', 500)));
+        var alerts = Enumerable.Range(0, 100).Select(i => NotificationTestData.CreateAlert($"a{i}", "node", new string('€', 300)));
+        var channel = (NtfyChannel)NotificationTestData.ParseReceiver("type = ntfy, topic = ops").Channel;
 
-        Assert.InRange(MeasureNtfyBody(NotificationTestData.Create(alerts: [.. alerts])).OfMessage, 3_000, 3_900);
+        var payload = channel.CreatePayload(NotificationTestData.Create(alerts: [.. alerts]) with { GroupId = "i1" });
+
+        var message = JsonDocument.Parse(payload).RootElement.GetProperty("message").GetString()!;
+        Assert.EndsWith("€\nand 96 more\n\nAcknowledge: clustermonitor alert ack i1\n", message, StringComparison.Ordinal);
+        Assert.InRange(Encoding.UTF8.GetByteCount(message), 3_000, 3_900);
     }
 
     [Theory]
@@ -259,7 +263,7 @@ public sealed class HttpChannelTests
         var alerts = Enumerable.Range(0, 100).Select(i => NotificationTestData.CreateAlert($"a{i}", "node", text));
         var size = MeasureNtfyBody(NotificationTestData.Create(title: text, alerts: [.. alerts]));
 
-        Assert.InRange(size.All, 3_900, 8_192);
+        Assert.InRange(size.All, 3_000, 8_192);
         Assert.InRange(size.OfMessage, 1_500, 4_096);
     }
 

@@ -79,7 +79,11 @@ function createQuietHours(body) {
  */
 function renderZoneField(body, quietHours) {
   const field = renderField({
-    path: 'zone', label: 'Time zone', placeholder: 'UTC', hint: 'For quiet hours and reports.', options: Intl.supportedValuesOf('timeZone'),
+    path: 'zone',
+    label: 'Time zone',
+    placeholder: 'UTC',
+    hint: 'For times in notifications, quiet hours and reports.',
+    options: Intl.supportedValuesOf('timeZone'),
   }, body);
   const input = /** @type {HTMLInputElement} */ (find('input', field));
   if (!body.quiet && !body.report) {
