@@ -34,6 +34,7 @@ stage_extended() {
   export MONITOR_TEST_KUBERNETES=$scratch/kubernetes/bin MONITOR_TEST_OIDC=$scratch/oidc
   check 'PostgreSQL' start_postgres
   check 'mail server' start_mail_server
+  check 'Postfix and Dovecot' start_postfix_server
   check 'IRC server' start_irc_server
   check 'an independent decoder reads the format in docs/dev/storage.md' python3 bench/read-block.py \
     tests/Messages.Tests/Fixtures/wire/sampleblock-v3-recording.bin --is tests/Messages.Tests/Fixtures/recording/node-10min.csv.gz

@@ -83,6 +83,11 @@ start_mail_server() {
   MONITOR_TEST_SMTP=$(.ci/mail-server start "$scratch/mail") && export MONITOR_TEST_SMTP
 }
 
+start_postfix_server() {
+  mkdir "$scratch/postfix" && chmod 711 "$scratch"
+  MONITOR_TEST_POSTFIX=$(.ci/postfix-server start "$scratch/postfix") && export MONITOR_TEST_POSTFIX
+}
+
 start_irc_server() {
   mkdir "$scratch/irc" && chmod 711 "$scratch"
   MONITOR_TEST_IRC=$(.ci/irc-server start "$scratch/irc") && export MONITOR_TEST_IRC
@@ -91,6 +96,7 @@ start_irc_server() {
 stop_servers() {
   [[ ! -d $scratch/postgres ]] || run_postgres pg_ctl -m immediate stop >/dev/null 2>&1 || true
   [[ ! -d $scratch/mail ]] || .ci/mail-server stop "$scratch/mail" || true
+  [[ ! -d $scratch/postfix ]] || .ci/postfix-server stop "$scratch/postfix" || true
   [[ ! -d $scratch/irc ]] || .ci/irc-server stop "$scratch/irc" || true
 }
 

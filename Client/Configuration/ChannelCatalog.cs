@@ -40,6 +40,10 @@ internal static class ChannelCatalog
             {
                 IsAdvanced = true,
             },
+            Advanced("oauth-token-url", "OAuth token URL", "to sign in with OAuth 2.0 instead of a password"),
+            Advanced("oauth-client-id", "OAuth client ID"),
+            Advanced("oauth-client-secret", "OAuth client secret") with { IsSecret = true },
+            Advanced("oauth-scope", "OAuth scope", "for Microsoft 365, https://outlook.office365.com/.default"),
             CaFile)
         {
             SupportsReports = true,

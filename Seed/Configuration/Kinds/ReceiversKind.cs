@@ -19,7 +19,7 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
     [
         "type", "timeout", "restricted", "quiet", "report", "zone", "server", "tls", "tls-ca", "from", "to", "subject", "format", "topic",
         "chat", "room", "account", "device", "emergency", "nick", "sasl-user", "lines", "idle-timeout", "stay", "max-length", "file",
-        "title", "entries", "enabled", "tag", "content-type",
+        "title", "entries", "enabled", "tag", "content-type", "oauth-token-url", "oauth-client-id", "oauth-scope",
     ];
 
     public string Name => RulesDocument.ReceiversKey;
@@ -27,6 +27,8 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
     public Permission ReadPermission => Permission.Read;
 
     public Permission WritePermission => Permission.Configure;
+
+    public IEnumerable<string> DestinationKeys => ["type", "url", "server", "tls", "oauth-token-url"];
 
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => files.ReadRulesDocument().Receivers;
 

@@ -58,7 +58,9 @@ internal sealed class ReceiverOptions
                 value = await findChat(run, token, Find("url")).ConfigureAwait(false);
             }
 
-            value ??= Prompt(run.Context, field, canPrompt);
+            value ??= Type == "email" && run.Arguments.GetValue(GetOption("oauth-token-url")) is not null
+                ? PromptWithOAuth(run.Context, field, canPrompt)
+                : Prompt(run.Context, field, canPrompt);
             if (value.Length > 0)
             {
                 values.Add((field, value));
@@ -85,6 +87,17 @@ internal sealed class ReceiverOptions
         Description = field.IsSecret && !_isStored
             ? $"{field.Description}, or a secret reference: env:NAME or file:/PATH"
             : field.Description,
+    };
+
+    private Option<string?> GetOption(string key) => _options.Find(entry => entry.Field.Key == key).Option;
+
+    /// <summary>Prompts for the client credentials instead of the password, which keeps the secret out of the shell history.</summary>
+    private string PromptWithOAuth(ProgramContext context, FieldDefinition field, bool canPrompt) => field.Key switch
+    {
+        "password" => "",
+        "oauth-client-id" or "oauth-client-secret" =>
+            Prompt(context, field with { IsOptional = false, IsAdvanced = false }, context.Terminals.IsInputTerminal),
+        _ => Prompt(context, field, canPrompt),
     };
 
     /// <returns>The entered value, or an empty string if an optional field was skipped.</returns>

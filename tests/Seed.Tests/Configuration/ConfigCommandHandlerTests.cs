@@ -108,6 +108,10 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     [InlineData("type = webhook, url = \"http://127.0.0.1:PORT/\"")]
     [InlineData("type = ntfy, url = \"http://localhost:PORT/\", topic = a")]
     [InlineData("type = email, server = \"127.0.0.1:PORT\", tls = none, from = \"a@b.test\", to = \"a@b.test\"")]
+    [InlineData("""
+        type = email, server = "127.0.0.1:PORT", from = "a@b.test", to = "a@b.test"
+        oauth-token-url = "http://127.0.0.1:PORT/token", oauth-client-id = app, oauth-client-secret = s3cret
+        """)]
     [InlineData("type = irc, server = \"127.0.0.1:PORT\", tls = off, to = ann")]
     public async Task Applies_the_check_egress_policy_to_the_receiver_of_an_operator(string receiver)
     {

@@ -51,6 +51,9 @@ internal sealed partial record EmailChannel(
 
     public Action<string>? OnDelivered { get; init; }
 
+    /// <summary>The source of the access tokens that replace <see cref="Password"/>, or null.</summary>
+    public OAuthTokenProvider? OAuth { get; init; }
+
     /// <summary>The timeout for the server greeting, capped at <see cref="StepTimeout"/>.</summary>
     public TimeSpan GreetingTimeout { get; init; } = TimeSpan.MaxValue;
 
@@ -64,22 +67,30 @@ internal sealed partial record EmailChannel(
             "implicit" => SmtpTlsMode.Implicit,
             _ => SmtpTlsMode.None,
         };
-        var user = fields.GetOptionalString("user");
-        var password = user is null ? fields.GetOptionalSecret("password") : fields.GetSecret("password");
+        var from = fields.GetValidatedString("from", ValidateAddress);
+        var oauth = OAuthTokenProvider.Read(fields, dependencies);
+        var user = fields.GetOptionalString("user") ?? (oauth is null ? null : from);
+        var password = user is null || oauth is not null ? fields.GetOptionalSecret("password") : fields.GetSecret("password");
+        if (oauth is not null && password is not null)
+        {
+            throw fields.CreateError("password", $"cannot be combined with \"{OAuthTokenProvider.TokenUrlKey}\"; remove one of them");
+        }
+
         if (user is null && password is not null)
         {
             throw fields.CreateInvalidValueError("user", "set when a password is configured");
         }
 
         return user is not null && tls == SmtpTlsMode.None
-            ? throw fields.CreateInvalidValueError("tls", "starttls or implicit to avoid sending the password unencrypted")
+            ? throw fields.CreateInvalidValueError(
+                "tls", $"starttls or implicit to avoid sending the {(oauth is null ? "password" : "access token")} unencrypted")
             : new EmailChannel(
                 fields.GetEndpoint("server", tls == SmtpTlsMode.Implicit ? 465 : 587, "HOST or HOST:PORT, such as mx.example.org:587"),
                 tls,
                 fields.ReadTlsTrust(),
                 user,
                 password,
-                fields.GetValidatedString("from", ValidateAddress),
+                from,
                 fields.GetValidatedStrings("to", ValidateAddress),
                 fields.GetChoice("subject", "title", "title", "incident") == "title"
                     ? EmailSubjectStyle.Title
@@ -89,12 +100,20 @@ internal sealed partial record EmailChannel(
             {
                 EgressPolicy = dependencies.ActiveEgressPolicy,
                 OnDelivered = dependencies.OnDelivered,
+                OAuth = oauth,
             };
     }
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var password = Password is null ? null : redactor.Resolve(Password);
+        var (credential, failure) = OAuth is null
+            ? (Password is null ? null : redactor.Resolve(Password), null)
+            : await OAuth.GetTokenAsync(redactor, cancellationToken).ConfigureAwait(false);
+        if (failure is not null)
+        {
+            return failure;
+        }
+
         using var lease = await _connections.AcquireAsync(cancellationToken).ConfigureAwait(false);
         using var timeouts = new SmtpTimeoutTracker(StepTimeout, Clock) { GreetingTimeout = GreetingTimeout, OnCommand = lease.Renew };
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeouts.Token);
@@ -102,7 +121,7 @@ internal sealed partial record EmailChannel(
         try
         {
             var mail = EmailMessageBuilder.Create(notification, From, Recipients, Subject);
-            var delivery = await session.DeliverAsync(this, password, mail, notification.Recipient, redactor, linkedSource.Token)
+            var delivery = await session.DeliverAsync(this, credential, mail, notification.Recipient, redactor, linkedSource.Token)
                 .ConfigureAwait(false);
             await session.QuitAsync(Clock).ConfigureAwait(false);
             return delivery;

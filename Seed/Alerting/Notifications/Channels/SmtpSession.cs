@@ -34,9 +34,10 @@ internal sealed class SmtpSession : SmtpClient
     }
 
     /// <summary>Connects, authenticates and sends the message.</summary>
+    /// <param name="credential">The password or access token.</param>
     public async Task<DeliveryResult> DeliverAsync(
         EmailChannel channel,
-        string? password,
+        string? credential,
         MimeMessage mail,
         string recipient,
         SecretRedactor redactor,
@@ -50,7 +51,10 @@ internal sealed class SmtpSession : SmtpClient
             _isConnected = true;
             if (channel.User is not null)
             {
-                await AuthenticateAsync(CreateSaslMechanism(channel.User, password!, redactor), cancellationToken).ConfigureAwait(false);
+                var mechanism = channel.OAuth is null
+                    ? CreatePasswordMechanism(channel.User, credential!, redactor)
+                    : CreateOAuthMechanism(channel.User, credential!, redactor);
+                await AuthenticateAsync(mechanism, cancellationToken).ConfigureAwait(false);
             }
 
             await SendAsync(mail, ToMailbox(channel.From), [ToMailbox(recipient)], cancellationToken).ConfigureAwait(false);
@@ -70,6 +74,7 @@ internal sealed class SmtpSession : SmtpClient
         }
         catch (AuthenticationException e)
         {
+            channel.OAuth?.Invalidate(credential!);
             return DeliveryResult.Retry($"authentication failed: {e.Message}");
         }
         catch (ServiceNotAuthenticatedException e)
@@ -167,7 +172,7 @@ internal sealed class SmtpSession : SmtpClient
     /// Selects PLAIN or LOGIN, both of which are safe over TLS. Only one mechanism is tried because repeated failures may be treated as an
     /// attack.
     /// </summary>
-    private SaslMechanism CreateSaslMechanism(string user, string password, SecretRedactor redactor)
+    private SaslMechanism CreatePasswordMechanism(string user, string password, SecretRedactor redactor)
     {
         redactor.Register(ToBase64(user));
         redactor.Register(ToBase64(password));
@@ -183,6 +188,29 @@ internal sealed class SmtpSession : SmtpClient
         }
 
         throw new AuthenticationException("server supports neither PLAIN nor LOGIN authentication");
+    }
+
+    private SaslMechanism CreateOAuthMechanism(string user, string token, SecretRedactor redactor)
+    {
+        redactor.Register(token);
+
+        // The token is part of a longer Base64 string, in which it can start at any position of a three-byte group.
+        for (var offset = 0; offset < Math.Min(3, token.Length); offset++)
+        {
+            redactor.Register(ToBase64(token.Substring(offset, (token.Length - offset) / 3 * 3)));
+        }
+
+        if (AuthenticationMechanisms.Contains("XOAUTH2"))
+        {
+            return new SaslMechanismOAuth2(user, token);
+        }
+
+        if (AuthenticationMechanisms.Contains("OAUTHBEARER"))
+        {
+            return new SaslMechanismOAuthBearer(user, token);
+        }
+
+        throw new AuthenticationException("server supports neither XOAUTH2 nor OAUTHBEARER authentication");
     }
 
     private static string ToBase64(string text) => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(text));
