@@ -236,6 +236,19 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Prompts_for_the_OAuth_client_instead_of_a_password()
+    {
+        var input = new Queue<string>(["app", "hunter2-secret"]);
+        var email = "receiver add email --to a@shop.example --server localhost --oauth-token-url https://localhost/token --no-test";
+
+        Assert.Equal(ExitCodes.Success, (await RunAsync(email.Split(' '), input)).Code);
+
+        var body = (await GetJsonAsync("receiver show email")).GetProperty("body");
+        Assert.Equal("app", body.GetProperty("oauth-client-id").GetString());
+        Assert.Equal("<secret>", body.GetProperty("oauth-client-secret").GetString());
+    }
+
+    [Fact]
     public async Task Adds_every_type_of_receiver()
     {
         string[] lines =
