@@ -2,14 +2,20 @@ using System.Diagnostics;
 using System.Globalization;
 using ClusterMonitor.Simulation;
 using ClusterMonitor.Simulation.Combinations;
+using ClusterMonitor.Simulation.Delivery;
 
 // Usage: dotnet run --project tests/Simulation -- --seed N [--count C] [--agents M] [--faults K] [--sabotage KIND] [--trace] [--messages
-// AGENT] [--combinations]
+// AGENT] [--combinations | --delivery]
 var firstSeed = GetIntOption("--seed", 1);
 var count = GetIntOption("--count", 1);
 if (args.Contains("--combinations"))
 {
     return CombinationCommand.Run(firstSeed, count, args.Contains("--trace"));
+}
+
+if (args.Contains("--delivery"))
+{
+    return DeliveryCommand.Run(firstSeed, count, args.Contains("--trace"));
 }
 
 var sabotage = Enum.Parse<Sabotage>(GetOption("--sabotage") ?? nameof(Sabotage.None));

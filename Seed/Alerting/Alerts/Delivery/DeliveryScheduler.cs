@@ -136,14 +136,14 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             record.MayHaveArrived = true;
         }
 
-        var hasChanged = RecordFailure(recipient, schedule, result, now);
-        if (first is { IsRejected: true, WasOvertaken: true } && first.Planned.CanExpire())
+        if (schedule.IsAccepting && first.IsRejected && first.Planned.CanExpire())
         {
-            // The recipient accepts other notifications, so it will never accept this one.
-            Abandon(first.Planned, "rejected", isStillOwed: false, now);
-            return true;
+            // The recipient accepts other notifications. This one remains owed, but is no reason to keep an alert open for days.
+            first.HasFailed = false;
+            return hadFailed;
         }
 
+        var hasChanged = RecordFailure(recipient, schedule, result, now);
         return hasChanged || hadFailed != first.HasFailed || wasBackingOff != schedule.IsBackingOff;
     }
 
@@ -179,13 +179,17 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         && _owedByKey.TryGetValue(notification.Key, out var owed)
         && schedule.InFlight.Contains(owed);
 
-    /// <summary>Returns true if the recipient is confirmed to be failing, and the notification is not about to be attempted.</summary>
+    /// <summary>Returns true if the notification was rejected, or is waiting for a recipient that is confirmed to be failing.</summary>
     public bool IsStuck(PagePlanned notification)
     {
         var recipient = RecipientId.Of(notification);
-        return Notifications.Log.Failures.GetValueOrDefault(recipient) is { IsConfirmed: true }
-            && _owedByKey.TryGetValue(notification.Key, out var owed)
-            && (owed.FailureCount > 0 || _schedules.GetValueOrDefault(recipient) is { IsBackingOff: true });
+        if (!_owedByKey.TryGetValue(notification.Key, out var owed))
+        {
+            return false;
+        }
+
+        var isWaiting = owed.FailureCount > 0 || _schedules.GetValueOrDefault(recipient) is { IsBackingOff: true };
+        return owed.IsRejected || (isWaiting && Notifications.Log.Failures.GetValueOrDefault(recipient) is { IsConfirmed: true });
     }
 
     /// <summary>Returns true unless the recipient is confirmed to be failing for more than the content of some notifications.</summary>

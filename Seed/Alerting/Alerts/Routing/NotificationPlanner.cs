@@ -139,8 +139,8 @@ internal sealed class NotificationPlanner(
         var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
         foreach (var alert in state.OpenAlerts.Values.Where(suppressions.ShouldNotify))
         {
-            var destinations = AlertRouter.GetDestinations(alert, suppressions.CurrentRules);
-            foreach (var destination in destinations.Where(d => !IsAlreadyGrouped(alert, d)))
+            var destinations = AlertRouter.GetDestinations(alert, suppressions.CurrentRules).ToList();
+            foreach (var destination in destinations.Where(d => !IsAlreadyGrouped(alert, d, destinations)))
             {
                 if (!groups.TryGetValue(destination.GroupKey, out var alerts))
                 {
@@ -223,8 +223,13 @@ internal sealed class NotificationPlanner(
     private List<AlertInfo> GetOpenAlerts(AlertGroup alertGroup) =>
         [.. alertGroup.AlertIds.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>()];
 
-    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => Notifications.GetGroups(alert.Id)
-        .Any(i => i.GroupKey == destination.GroupKey || destination.Steps[0].Receivers.Any(r => i.IsAddressedTo(r, alert.Id)));
+    /// <summary>If receivers were added, paused or renamed, falls back to a route that includes a receiver of the group.</summary>
+    private static Destination? FindDestination(AlertGroup alertGroup, List<Destination> destinations) =>
+        destinations.Find(d => d.GroupKey == alertGroup.GroupKey) ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.HasRecord));
+
+    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination, List<Destination> destinations) =>
+        Notifications.GetGroups(alert.Id).Any(alertGroup => FindDestination(alertGroup, destinations)?.GroupKey == destination.GroupKey
+            || destination.Steps[0].Receivers.Any(receiver => alertGroup.IsAddressedTo(receiver, alert.Id)));
 
     private void PlanForGroup(AlertGroup alertGroup, RecipientPlanner recipients, AlertSuppressions suppressions, ClockReading now)
     {
@@ -248,11 +253,8 @@ internal sealed class NotificationPlanner(
     /// <summary>Plans for the escalation steps that are due, and returns their recipients.</summary>
     private List<RecipientId> PlanSteps(GroupAlerts alerts, RecipientPlanner recipients, AlertSuppressions suppressions, ClockReading now)
     {
-        // If receivers were added or renamed, fall back to a route that includes a previously notified receiver.
         var alertGroup = alerts.Group;
-        var destinations = AlertRouter.GetDestinations(alerts.Active[0], suppressions.CurrentRules).ToList();
-        var destination = destinations.Find(d => d.GroupKey == alertGroup.GroupKey)
-            ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.HasRecord));
+        var destination = FindDestination(alertGroup, [.. AlertRouter.GetDestinations(alerts.Active[0], suppressions.CurrentRules)]);
         var remindBeforeMs = alerts.Active.Max(receiverFailures.GetLatestUnannouncedMs);
         List<RecipientId> dueRecipients = [];
         var hasPreviousStepFailed = false;

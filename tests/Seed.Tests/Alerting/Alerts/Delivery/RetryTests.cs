@@ -230,7 +230,7 @@ public sealed class RetryTests : DeliveryTestBase
     }
 
     [Fact]
-    public void Recovery_that_is_never_accepted_is_given_up_once_another_notification_passes()
+    public void Recovery_that_is_never_accepted_stops_alerting_once_another_notification_passes()
     {
         Start("receivers = chat");
         Scenario.Respond = n => n is { Receiver: "chat", Kind: NotificationKind.Resolved } ? Rejected : DeliveryResult.Delivered();
@@ -242,7 +242,10 @@ public sealed class RetryTests : DeliveryTestBase
 
         Assert.Equal(["Firing a", "Firing a"], Received("chat"));
         Assert.Null(FailureAlert);
-        Assert.Equal(0, GetStatus("chat").Queued);
+        Assert.Equal(1, GetStatus("chat").Queued);
+
+        Scenario.Advance((3 * 86_400) + 120, stepMs: 60_000);
+        Assert.Equal((3, 0), (Scenario.EngineState.LastAlertNumber, GetStatus("chat").Queued));
     }
 
     [Fact]
