@@ -11,6 +11,7 @@ namespace ClusterMonitor.Seed.Configuration;
 /// Handles the setup.proto commands that add a rule, receiver or maintenance schedule, or test a receiver. Methods block the calling
 /// thread.
 /// </summary>
+/// <param name="router">The request router, which passes successful tests to the alerts actor.</param>
 internal sealed class ConfigCommandHandler(
     ConfigService service,
     ReceiverRequestHandler receivers,
@@ -19,6 +20,7 @@ internal sealed class ConfigCommandHandler(
     string rulesFile,
     string seedName,
     ChannelDependencies channels,
+    ICanTell router,
     Random random)
 {
     /// <summary>Shorter than the timeout of the request, so that the result can name a recipient for which the server hangs.</summary>
@@ -80,6 +82,12 @@ internal sealed class ConfigCommandHandler(
         if (saved is not null)
         {
             receivers.RecordTest(saved, summary.IsDelivered);
+        }
+
+        if (request.Receiver.Length == 0)
+        {
+            var reached = summary.Results.Where(result => result.IsDelivered).Select(result => result.Recipient);
+            router.Tell(new ReceiverTested { Receiver = request.Name, Recipients = { reached } }, ActorRefs.NoSender);
         }
 
         if (summary.IsDelivered)

@@ -36,6 +36,7 @@ internal static class ConfigServiceCollectionExtensions
                 options.RulesFile,
                 options.Name,
                 CreateChannels(),
+                provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
                 new Random(options.Random.Next())))
             .AddHandler<ConfigService, ListConfigKinds>((service, request, caller) => service.ListKinds(caller, request.TypesOf))
             .AddSingleton(provider =>

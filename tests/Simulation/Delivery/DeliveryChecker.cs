@@ -90,7 +90,7 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
                 }
                 else if (alert.State == AlertState.Resolved && !recipient.IsOnCall)
                 {
-                    Require(last is not { IsPage: true }, $"{recipient} does not know that {alert.Id} has resolved");
+                    Require(last is not { IsPage: true } || WasLostInCrash(last, alert), $"{recipient} missed the recovery of {alert.Id}");
                 }
             }
 
@@ -121,6 +121,14 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
 
     private bool WasRecordable(Arrival arrival) =>
         arrival.At + Margin < time.Elapsed && !WasInterrupted(arrival.SentAt, arrival.At + Margin, onlyCrashes: false);
+
+    /// <summary>
+    /// Attempts are not journaled, so a seed that crashes during one can conclude that the alert never arrived. It then owes no recovery if
+    /// the alert is muted or acknowledged before it is accepted.
+    /// </summary>
+    private bool WasLostInCrash(Arrival arrival, AlertInfo alert) =>
+        WasInterrupted(arrival.SentAt, arrival.At + (arrival.IsAnswered ? Margin : SimulatedRecipient.Timeout), onlyCrashes: true)
+        && (alert.Acknowledged is not null || _mutes.Exists(mute => mute.Node == alert.Node && mute.To > arrival.At));
 
     private bool WasInterrupted(TimeSpan from, TimeSpan to, bool onlyCrashes) =>
         _interruptions.Exists(interruption => (interruption.IsCrash || !onlyCrashes) && interruption.Period.Overlaps(from, to));

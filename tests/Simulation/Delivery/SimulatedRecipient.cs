@@ -30,7 +30,8 @@ internal sealed record Arrival(TimeSpan SentAt, TimeSpan At, Notification Notifi
 /// <summary>A person or service with its own log of what arrived. It outlives all seeds.</summary>
 internal sealed class SimulatedRecipient(string receiver, string address, SimulatedTime time, Random random)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan LimitInterval = TimeSpan.FromSeconds(20);
 
     private TimeSpan _limitedUntil;
