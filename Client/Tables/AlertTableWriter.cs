@@ -26,7 +26,8 @@ internal static class AlertTableWriter
             ReportTableWriter.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "SUMMARY"], rows);
         }
 
-        foreach (var line in GetDeliveryErrors(alerts).Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)))
+        var errors = GetDeliveryErrors(alerts, currentFrame?.Troubles ?? []);
+        foreach (var line in errors.Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)))
         {
             context.Out.WriteLine(ControlCharEscaper.Escape(line));
         }
@@ -56,19 +57,20 @@ internal static class AlertTableWriter
         if (alert.Deliveries.Count > 0)
         {
             var outcomes = DeliveryFormatter.OrderByUrgency(alert).Select(d => DeliveryFormatter.FormatOutcome(alert, d, clock));
-            return string.Join("; ", outcomes.Prepend(text));
+            return $"{text} [{string.Join("; ", outcomes)}]";
         }
 
         return alert.State == AlertState.Resolved ? $"{text}; {AlertFormatter.FormatReceivers(alert)}" : text;
     }
 
     /// <summary>Lists each error once, because errors are long and many alerts share them.</summary>
-    private static IEnumerable<string> GetDeliveryErrors(IEnumerable<AlertInfo> alerts)
+    /// <param name="troubles">The receiver errors that the footer already shows.</param>
+    private static IEnumerable<string> GetDeliveryErrors(IEnumerable<AlertInfo> alerts, IEnumerable<ReceiverTrouble> troubles)
     {
         var idsByError =
             from alert in alerts
             from delivery in alert.Deliveries
-            where delivery.Error.Length > 0
+            where delivery.Error.Length > 0 && !troubles.Any(t => t.Receiver == delivery.Receiver && t.Error == delivery.Error)
             group alert.Id by (Target: DeliveryFormatter.FormatTarget(alert, delivery), delivery.State, delivery.Error);
         foreach (var ids in idsByError)
         {

@@ -19,7 +19,7 @@ public sealed class AlertTableWriterTests
     {
         var alert = CreateAlert("a1", new AlertDelivery { Receiver = "ops", State = state, TimeMs = NowMs + (seconds * 1000) });
 
-        Assert.EndsWith($"shop is down; {expected}\n", Write(alert), StringComparison.Ordinal);
+        Assert.EndsWith($"shop is down [{expected}]\n", Write(alert), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class AlertTableWriterTests
 
         var lines = Write([.. Enumerable.Range(1, 7).Select(i => CreateAlert($"a{i}", deliveries))]).TrimEnd().Split('\n');
 
-        Assert.EndsWith("shop is down; mail (bob@example.org): not delivered; chat: delivered", lines[1], StringComparison.Ordinal);
+        Assert.EndsWith("shop is down [mail (bob@example.org): not delivered; chat: delivered]", lines[1], StringComparison.Ordinal);
         Assert.Equal(["a1, a2, a3, a4, a5 and 2 more to mail (bob@example.org): not delivered: 550 unknown"], lines[8..]);
     }
 

@@ -1,0 +1,48 @@
+namespace ClusterMonitor.EndToEnd;
+
+/// <summary>Tests that the web UI, the commands and the metrics report what a receiver has accepted.</summary>
+public sealed class DeliveryTests : WebUiTestBase
+{
+    private volatile bool _isPagerDown = true;
+
+    [FactRequires("chromium")]
+    public async Task A_failing_receiver_is_shown_as_retrying_until_it_accepts_the_alert()
+    {
+        await using var chat = FakeHttpServer.WithResponse("200 OK");
+        await using var pager = new FakeHttpServer((_, _) => _isPagerDown ? ("500 Error", new string('x', 300)) : ("200 OK", ""));
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        await SendAsync("PUT", "config/receivers/chat", $$"""{"type": "webhook", "url": "{{chat.Url}}"}""");
+        await SendAsync("PUT", "config/receivers/pager", $$"""{"type": "webhook", "url": "{{pager.Url}}"}""");
+        await SendAsync("PUT", "config/checks/db", """{"tcp": "127.0.0.1:1", "every": "1s"}""");
+
+        // The host's own alerts depend on the machine that runs the test.
+        const string AlertsPage = "alerts?filter=service-down+db+down";
+        await NavigateAsync(AlertsPage);
+        await WaitForTextAsync("#alerts .status.ok", "chat: delivered at");
+        await WaitForTextAsync("#alerts .status.crit", "pager: retrying since");
+        await WaitForTextAsync("#alerts .delivery", "HTTP 500");
+        await AssertNoOverflowAsync(360, 800, 1440);
+        await AssertAccessibleAsync();
+
+        await NavigateAsync("settings#receivers");
+        await WaitForTextAsync("#receivers-tab .status.crit", "Failing since");
+        await WaitForTextAsync("#receivers-tab", "Owed: ");
+        await AssertNoOverflowAsync(360, 800, 1440);
+        var metrics = await Page.EvaluateExpressionAsync<string>("fetch('metrics').then(response => response.text())");
+        Assert.Contains("clustermonitor_receiver_failing{receiver=\"chat\"} 0\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("clustermonitor_receiver_failing{receiver=\"pager\"} 1\n", metrics, StringComparison.Ordinal);
+        var receivers = await Fleet.RunSeedCommandAsync("--unified-cli", "receiver", "list");
+        Assert.Matches(@"chat +enabled .* delivered [\d:]+.*\npager +failing .* failing since [\d:]+; owed: \d+ alert", receivers);
+        var json = await Fleet.RunSeedCommandAsync("--unified-cli", "receiver", "list", "--json");
+        Assert.Matches("\"delivery\":.\"name\":\"pager\",\"last_delivery\":null,\"error\":\"[^\"]*HTTP 500", json);
+        var alerts = await Fleet.RunSeedCommandAsync("--unified-cli", "alert", "list");
+        Assert.Matches(@"db is down.* \[pager: retrying since .*; chat: delivered at ", alerts);
+
+        _isPagerDown = false;
+        await SendAsync("POST", "receivers/pager/test");
+        await NavigateAsync(AlertsPage);
+        await WaitForTextAsync("#alerts .status.ok", "pager: delivered at");
+        Assert.Empty(BrowserErrors);
+    }
+}
