@@ -62,8 +62,9 @@ internal static class DeliveryFormatter
         FormatOutcome(alert, delivery, clock) + (delivery.Error.Length > 0 ? $": {delivery.Error}" : "");
 
     /// <summary>Lists the receivers by state, for example <c>retrying: ops; delivered: chat, mail</c>.</summary>
-    public static string Summarize(AlertInfo alert, IEnumerable<AlertDelivery> deliveries) => string.Join(
+    /// <remarks>Recipients are omitted, because one address could push the other failing receivers out of a narrow column.</remarks>
+    public static string Summarize(IEnumerable<AlertDelivery> deliveries) => string.Join(
         "; ",
-        deliveries.GroupBy(delivery => delivery.State, delivery => FormatTarget(alert, delivery))
-            .Select(targets => $"{FormatState(targets.Key)}: {string.Join(", ", targets)}"));
+        deliveries.GroupBy(delivery => delivery.State, delivery => delivery.Receiver)
+            .Select(receivers => $"{FormatState(receivers.Key)}: {string.Join(", ", receivers)}"));
 }

@@ -70,7 +70,7 @@ internal sealed class AlertsTable
         if (alert.Deliveries.Any(DeliveryFormatter.IsFailure) && !(_table[NoteColumn].IsVisible && IsDeliveryInNote(alert, category)))
         {
             var failures = DeliveryFormatter.OrderByUrgency(alert).Where(DeliveryFormatter.IsFailure);
-            var text = $"[{DeliveryFormatter.Summarize(alert, failures)}]";
+            var text = $"[{DeliveryFormatter.Summarize(failures)}]";
             var (x, width) = cell.Position;
             var usedWidth = Math.Min(DisplayWidth.GetTextWidth(text), width * 3 / 5);
             cell.Screen.DrawField(x, cell.Y, text, usedWidth, cell.GetStyle(cell.Theme.Error));
@@ -112,7 +112,7 @@ internal sealed class AlertsTable
                 $"after {Durations.Say(AlertFormatter.GetListedDurationMs(alert))}, {alert.Ended}",
             _ when alert.State != AlertState.Firing => AlertFormatter.FormatState(alert.State),
             _ when alert.Flapping => "flapping",
-            _ when alert.Deliveries.Count > 0 => DeliveryFormatter.Summarize(alert, DeliveryFormatter.OrderByUrgency(alert)),
+            _ when alert.Deliveries.Count > 0 => DeliveryFormatter.Summarize(DeliveryFormatter.OrderByUrgency(alert)),
             _ => alert.Told.Count > 0 ? AlertFormatter.FormatReceivers(alert) : "",
         };
     }

@@ -27,7 +27,7 @@ internal static class DeliveryLines
 
         if (deliveries[listedCount..] is [var first, ..] rest)
         {
-            yield return (DeliveryFormatter.Summarize(alert, rest), DeliveryFormatter.IsFailure(first));
+            yield return (DeliveryFormatter.Summarize(rest), DeliveryFormatter.IsFailure(first));
         }
     }
 
