@@ -127,11 +127,12 @@ class JobSeed(Cluster):
         super().__init__()
         self.seed_program = seed_program or program("Seed")
         self.web_port = free_port()
+        self.pid = 0
         os.makedirs(self.data, mode=0o750)
         rules = [f"receivers.r{index} {config}" for index, config in enumerate(receivers)]
         rules += [f"grouping.by = [{group_by}]", "flapping.fires = 100", "rules { seed-lag.enabled = off, seed-disk.enabled = off }"]
         self.write("rules.conf", rules)
-        self.write("checks.conf", [f'job-{i} {{ push = on, every = 1d, token = "env:JOB_TOKEN" }}' for i in range(checks)])
+        self.write("checks.conf", [f'job-{i} {{ push = on, every = 1d, token = "{TOKEN}" }}' for i in range(checks)])
         self.write("seed.conf", [f"monitor.seed {{ web.port = {self.web_port}, agent = off, mesh = off }}"])
 
     def write(self, name: str, lines: list[str]) -> None:
@@ -141,8 +142,7 @@ class JobSeed(Cluster):
 
     def run(self) -> None:
         """Start the seed, and wait until its checks are up."""
-        self.prefix = ["env", f"JOB_TOKEN={TOKEN}"]
-        self.pid: int = self.start_seed("--config", os.path.join(self.data, "seed.conf")).pid
+        self.pid = self.start_seed("--config", os.path.join(self.data, "seed.conf")).pid
         until("the seed to accept a push", lambda: self.push(0), 180, 1)
 
     def push(self, exit_code: int) -> bool:
