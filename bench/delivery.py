@@ -36,7 +36,7 @@ SMTP_FAULTS = {"none": "250 ok", "unknown address": "550 5.1.1 User unknown", "f
 HTTP_FAULTS = {"none": 200, "unknown address": 400, "full mailbox": 503, "hang": 0}
 
 
-def serve(server: socketserver.ThreadingTCPServer) -> None:
+def serve(server: socketserver.ThreadingTCPServer | http.server.ThreadingHTTPServer) -> None:
     """Answer requests in the background."""
     server.daemon_threads = True
     threading.Thread(target=server.serve_forever, daemon=True).start()

@@ -27,9 +27,10 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     public void Configure(RuleSet rules, ClockReading now)
     {
         _rules = rules;
+        RemoveSettledNotifications();
         foreach (var (recipient, schedule) in _schedules.ToList())
         {
-            if (!rules.HasRecipient(recipient) && schedule.InFlight.Count == 0)
+            if (!rules.HasRecipient(recipient) && schedule.IsIdle)
             {
                 _schedules.Remove(recipient);
             }
@@ -40,7 +41,6 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             }
         }
 
-        RemoveSettledNotifications();
         foreach (var (recipient, failure) in Notifications.Log.Failures.ToList())
         {
             ReviewFailure(recipient, failure, now);
@@ -54,7 +54,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         var planned = notification.Planned;
         var recipient = RecipientId.Of(planned);
         var isKnown = ReferenceEquals(_owedByKey.GetValueOrDefault(planned.Key)?.Planned, planned);
-        if (!isKnown && IsPending(notification) && _rules.HasRecipient(recipient))
+        if (!isKnown && IsPending(notification))
         {
             notification.HasFailed = !isNew && Notifications.Log.Failures.ContainsKey(recipient);
             _owedByKey[planned.Key] = notification;
@@ -122,11 +122,17 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         }
 
         var attempted = schedule.InFlight;
-        var (hadFailed, wasBackingOff) = (first.HasFailed, schedule.IsBackingOff);
+        var wasAccepting = schedule.IsAccepting;
+        var (hadFailed, wasBackingOff, wasProbing) = (first.HasFailed, schedule.IsBackingOff, schedule.IsProbing);
         schedule.Complete(result, now.MonotonicMs, random.NextDouble());
         if (result.Outcome == DeliveryOutcome.Delivered)
         {
             schedule.RemoveAll(notification => attempted.Contains(notification) && !IsPending(notification));
+            if (!wasAccepting)
+            {
+                RetrySiblings(recipient);
+            }
+
             ReviewFailure(recipient, now);
             return true;
         }
@@ -144,7 +150,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         }
 
         var hasChanged = RecordFailure(recipient, schedule, result, now);
-        return hasChanged || hadFailed != first.HasFailed || wasBackingOff != schedule.IsBackingOff;
+        return hasChanged || wasProbing || hadFailed != first.HasFailed || wasBackingOff != schedule.IsBackingOff;
     }
 
     public void Apply(ReceiverTested tested, ClockReading now)
@@ -196,6 +202,10 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     public bool IsReachable(RecipientId recipient) => Notifications.Log.Failures.GetValueOrDefault(recipient) is not { IsConfirmed: true }
         || _schedules.GetValueOrDefault(recipient) is { IsAccepting: true };
 
+    /// <summary>Returns true if a recipient of the receiver is unreachable, and no attempt is about to show otherwise.</summary>
+    public bool HasUnreachableRecipient(string receiver) => Notifications.Log.Failures.Keys
+        .Any(r => r.Receiver == receiver && !IsReachable(r) && _schedules.GetValueOrDefault(r) is not { IsProbing: true });
+
     /// <summary>The settings contain secrets, so the hash is too short to confirm a guess. It is never 0.</summary>
     private static int GetSettingsHash(string definition) => BitConverter.ToUInt16(SHA256.HashData(Encoding.UTF8.GetBytes(definition))) + 1;
 
@@ -225,6 +235,21 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         }
 
         return schedule;
+    }
+
+    /// <summary>Addresses that fail with the same error share the cause, such as a mail server that was down.</summary>
+    private void RetrySiblings(RecipientId recovered)
+    {
+        var failures = Notifications.Log.Failures;
+        var error = failures.GetValueOrDefault(recovered)?.Error;
+        foreach (var (sibling, failure) in failures)
+        {
+            if (sibling.Receiver == recovered.Receiver && failure is { RetryAfterMs: 0 } && failure.Error == error
+                && _schedules.GetValueOrDefault(sibling) is { IsAccepting: false } schedule)
+            {
+                schedule.RetryNow();
+            }
+        }
     }
 
     private void RemoveSettledNotifications()

@@ -19,6 +19,7 @@ internal sealed class RecipientSchedule(string definition)
     private long _blockedUntilMs = long.MinValue;
     private bool _hasNewNotification;
     private bool _isAttemptOutdated;
+    private bool _isProbeDue;
     private RecoveryOrder _recoveryOrder;
 
     /// <summary>Tracks an earlier recovery that is sent ahead of an alert that has fired again.</summary>
@@ -41,6 +42,11 @@ internal sealed class RecipientSchedule(string definition)
 
     /// <summary>Whether all notifications are waiting for the delay after a failed attempt.</summary>
     public bool IsBackingOff { get; private set; }
+
+    /// <summary>Whether the attempt after <see cref="RetryNow"/> has yet to end.</summary>
+    public bool IsProbing => _isProbeDue && !IsIdle;
+
+    public bool IsIdle => _owed.Count == 0 && InFlight.Count == 0;
 
     public bool HasFailedNotifications => _owed.Exists(notification => notification.HasFailed);
 
@@ -77,6 +83,7 @@ internal sealed class RecipientSchedule(string definition)
     {
         _retryAtMs = _retryRejectedAtMs = _blockedUntilMs = long.MinValue;
         _isAttemptOutdated = InFlight.Count > 0;
+        _isProbeDue = true;
         IsBackingOff = false;
         ErrorUpdateCount = 0;
         foreach (var notification in _owed)
@@ -135,7 +142,7 @@ internal sealed class RecipientSchedule(string definition)
         var attempted = InFlight;
         var isOutdated = _isAttemptOutdated;
         InFlight = [];
-        _isAttemptOutdated = false;
+        _isAttemptOutdated = _isProbeDue = false;
         if (result.Outcome == DeliveryOutcome.Delivered)
         {
             MarkAccepting();

@@ -288,10 +288,14 @@ internal sealed class NotificationPlanner(
         return dueRecipients;
     }
 
-    private bool IsAboutOwnFailure(GroupAlerts alerts, RecipientId recipient) =>
-        alerts.Active[0].Rule == Rule.ReceiverFailureRuleName
-        && Notifications.Log.Failures.ContainsKey(recipient)
-        && alerts.Active.TrueForAll(alert => alert.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute) == recipient.Receiver);
+    /// <summary>An address is told that its receiver is failing only if it works itself while another does not.</summary>
+    private bool IsAboutOwnFailure(GroupAlerts alerts, RecipientId recipient)
+    {
+        var isAboutOwnReceiver = alerts.Active.TrueForAll(alert => alert.Rule == Rule.ReceiverFailureRuleName
+            && alert.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute) == recipient.Receiver);
+        return isAboutOwnReceiver
+            && (Notifications.Log.Failures.ContainsKey(recipient) || !scheduler.HasUnreachableRecipient(recipient.Receiver));
+    }
 
     /// <summary>Returns true if the recipient is owed an open alert and cannot be reached. A missed reminder does not count.</summary>
     private bool IsUnreached(RecipientRecord? record) => record is { Owed.Count: > 0 }

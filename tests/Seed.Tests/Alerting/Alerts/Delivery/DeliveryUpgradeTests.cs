@@ -32,6 +32,21 @@ public sealed class DeliveryUpgradeTests : DeliveryTestBase
     }
 
     [Fact]
+    public void Open_alert_that_an_older_leader_dropped_is_still_owed()
+    {
+        Start("receivers = chat");
+        Failing["chat"] = null;
+        Stop("a");
+        Failing.Clear();
+
+        Scenario.Lifecycle.Emit(new PageTaken { Key = Scenario.Notifications[0].Key }, Scenario.Now);
+        Assert.Equal(["chat NotDelivered"], Deliveries("a1"));
+        Scenario.Restart(TimeSpan.FromSeconds(5), snapshot: true).Advance(2);
+
+        Assert.Equal(["Firing a"], Received("chat"));
+    }
+
+    [Fact]
     public void Failing_receiver_does_not_count_as_recovered()
     {
         Start("receivers = chat");

@@ -54,6 +54,21 @@ public sealed class RetryTests : DeliveryTestBase
     }
 
     [Fact]
+    public void Addresses_on_a_server_that_was_down_recover_together_without_hearing_of_each_other()
+    {
+        Start("receivers = team");
+        Failing["ann"] = Failing["bob"] = Refused;
+        Stop("a").Advance(600);
+
+        Failing.Clear();
+        Scenario.Advance(75);
+
+        var delivered = Scenario.Attempts.Where(a => a.Notification.Receiver == "team" && a.Result.Outcome == DeliveryOutcome.Delivered);
+        Assert.Equal(["a1", "a1"], delivered.Select(attempt => attempt.Notification.Alerts[0].Id));
+        Assert.Single(delivered.DistinctBy(attempt => attempt.TimeMs));
+    }
+
+    [Fact]
     public void Open_alert_arrives_within_75_seconds_of_a_recovery_and_keeps_its_key()
     {
         Start("receivers = chat");
