@@ -6,6 +6,31 @@ public sealed class SettingsBrowserTests : WebUiTestBase
     private const string RouteNames = "[...document.querySelectorAll('#routes-tab td > b')].map(name => name.textContent).join()";
 
     [FactRequires("chromium")]
+    public async Task The_email_form_tests_and_saves_OAuth_settings()
+    {
+        await using var tokenEndpoint = FakeHttpServer.WithResponse("401 Unauthorized", """{"error":"invalid_client"}""");
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        await NavigateAsync("settings");
+        await WaitForTextAsync("main > .notice", "Nobody will be notified");
+        await ClickAsync("main > .notice button");
+        await FillAsync(("server", new Uri(tokenEndpoint.Url).Authority), ("from", "monitor@mail.test"), ("to", "ops@mail.test"));
+        await FillAsync(("tls", "starttls"));
+        await Page.EvaluateExpressionAsync("document.querySelector('[name=oauth-token-url]').closest('details').open = true");
+        await FillAsync(("oauth-token-url", $"{tokenEndpoint.Url}/token"), ("oauth-client-id", "app"), ("oauth-client-secret", "s3cret"));
+
+        await ClickAsync("dialog footer [data-needs]");
+
+        await WaitForTextAsync("dialog", "server returned HTTP 401 (invalid_client)");
+        Assert.Equal("s3cret", Assert.Single(tokenEndpoint.Requests).Form["client_secret"]);
+        await SaveAsync();
+        Assert.Equal(
+            "<secret>",
+            await Page.EvaluateExpressionAsync<string>(
+                "fetch('api/v1/config/receivers/email').then(r => r.json()).then(body => body['oauth-client-secret'])"));
+    }
+
+    [FactRequires("chromium")]
     public async Task An_admin_manages_receivers_routes_users_tokens_and_retention()
     {
         await using var webhook = FakeHttpServer.WithResponse("200 OK");

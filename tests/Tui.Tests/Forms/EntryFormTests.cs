@@ -303,6 +303,22 @@ public sealed class EntryFormTests : EntryFormTestBase
     }
 
     [Fact]
+    public void An_email_receiver_can_sign_in_with_OAuth()
+    {
+        Edit(ConfigKind.Receivers, "type = email, server = mx, from = a, to = b, oauth-scope = smtp");
+        Set("OAuth token URL", "https://login.example/token");
+        Set("OAuth client ID", "app");
+        Set("OAuth client secret", "s3cret");
+
+        AssertBody(
+            """
+            type = email, server = mx, from = a, to = b, oauth-scope = smtp
+            oauth-token-url = "https://login.example/token", oauth-client-id = app, oauth-client-secret = s3cret
+            """,
+            Save());
+    }
+
+    [Fact]
     public void Editing_a_receiver_tests_and_saves_it_with_its_secret()
     {
         Edit(ConfigKind.Receivers, """type = email, server = mx, tls = none, from = a, to = b, password = "<secret>", quiet.to = x""");
