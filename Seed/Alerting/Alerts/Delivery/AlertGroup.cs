@@ -19,14 +19,18 @@ internal sealed class AlertGroup
         OpenedAtMs = info.OpenedMs;
         OpenedMonotonicMs = ToMonotonic(info.OpenedMs, now);
         _alertIds.UnionWith(info.Alerts);
+        foreach (var mark in info.Records)
+        {
+            Add(mark, now);
+        }
+
         foreach (var mark in info.Pages)
         {
             _lastNumberByReceiver[mark.Receiver] = mark.Count;
-        }
-
-        foreach (var mark in IsLegacy(info) ? info.Pages : info.Records)
-        {
-            Add(mark, now);
+            if (!HasRecord(mark.Receiver) && (IsLegacy(info) || mark.Alerts.Count > 0))
+            {
+                Add(mark, now);
+            }
         }
 
         if (info.Pages.Count > 0)
@@ -53,8 +57,8 @@ internal sealed class AlertGroup
 
     public IReadOnlyCollection<RecipientRecord> Records => _records.Values;
 
-    /// <summary>Returns true if a release before 0.6.0 wrote the group.</summary>
-    public static bool IsLegacy(IncidentInfo info) => info.Records.Count == 0;
+    /// <summary>Returns true if a release before 0.6.0 wrote the group, or if it has no notifications.</summary>
+    public static bool IsLegacy(IncidentInfo info) => info.AnnouncedMs == 0;
 
     public static long ToMonotonic(long wallMs, ClockReading now) => now.MonotonicMs - Math.Max(0, now.WallMs - wallMs);
 
@@ -100,8 +104,8 @@ internal sealed class AlertGroup
     {
         _lastNumberByReceiver[notification.Receiver] =
             Math.Max(_lastNumberByReceiver.GetValueOrDefault(notification.Receiver), ParseNumber(notification.Key));
-        if (notification.GetKind() is NotificationKind.Firing or NotificationKind.Escalation
-            && (_hasUnannouncedAlerts || AnnouncedMonotonicMs is null))
+        if (AnnouncedMonotonicMs is null
+            || (_hasUnannouncedAlerts && notification.GetKind() is NotificationKind.Firing or NotificationKind.Escalation))
         {
             _hasUnannouncedAlerts = false;
             SetAnnouncedTime(notification.TimeMs, now);
@@ -140,9 +144,14 @@ internal sealed class AlertGroup
         OpenedMs = OpenedAtMs,
         AnnouncedMs = _announcedMs,
         Alerts = { _alertIds },
-        Records = { _records.Values.Select(record => record.ToProto()) },
+        Records = { _records.Values.Where(record => !IsDescribedByMark(record)).Select(record => record.ToProto()) },
         Pages = { _lastNumberByReceiver.Select(receiver => ToLegacyMark(receiver.Key, receiver.Value)) },
     };
+
+    /// <summary>Returns true for the usual record, which a snapshot of a large fleet should not contain twice.</summary>
+    private bool IsDescribedByMark(RecipientRecord record) =>
+        record is { Recipient.Address: "", Accepted.Count: > 0, Owed.Count: 0, Pending.Count: 0, IsAcknowledged: false }
+        && !_records.Keys.Any(other => other.Receiver == record.Recipient.Receiver && other.Address.Length > 0);
 
     private static int ParseNumber(string key) =>
         int.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
@@ -150,21 +159,24 @@ internal sealed class AlertGroup
     /// <summary>Describes a receiver as if its pending notifications had been sent, which is what a seed before 0.6.0 expects.</summary>
     private PageMark ToLegacyMark(string receiver, int lastNumber)
     {
-        var mark = new PageMark { Receiver = receiver, Count = lastNumber, TimeMs = _announcedMs };
-        var alertIds = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var record in _records.Values.Where(record => record.Recipient.Receiver == receiver))
+        var mark = new PageMark { Receiver = receiver, Count = lastNumber };
+        IEnumerable<string> alertIds = [];
+        RecipientRecord? last = null;
+        foreach (var record in _records.Values)
         {
-            var resolved = record.Pending.Where(p => p.GetKind() == NotificationKind.Resolved).SelectMany(p => p.Alerts);
-            alertIds.UnionWith(record.Pending.Count == 0 ? record.AlertIds : record.AlertIds.Except(resolved));
-            mark.TimeMs = Math.Max(mark.TimeMs, record.AcceptedMs);
-            mark.Step = record.Step;
-            mark.FirstMessage = record.FirstMessageId;
-            mark.Severities.Clear();
-            mark.Severities.Add(record.Severities);
+            if (record.Recipient.Receiver == receiver)
+            {
+                alertIds = last is null ? record.GetExpectedAlertIds() : alertIds.Union(record.GetExpectedAlertIds());
+                mark.TimeMs = Math.Max(mark.TimeMs, record.AcceptedMs > 0 ? record.AcceptedMs : _announcedMs);
+                last = record;
+            }
         }
 
         mark.Alerts.Add(alertIds);
-        mark.Kind = (int)(alertIds.Count == 0 ? NotificationKind.Resolved : NotificationKind.Firing);
+        mark.Kind = (int)(mark.Alerts.Count == 0 ? NotificationKind.Resolved : NotificationKind.Firing);
+        mark.Step = last?.Step ?? 0;
+        mark.FirstMessage = last?.FirstMessageId ?? "";
+        mark.Severities.Add(last?.Severities ?? []);
         return mark;
     }
 

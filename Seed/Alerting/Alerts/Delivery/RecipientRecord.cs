@@ -65,6 +65,21 @@ internal sealed class RecipientRecord
 
     public bool Contains(string alertId) => _accepted.Contains(alertId) || _owed.Contains(alertId);
 
+    /// <summary>Returns the alerts that the recipient will know as firing once it has accepted its pending notifications.</summary>
+    public IEnumerable<string> GetExpectedAlertIds()
+    {
+        var alertIds = _owed.Count == 0 ? _accepted : AlertIds;
+        foreach (var pending in _pending)
+        {
+            if (pending.GetKind() == NotificationKind.Resolved)
+            {
+                alertIds = alertIds.Except(pending.Alerts);
+            }
+        }
+
+        return alertIds;
+    }
+
     public void Add(PagePlanned notification)
     {
         _pending.Add(notification);
@@ -119,7 +134,16 @@ internal sealed class RecipientRecord
         }
 
         _owed.ExceptWith(notification.Alerts);
-        MayHaveArrived &= _owed.Count > 0;
+        if (_owed.Count == 0)
+        {
+            MayHaveArrived = false;
+
+            // A storm creates tens of thousands of records, most of which are never owed anything again.
+            _owed.Clear();
+            _owed.TrimExcess();
+            _pending.TrimExcess();
+        }
+
         if (notification.AnnouncesOpenAlerts())
         {
             _accepted.UnionWith(notification.Alerts);

@@ -190,7 +190,10 @@ internal sealed class RecipientSchedule(string definition)
 
     private void BackOff(IReadOnlyList<OwedNotification> attempted, DeliveryResult result, long nowMs, double jitter)
     {
-        _retryAtMs = nowMs + RetryPolicy.GetDelayMs(_consecutiveFailures, result.MayHaveArrived, jitter);
+        // A mail server can ban a client that keeps trying an unknown address, which would cut off the other addresses.
+        var usesLongDelay = result.MayHaveArrived
+            || (result.IsConfigError && !_owed.Exists(n => n.Planned.Severity == Severity.Critical && n.Planned.AnnouncesOpenAlerts()));
+        _retryAtMs = nowMs + RetryPolicy.GetDelayMs(_consecutiveFailures, usesLongDelay, jitter);
         if (result.RetryAfter is { } retryAfter)
         {
             // A rate limit says nothing about the notification, so the order stays as it is.

@@ -23,20 +23,20 @@ internal static class RetryPolicy
 
     /// <summary>Returns a delay that doubles with each failure, with 20% jitter to prevent senders from retrying simultaneously.</summary>
     /// <param name="jitter">A random number between 0 and 1.</param>
-    public static long GetDelayMs(int failures, bool mayHaveArrived, double jitter)
+    public static long GetDelayMs(int failures, bool usesLongDelay, double jitter)
     {
         var backoff = new ExponentialBackoff(
-            TimeSpan.FromMilliseconds(InitialDelayMs), TimeSpan.FromMilliseconds(mayHaveArrived ? LongDelayMs : MaxDelayMs));
+            TimeSpan.FromMilliseconds(InitialDelayMs), TimeSpan.FromMilliseconds(usesLongDelay ? LongDelayMs : MaxDelayMs));
         return (long)(backoff.GetDelay(failures).TotalMilliseconds * (1 + (JitterFactor * ((2 * jitter) - 1))));
     }
 
     /// <summary>Reconstructs the backoff of a recipient after a restart, because attempts are not journaled.</summary>
     /// <param name="elapsedMs">The time since the first failure.</param>
-    public static (int Failures, long RemainingMs) Replay(long elapsedMs, bool mayHaveArrived)
+    public static (int Failures, long RemainingMs) Replay(long elapsedMs, bool usesLongDelay)
     {
         var failures = 1;
         var delayMs = InitialDelayMs;
-        while (elapsedMs >= delayMs && GetDelayMs(failures + 1, mayHaveArrived, jitter: 0.5) is var nextMs && nextMs > delayMs)
+        while (elapsedMs >= delayMs && GetDelayMs(failures + 1, usesLongDelay, jitter: 0.5) is var nextMs && nextMs > delayMs)
         {
             elapsedMs -= delayMs;
             delayMs = nextMs;

@@ -9,8 +9,8 @@ public sealed class RetryTests : DeliveryTestBase
     [InlineData(3, false, 0, 16)]
     [InlineData(1_000, false, 1, 72)]
     [InlineData(1_000, true, 0.5, 600)]
-    public void Delay_doubles_up_to_a_maximum(int failures, bool mayHaveArrived, double jitter, int seconds) =>
-        Assert.Equal(seconds * 1000, RetryPolicy.GetDelayMs(failures, mayHaveArrived, jitter));
+    public void Delay_doubles_up_to_a_maximum(int failures, bool usesLongDelay, double jitter, int seconds) =>
+        Assert.Equal(seconds * 1000, RetryPolicy.GetDelayMs(failures, usesLongDelay, jitter));
 
     [Theory]
     [InlineData("refused")]
@@ -119,6 +119,20 @@ public sealed class RetryTests : DeliveryTestBase
 
         Assert.Equal(events, Scenario.Journal.Count);
         Assert.InRange(Scenario.Attempts.Count - attempts, 50, 75);
+    }
+
+    [Fact]
+    public void Refused_address_is_retried_often_only_for_an_open_critical_alert()
+    {
+        Start("receivers = team");
+        Failing["bob"] = DeliveryResult.Retry("550 user unknown") with { IsConfigError = true };
+        Stop("a").Advance(1_200);
+        var whileOpen = AttemptsFor("bob").Count;
+
+        Recover("a").Advance(1_200);
+
+        Assert.InRange(whileOpen, 18, 30);
+        Assert.InRange(AttemptsFor("bob").Count - whileOpen, 2, 3);
     }
 
     [Fact]
