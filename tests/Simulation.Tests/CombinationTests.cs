@@ -13,6 +13,9 @@ public sealed class CombinationTests
     public void The_properties_hold_at_more_offsets_and_lengths() => AssertPropertiesHold(Combination.PairCount, 5 * Combination.PairCount);
 
     [Fact]
+    public void The_outage_of_a_site_survives_a_crash_just_after_its_notification() => AssertPropertiesHold(10_222, 1);
+
+    [Fact]
     public void Consecutive_random_seeds_cover_every_pair()
     {
         var combinations = Enumerable.Range(7, Combination.PairCount).Select(Combination.Generate);

@@ -140,7 +140,14 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         _tracker.SetTiming(_settings.GetTiming());
         var wasBehind = _tracker.Corrector.Impairments.Condition.IsBehind;
+        var remoteContactMs = State.RemoteContactMs;
         ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now, _dependencies.RemoteContacts?.IdleMs));
+        if (State.RemoteContactMs > remoteContactMs)
+        {
+            // The contact may be the only one during a site's outage, so it must survive a crash before the next heartbeat.
+            RecordSeedHeartbeat(isStartup: false, onCommitted: null);
+        }
+
         UpdateAssignedLabels();
         PublishToPeers();
         _retirement.Tick(_peers);

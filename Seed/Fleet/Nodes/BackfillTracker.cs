@@ -9,25 +9,29 @@ internal sealed class BackfillTracker
     /// <summary>Above this limit, the oldest periods are dropped, and any downtime recorded for them is not corrected.</summary>
     private const int MaxPeriods = 100;
 
-    /// <summary>A link that survives an interruption delivers the delayed samples as live ones, and they can span two blocks.</summary>
-    private const int LiveBlocksAfterLoss = 2;
-
     private readonly List<SampledPeriod> _periods = [];
-    private int _remainingLiveBlocks;
+    private bool _hasLostContact;
+    private bool _isCollecting;
 
-    public void OnContactLost() => _remainingLiveBlocks = LiveBlocksAfterLoss;
+    /// <summary>A link that survives an interruption delivers up to 7 s of delayed samples as live ones, in any number of blocks.</summary>
+    private int _remainingLiveSamples;
+
+    public void OnContactLost() => _hasLostContact = _isCollecting = true;
 
     /// <param name="liveCount">The number of the block's samples that have also arrived live since contact was lost.</param>
     /// <returns>The collected periods once the blocks have caught up with the live samples; otherwise, none.</returns>
     public IReadOnlyList<SampledPeriod> Add(BlockOffered block, int liveCount)
     {
         var isLive = liveCount >= block.Samples;
-        if (isLive && _remainingLiveBlocks == 0)
+        if (isLive && !_isCollecting)
         {
             return [];
         }
 
-        _remainingLiveBlocks = isLive ? _remainingLiveBlocks - 1 : 1;
+        // The first block may have been full before the interruption.
+        _remainingLiveSamples = _hasLostContact ? BlockLength.DefaultSeconds : Math.Max(0, _remainingLiveSamples - block.Samples);
+        _hasLostContact = false;
+        _isCollecting = !isLive || _remainingLiveSamples > 0;
         var samples = SampleBlock.Open(block.Block.Memory);
         for (var i = 0; i < samples.Count; i++)
         {
@@ -41,7 +45,7 @@ internal sealed class BackfillTracker
 
         // The last period stays, because the next block continues it.
         SampledPeriod[] collected = [.. _periods];
-        _periods.RemoveRange(0, _remainingLiveBlocks > 0 ? _periods.Count - 1 : _periods.Count);
+        _periods.RemoveRange(0, _isCollecting ? _periods.Count - 1 : _periods.Count);
         return collected;
     }
 
