@@ -153,7 +153,7 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
             {
                 NotificationKind.Firing => open.Exists(alert => alert.Acknowledged is null),
                 NotificationKind.Acknowledged => open.Count > 0 && open.TrueForAll(alert => alert.Acknowledged is not null),
-                _ => open.Count == 0,
+                _ => open.TrueForAll(alert => alert.Acknowledged is not null),
             };
             Require(isExpected, $"incident {thread.Key} is {state} with the open alerts [{string.Join(", ", open.Select(a => a.Id))}]");
         }

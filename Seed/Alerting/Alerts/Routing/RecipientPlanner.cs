@@ -146,11 +146,13 @@ internal sealed class RecipientPlanner(
 
     /// <summary>
     /// While the group is open, waiting for a quiet interval combines the recoveries of a rack in one message. An on-call service has one
-    /// incident per group, which must stay open as long as any of its alerts does.
+    /// incident per group, which must stay open as long as any alert that it has or is due does.
     /// </summary>
     private Draft? GetRecovery(GroupAlerts alerts, RecipientRecord record, bool isOnCall)
     {
-        var isGroupOpen = alerts.Open.Count > 0;
+        var isGroupOpen = isOnCall
+            ? alerts.Active.Count > 0 || alerts.Open.Exists(alert => record.Contains(alert.Id))
+            : alerts.Open.Count > 0;
         if (isGroupOpen && (isOnCall || alerts.Open.Count == alerts.Group.AlertIds.Count))
         {
             return null;

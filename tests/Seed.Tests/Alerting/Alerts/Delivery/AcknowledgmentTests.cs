@@ -84,6 +84,18 @@ public sealed class AcknowledgmentTests : DeliveryTestBase
     }
 
     [Fact]
+    public void Incident_is_closed_if_the_only_open_alert_was_acknowledged_before_it_was_sent()
+    {
+        Start("receivers = pager");
+        Stop("a");
+        Stop("b").Acknowledge("a2");
+
+        Recover("a");
+
+        Assert.Equal(["Firing a", "Resolved a"], Received("pager"));
+    }
+
+    [Fact]
     public void On_call_service_stops_escalating_only_while_all_alerts_are_acknowledged()
     {
         Start("receivers = [chat, pager]");
