@@ -11,7 +11,6 @@ namespace ClusterMonitor.Seed.Configuration;
 /// Handles the setup.proto commands that add a rule, receiver or maintenance schedule, or test a receiver. Methods block the calling
 /// thread.
 /// </summary>
-/// <param name="router">The request router, which passes successful tests to the alerts actor.</param>
 internal sealed class ConfigCommandHandler(
     ConfigService service,
     ReceiverRequestHandler receivers,
@@ -20,7 +19,6 @@ internal sealed class ConfigCommandHandler(
     string rulesFile,
     string seedName,
     ChannelDependencies channels,
-    ICanTell router,
     Random random)
 {
     /// <summary>Shorter than the timeout of the request, so that the result can name a recipient for which the server hangs.</summary>
@@ -58,7 +56,8 @@ internal sealed class ConfigCommandHandler(
             result);
     }
 
-    public async Task<IMessage> TestAsync(TestReceiver request, Caller caller)
+    /// <param name="onTested">Receives the recipients that were reached, unless the test used settings that are not saved.</param>
+    public async Task<IMessage> TestAsync(TestReceiver request, Caller caller, Action<ReceiverTested> onTested)
     {
         var saved = request.Receiver.Length > 0 ? null : service.Find(RulesDocument.ReceiversKey, request.Name);
         var receiver = request.Receiver.Length > 0
@@ -87,7 +86,7 @@ internal sealed class ConfigCommandHandler(
         if (request.Receiver.Length == 0)
         {
             var reached = summary.Results.Where(result => result.IsDelivered).Select(result => result.Recipient);
-            router.Tell(new ReceiverTested { Receiver = request.Name, Recipients = { reached } }, ActorRefs.NoSender);
+            onTested(new ReceiverTested { Receiver = request.Name, Recipients = { reached } });
         }
 
         if (summary.IsDelivered)

@@ -36,7 +36,6 @@ internal static class ConfigServiceCollectionExtensions
                 options.RulesFile,
                 options.Name,
                 CreateChannels(),
-                provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
                 new Random(options.Random.Next())))
             .AddHandler<ConfigService, ListConfigKinds>((service, request, caller) => service.ListKinds(caller, request.TypesOf))
             .AddSingleton(provider =>
@@ -78,8 +77,11 @@ internal static class ConfigServiceCollectionExtensions
             .AddHandler<ConfigCommandHandler, KeepReceiver>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, KeepMaintenance>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, ListReceiverTypes>((_, _, _) => EntryTypes.ListReceivers())
-            .AddRequestHandler<TestReceiver>((provider, request, caller) =>
-                provider.GetRequiredService<ConfigCommandHandler>().TestAsync(request, caller));
+            .AddRequestHandler<TestReceiver>((provider, request, caller) => provider.GetRequiredService<ConfigCommandHandler>().TestAsync(
+                request,
+                caller,
+                tested => provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)
+                    .Tell(tested, ActorRefs.NoSender)));
 
         ChannelDependencies CreateChannels() => new ChannelDependencies(options.Time, environment).WithSettings(options.Settings);
     }

@@ -9,6 +9,8 @@ namespace ClusterMonitor.Seed.Tests.Configuration;
 
 public sealed class ConfigCommandHandlerTests : ConfigTestBase
 {
+    private readonly List<ReceiverTested> _tests = [];
+
     private static readonly Caller ApiAdmin = new("ann", Role.Admin, "token");
 
     [Fact]
@@ -85,6 +87,11 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
 
         Assert.EndsWith("): +4930222: server returned HTTP 400; accepted for +4930111", error, StringComparison.Ordinal);
         Assert.Equal($"Test notification accepted: SMS to +4930111 via {server.Url}", done.Text);
+        Assert.Empty(_tests);
+
+        Handler.Save(new KeepReceiver { Name = "sms", Receiver = $"{sms}, to = [\"+4930111\", \"+4930222\"]" }, Operator);
+        await GetTestErrorAsync("sms");
+        Assert.Equal([new ReceiverTested { Receiver = "sms", Recipients = { "+4930111" } }], _tests);
     }
 
     [Fact]
@@ -188,7 +195,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     }
 
     private Task<IMessage> TestAsync(string name, string receiver, Caller caller) =>
-        Handler.TestAsync(new TestReceiver { Name = name, Receiver = receiver }, caller);
+        Handler.TestAsync(new TestReceiver { Name = name, Receiver = receiver }, caller, _tests.Add);
 
     private async Task<string> GetTestErrorAsync(string name, string receiver = "") =>
         (await Assert.ThrowsAsync<UserError>(() => TestAsync(name, receiver, Operator))).Message;

@@ -12,7 +12,7 @@ public sealed class EntryTypesTests
         Assert.Equal(["atom", "command"], ChannelCatalog.Types.Keys.Except(types.Select(t => t.Name)).Order(StringComparer.Ordinal));
         var email = types.Single(t => t.Name == "email").Fields;
         Assert.Equal(["server", "from", "to"], email.Where(f => f.Required).Select(f => f.Key));
-        Assert.Equal(["password"], email.Where(f => f.Secret).Select(f => f.Key));
+        Assert.Equal(["password", "oauth-client-secret"], email.Where(f => f.Secret).Select(f => f.Key));
         Assert.DoesNotContain(email, f => f.Key == "tls-ca");
     }
 }
