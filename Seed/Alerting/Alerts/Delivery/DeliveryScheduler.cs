@@ -295,7 +295,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             SinceMs = previous?.SinceMs ?? now.WallMs,
             TimeMs = now.WallMs,
             RetryAfterMs = retryAfterMs,
-            MayHaveArrived = result.MayHaveArrived || previous is { MayHaveArrived: true },
+            MayHaveArrived = result.MayHaveArrived || (previous?.MayHaveArrived ?? HasUnansweredAttempt(recipient)),
             IsConfirmed = previous is { IsConfirmed: true }
                 || result is { Outcome: DeliveryOutcome.Rejected } or { IsConfigError: true }
                 || retryAfterMs > RetryPolicy.MaxDelayMs
@@ -321,6 +321,9 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         Emit(failure, now);
         return true;
     }
+
+    private bool HasUnansweredAttempt(RecipientId recipient) =>
+        Notifications.Groups.Values.Any(alertGroup => alertGroup.FindRecord(recipient) is { MayHaveArrived: true });
 
     private void ReviewFailure(RecipientId recipient, ClockReading now)
     {
