@@ -66,5 +66,5 @@ internal static class DeliveryFormatter
     public static string Summarize(IEnumerable<AlertDelivery> deliveries) => string.Join(
         "; ",
         deliveries.GroupBy(delivery => delivery.State, delivery => delivery.Receiver)
-            .Select(receivers => $"{FormatState(receivers.Key)}: {string.Join(", ", receivers)}"));
+            .Select(receivers => $"{FormatState(receivers.Key)}: {string.Join(", ", receivers.Distinct())}"));
 }

@@ -131,10 +131,10 @@ internal sealed class AlertLeader
                 _notifications.Apply(generated);
                 break;
             case AlertsSaid { Tested: { } tested }:
-                _engine.Apply(tested, Now);
+                _notifications.Apply(tested);
                 break;
             case PeerMessage { Message: AlertsSaid { Tested: { } tested } }:
-                _engine.Apply(tested, Now);
+                _notifications.Apply(tested);
                 break;
             case PeerMessage { Message: AlertsSaid { SnapshotRequested: true } } peer:
                 _peers.SendSnapshot(_engine.State, peer.Name, Now);

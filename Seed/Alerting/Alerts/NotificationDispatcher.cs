@@ -66,6 +66,12 @@ internal sealed class NotificationDispatcher(
         }
     }
 
+    public void Apply(ReceiverTested tested)
+    {
+        engine.Apply(tested, Now);
+        dependencies.NotificationSender.Tell(tested, owner);
+    }
+
     public void SendDue()
     {
         foreach (var attempt in engine.StartDueAttempts(Now))

@@ -35,10 +35,13 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
     /// Makes one delivery attempt for <see cref="Notification.Recipient"/>. Failures are returned as a one-line reason with secrets and
     /// control characters removed.
     /// </summary>
-    public async Task<DeliveryResult> TrySendAsync(Notification notification, ChannelDependencies dependencies)
+    /// <param name="interruption">Ends the attempt like a timeout.</param>
+    public async Task<DeliveryResult> TrySendAsync(
+        Notification notification, ChannelDependencies dependencies, CancellationToken interruption = default)
     {
         var redactor = new SecretRedactor(dependencies.GetEnvironmentVariable);
         using var timeout = new CancellationTokenSource(SendTimeout, dependencies.Clock);
+        using var registration = interruption.Register(timeout.Cancel);
 
         // A message ID is only valid at the destination that issued it, and the receiver may have been reconfigured since.
         var outgoing = NotificationTimeConverter.Convert(notification, Zone) with
@@ -60,7 +63,8 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             // A channel that knows that it has not sent the message returns its own result.
-            delivery = DeliveryResult.Retry($"timed out after {SendTimeout.TotalSeconds:0.#}s") with { MayHaveArrived = true };
+            var error = interruption.IsCancellationRequested ? "interrupted" : $"timed out after {SendTimeout.TotalSeconds:0.#}s";
+            delivery = DeliveryResult.Retry(error) with { MayHaveArrived = true };
         }
         catch (Exception e)
         {

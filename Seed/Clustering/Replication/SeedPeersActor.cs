@@ -126,6 +126,18 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Unsubscribe(Self);
     }
 
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        // Must precede the next hello, whose rank would otherwise make the new leader step down.
+        if (!_dependencies.SharesDatabase && _dependencies.Leadership.WasSuspended)
+        {
+            _dependencies.Leadership.RecordResume();
+            ElectLeader();
+        }
+
+        return base.AroundReceive(receive, message);
+    }
+
     /// <param name="target">The recipient, or null to drop the messages because the seeds share a database.</param>
     private void ForwardFromPeers<T>(ICanTell? target)
         where T : IMessage => ReceiveFromPeers<T>((peer, message) => target?.Tell(new PeerMessage(peer, message), Self));
@@ -246,7 +258,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _dependencies.Leadership.RecordElection(hasWon: elected.Address is null, _outage);
+        _dependencies.Leadership.RecordElection(hasWon: elected.Address is null, hasStandby: _activePeers.Count > 0, _outage);
         if (elected.Name != _leaderName)
         {
             _leaderName = elected.Name;

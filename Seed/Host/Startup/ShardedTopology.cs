@@ -114,7 +114,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         {
             Problems = Problems,
             IsDelayedByBacklog = PeerLinkManager.Get(system).IsDelayedByBacklog,
-            Leadership = new SeedLeadership(services.GetRequiredService<MonitoringHealth>()),
+            Leadership = new SeedLeadership(services.GetRequiredService<MonitoringHealth>(), options.Time),
         };
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
         var alertingConfig = services.GetRequiredService<AlertingConfigService>();

@@ -43,7 +43,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
 
     private MonitoringHealth Health => field ??= services.GetRequiredService<MonitoringHealth>();
 
-    private SeedLeadership Leadership => field ??= new SeedLeadership(Health);
+    private SeedLeadership Leadership => field ??= new SeedLeadership(Health, options.Time);
 
     public Config CreateAkkaConfig() => AkkaConfig.ForSeed(options.Settings, options.Folder);
 

@@ -35,8 +35,7 @@ internal static class ReceiverListCommand
         {
             if (ReceiverStatusFormatter.IsFailing(status))
             {
-                var recipients = status.FailingRecipients.Count > 0 ? $" for {string.Join(", ", status.FailingRecipients)}" : "";
-                context.WriteError($"warning: receiver {status.Name} is failing{recipients}: {status.Error}");
+                context.WriteError($"warning: receiver {status.Name} is failing: {status.Error}");
             }
         }
     }

@@ -47,6 +47,21 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
     }
 
     [Fact]
+    public async Task A_leader_that_was_suspended_follows_its_standby()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_797_900_000));
+        using var system = await StartSystemAsync();
+        var alerts = new TestProbe(system, new Akka.TestKit.Xunit2.XunitAssertions());
+        StartPeers(system, alerts, time, peerStartedMs: 3);
+        await alerts.FishForMessageAsync(message => message is LeaderElected { Name: "a" }, Timeout);
+        await alerts.FishForMessageAsync(message => message is PeerConnected, Timeout);
+
+        time.Advance(TimeSpan.FromSeconds(30));
+
+        Assert.Equal("b", (await alerts.FishForMessageAsync<LeaderElected>(_ => true, Timeout)).Name);
+    }
+
+    [Fact]
     public async Task A_stalled_seed_reports_its_deliveries_before_it_gives_up_leadership()
     {
         using var system = await StartSystemAsync();
@@ -74,7 +89,7 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         return ActorSystemFactory.Start(AkkaConfig.ForSeed(settings, Folder).WithFallback(TestKitBase.DefaultConfig), log: null);
     }
 
-    private IActorRef StartPeers(ActorSystem system, IActorRef alerts, TimeProvider time)
+    private IActorRef StartPeers(ActorSystem system, IActorRef alerts, TimeProvider time, long peerStartedMs = 1)
     {
         var store = new ConfigStore(ControlDatabase.CreateSqlite(Path.Combine(Folder.Path, "config.db")), new ClockMonitor(time));
         store.Refresh();
@@ -83,14 +98,14 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         var dependencies = new SeedPeersDependencies(nobody, nobody, replicated, HasCaKey: true, store)
         {
             Problems = TestProblems.Create(),
-            Leadership = new SeedLeadership(_health),
+            Leadership = new SeedLeadership(_health, time),
             RecentDeliveries = _deliveries,
         };
         var address = $"127.0.0.1:{Cluster.Get(system).SelfAddress.Port}";
         var identity = new SeedIdentity("a", "", "", 2, 1);
         var seeds = new SeedRosterStore(SeedRosterStore.Read(Folder.SeedListFile));
         var peers = system.ActorOf(Props.Create(() => new SeedPeersActor(identity, seeds, dependencies, time)));
-        peers.Tell(new SeedHello { Name = "b", Address = address, StartedMs = 1 }, alerts);
+        peers.Tell(new SeedHello { Name = "b", Address = address, StartedMs = peerStartedMs }, alerts);
         return peers;
     }
 }

@@ -43,7 +43,7 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
         foreach (var alert in alerts)
         {
             var delivered = alert.Deliveries.Where(delivery => delivery.State == DeliveryState.Delivered).ToList();
-            Require(alert.Told.SequenceEqual(delivered.Select(d => d.Receiver)), $"{alert.Id} lists the wrong receivers as notified");
+            Require(alert.Told.SequenceEqual(delivered.Select(d => d.Receiver).Distinct()), $"{alert.Id} has a wrong list of receivers");
             foreach (var recipient in recipients)
             {
                 var entry = alert.Deliveries.SingleOrDefault(

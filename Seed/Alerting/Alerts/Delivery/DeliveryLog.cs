@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
@@ -6,8 +7,11 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 /// Records for each alert and recipient whether the recipient was notified, and which recipients are failing. Unlike the records of an
 /// alert group, the entries are kept as long as their alert.
 /// </summary>
-internal sealed class DeliveryLog
+internal sealed class DeliveryLog(Func<string, AlertInfo?> findAlert)
 {
+    /// <summary>Addresses that accept an alert within this time share one outcome.</summary>
+    private const long SimultaneousMs = 5_000;
+
     private readonly Dictionary<string, AlertEntries> _entriesByAlert = new(StringComparer.Ordinal);
     private readonly Dictionary<RecipientId, RecipientFailure> _failures = [];
     private int _failuresVersion;
@@ -71,7 +75,7 @@ internal sealed class DeliveryLog
                 .. entries.Items.Select(ApplyFailure)
                     .GroupBy(entry => entry.Recipient.Receiver)
                     .OrderBy(receiver => receiver.Key, StringComparer.Ordinal)
-                    .SelectMany(Summarize),
+                    .SelectMany(receiver => Summarize(receiver, findAlert(alertId))),
             ];
         }
 
@@ -128,11 +132,29 @@ internal sealed class DeliveryLog
 
     private static bool IsOwed(Entry entry) => entry.State == DeliveryState.Sending;
 
-    private static IEnumerable<AlertDelivery> Summarize(IEnumerable<Entry> receiverEntries)
+    private static IEnumerable<AlertDelivery> Summarize(IGrouping<string, Entry> receiver, AlertInfo? alert)
     {
-        var byState = receiverEntries.GroupBy(entry => entry.State).OrderBy(state => state.Key).ToList();
-        return byState.Select(state => ToProto(state.MaxBy(entry => entry.TimeMs), byState.Count > 1 ? state : []));
+        List<List<Entry>> outcomes = [];
+        foreach (var entry in receiver.OrderBy(entry => entry.State).ThenBy(entry => entry.TimeMs))
+        {
+            if (outcomes.Find(outcome => HaveSameOutcome(outcome[0], entry)) is { } same)
+            {
+                same.Add(entry);
+            }
+            else
+            {
+                outcomes.Add([entry]);
+            }
+        }
+
+        // The failure of a receiver is sent only to some of its addresses.
+        var namesRecipients = outcomes.Count > 1 || (alert is not null && AlertLifecycle.GetFailedReceiver(alert) == receiver.Key);
+        return outcomes.Select(outcome => ToProto(outcome[0], namesRecipients ? outcome : []));
     }
+
+    private static bool HaveSameOutcome(Entry earlier, Entry later) => earlier.State == later.State
+        && earlier.Error == later.Error
+        && (!IsAccepted(earlier.State) || later.TimeMs - earlier.TimeMs <= SimultaneousMs);
 
     private static AlertDelivery ToProto(Entry entry, IEnumerable<Entry> named) => new()
     {

@@ -56,7 +56,10 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         var isKnown = ReferenceEquals(_owedByKey.GetValueOrDefault(planned.Key)?.Planned, planned);
         if (!isKnown && IsPending(notification))
         {
-            notification.HasFailed = !isNew && Notifications.Log.Failures.ContainsKey(recipient);
+            var isPartOfRejected = Notifications.FindRecord(planned) is { Rejected: { } rejected } record
+                && planned.AnnouncesOpenAlerts()
+                && planned.Alerts.Any(id => rejected.GetPart(id) > 0 && record.Owed.Contains(id));
+            notification.HasFailed = isPartOfRejected || (!isNew && Notifications.Log.Failures.ContainsKey(recipient));
             _owedByKey[planned.Key] = notification;
             GetSchedule(recipient, now).Add(notification, isNew, now.MonotonicMs);
         }
@@ -93,6 +96,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
 
         // The planner runs at most four times per second, and replaces the notifications that fail this check.
         bool IsCurrent(OwedNotification notification) => IsPending(notification)
+            && !IsAboutToResolve(notification)
             && (!notification.Planned.AnnouncesOpenAlerts()
                 || notification.Planned.Incident.Length == 0
                 || notification.Planned.Alerts.All(id => state.OpenAlerts.TryGetValue(id, out var alert) && suppressions.IsActive(alert)));
@@ -121,36 +125,13 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             return false;
         }
 
-        var attempted = schedule.InFlight;
-        var wasAccepting = schedule.IsAccepting;
-        var (hadFailed, wasBackingOff, wasProbing) = (first.HasFailed, schedule.IsBackingOff, schedule.IsProbing);
-        schedule.Complete(result, now.MonotonicMs, random.NextDouble());
         if (result.Outcome == DeliveryOutcome.Delivered)
         {
-            schedule.RemoveAll(notification => attempted.Contains(notification) && !IsPending(notification));
-            if (!wasAccepting)
-            {
-                RetrySiblings(recipient);
-            }
-
-            ReviewFailure(recipient, now);
+            CompleteSuccess(recipient, schedule, result, now);
             return true;
         }
 
-        if (result.MayHaveArrived && first.Planned.AnnouncesOpenAlerts() && Notifications.FindRecord(first.Planned) is { } record)
-        {
-            record.MayHaveArrived = true;
-        }
-
-        if (schedule.IsAccepting && first.IsRejected && first.Planned.CanExpire())
-        {
-            // The recipient accepts other notifications. This one remains owed, but is no reason to keep an alert open for days.
-            first.HasFailed = false;
-            return hadFailed;
-        }
-
-        var hasChanged = RecordFailure(recipient, schedule, result, now);
-        return hasChanged || wasProbing || hadFailed != first.HasFailed || wasBackingOff != schedule.IsBackingOff;
+        return CompleteFailure(recipient, schedule, result, now);
     }
 
     public void Apply(ReceiverTested tested, ClockReading now)
@@ -166,7 +147,8 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
 
     /// <summary>Records that a pending notification will not be sent.</summary>
     /// <param name="cause">The reason, or an empty string if the alerts have changed.</param>
-    public void Abandon(PagePlanned notification, string cause, bool isStillOwed, ClockReading now)
+    /// <param name="isUnacceptable">Whether the recipient is not owed the recovery of the alerts either.</param>
+    public void Abandon(PagePlanned notification, string cause, bool isStillOwed, ClockReading now, bool isUnacceptable = false)
     {
         var error = Notifications.Log.Failures.GetValueOrDefault(RecipientId.Of(notification))?.Error;
         var reason = (cause, error) switch
@@ -176,7 +158,8 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             (_, null) => cause,
             _ => $"{cause}; last error: {error}",
         };
-        lifecycle.Emit(new PageTaken { Key = notification.Key, Reason = reason, IsStillOwed = isStillOwed }, now);
+        lifecycle.Emit(
+            new PageTaken { Key = notification.Key, Reason = reason, IsStillOwed = isStillOwed, IsUnacceptable = isUnacceptable }, now);
     }
 
     public bool IsInFlight(PagePlanned notification) =>
@@ -211,8 +194,76 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
 
     private string GetDefinition(RecipientId recipient) => _rules.Channels.ByName.GetValueOrDefault(recipient.Receiver)?.Definition ?? "";
 
+    /// <summary>Receivers that recover together must not be paged about each other's failure.</summary>
+    private bool IsAboutToResolve(OwedNotification notification) => notification.FailedReceivers.Length > 0
+        && notification.FailedReceivers.All(receiver => Notifications.Log.Failures.Keys
+            .Where(recipient => recipient.Receiver == receiver)
+            .All(recipient => _schedules.GetValueOrDefault(recipient) is { IsRecovering: true }));
+
     private bool IsPending(OwedNotification notification) =>
         ReferenceEquals(Notifications.Pending.GetValueOrDefault(notification.Planned.Key), notification.Planned);
+
+    private void CompleteSuccess(RecipientId recipient, RecipientSchedule schedule, DeliveryResult result, ClockReading now)
+    {
+        var attempted = schedule.InFlight;
+        if (!schedule.IsAccepting && Notifications.Log.Failures.TryGetValue(recipient, out var failure))
+        {
+            RetryOthers(recipient, failure);
+        }
+
+        schedule.Complete(result, now.MonotonicMs, random.NextDouble());
+        schedule.RemoveAll(notification => attempted.Contains(notification) && !IsPending(notification));
+        ReviewFailure(recipient, now);
+    }
+
+    /// <returns>True if the result can affect the views or the planner.</returns>
+    private bool CompleteFailure(RecipientId recipient, RecipientSchedule schedule, DeliveryResult result, ClockReading now)
+    {
+        var first = schedule.InFlight[0];
+        var (hadFailed, wasBackingOff, wasProbing) = (first.HasFailed, schedule.IsBackingOff, schedule.IsProbing);
+        var isOutdated = schedule.IsAttemptOutdated;
+        schedule.Complete(result, now.MonotonicMs, random.NextDouble());
+        var record = first.Planned.AnnouncesOpenAlerts() ? Notifications.FindRecord(first.Planned) : null;
+        record?.MayHaveArrived |= result.MayHaveArrived;
+        if (isOutdated)
+        {
+            return true;
+        }
+
+        if (schedule.IsAccepting && first.IsRejected && (first.Planned.CanExpire() || !first.FailedReceivers.IsEmpty))
+        {
+            // The recipient accepts other notifications, so this one is no reason to keep an alert open for days.
+            first.HasFailed = false;
+            if (first.Planned.IsMissed)
+            {
+                lifecycle.Emit(new PageTaken { Key = first.Planned.Key, Reason = $"rejected: {result.Reason}" }, now);
+            }
+
+            return hadFailed;
+        }
+
+        var isSplit = first.IsRejected && record is not null && TrySplit(first, record);
+        return RecordFailure(recipient, schedule, result, now)
+            || isSplit || wasProbing || hadFailed != first.HasFailed || wasBackingOff != schedule.IsBackingOff;
+    }
+
+    private static bool TrySplit(OwedNotification rejected, RecipientRecord record)
+    {
+        List<string> owedIds = [.. rejected.Planned.Alerts.Where(record.Owed.Contains)];
+        if (owedIds.Count == 0 || (owedIds.Count > 1 && record.Pending.Count >= RejectedAlerts.MaxParts))
+        {
+            return false;
+        }
+
+        record.Rejected ??= new RejectedAlerts();
+        record.Rejected.Split(owedIds);
+        if (rejected is { WasOvertaken: true, Planned.Alerts: [var alertId] })
+        {
+            record.Rejected.MarkUnacceptable(alertId);
+        }
+
+        return rejected.Planned.Alerts.Count > 1;
+    }
 
     private RecipientSchedule GetSchedule(RecipientId recipient, ClockReading now)
     {
@@ -237,15 +288,17 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         return schedule;
     }
 
-    /// <summary>Addresses that fail with the same error share the cause, such as a mail server that was down.</summary>
-    private void RetrySiblings(RecipientId recovered)
+    /// <summary>
+    /// Other failures may have had the same cause, such as the network of the seed or a mail server. Those that ended without an answer
+    /// keep their delay, because a retry can repeat a notification.
+    /// </summary>
+    private void RetryOthers(RecipientId recovered, RecipientFailure ended)
     {
-        var failures = Notifications.Log.Failures;
-        var error = failures.GetValueOrDefault(recovered)?.Error;
-        foreach (var (sibling, failure) in failures)
+        foreach (var (other, failure) in Notifications.Log.Failures)
         {
-            if (sibling.Receiver == recovered.Receiver && failure is { RetryAfterMs: 0 } && failure.Error == error
-                && _schedules.GetValueOrDefault(sibling) is { IsAccepting: false } schedule)
+            var isSameError = other.Receiver == recovered.Receiver && failure.Error == ended.Error;
+            if (other != recovered && failure.RetryAfterMs == 0 && (isSameError || (ended.IsConfirmed && !failure.MayHaveArrived))
+                && _schedules.GetValueOrDefault(other) is { IsAccepting: false, InFlight: [] } schedule)
             {
                 schedule.RetryNow();
             }

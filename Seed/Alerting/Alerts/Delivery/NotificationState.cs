@@ -25,7 +25,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     /// <summary>The time of the last successful delivery, keyed by receiver.</summary>
     public IReadOnlyDictionary<string, long> LastDeliveryMs => _lastDeliveryMs;
 
-    public DeliveryLog Log { get; } = new();
+    public DeliveryLog Log { get; } = new(findAlert);
 
     public IReadOnlyList<AlertGroup> GetGroups(string alertId) => _groupsByAlert.TryGetValue(alertId, out var groups) ? groups : [];
 
@@ -231,7 +231,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     {
         SetDeliveryState(notification, DeliveryState.NotDelivered, notification.TimeMs, completed.Reason);
         List<string> waivedAlertIds = [];
-        if (notification.GetKind() == NotificationKind.Resolved && !completed.IsStillOwed)
+        if (completed.IsUnacceptable || (notification.GetKind() == NotificationKind.Resolved && !completed.IsStillOwed))
         {
             waivedAlertIds.AddRange(notification.Alerts);
         }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
@@ -16,13 +17,17 @@ internal sealed class OwedNotification(PagePlanned planned)
     public RenderedReport? Report { get; init; }
 
     /// <summary>Orders notifications with the same <see cref="FailureCount"/>. Open alerts come first, by severity.</summary>
-    public int Priority { get; } = planned.GetKind() switch
+    public int Priority => planned.GetKind() switch
     {
-        NotificationKind.Firing or NotificationKind.Escalation => 2 + (int)planned.Severity,
-        NotificationKind.Acknowledged => 2,
+        _ when FailedReceivers.Length > 0 => 2,
+        NotificationKind.Firing or NotificationKind.Escalation => 3 + (int)planned.Severity,
+        NotificationKind.Acknowledged => 3,
         NotificationKind.Resolved => 1,
         _ => 0,
     };
+
+    /// <summary>The failing receivers that the notification reports, or an empty array if it has any other content.</summary>
+    public ImmutableArray<string> FailedReceivers { get; init; } = [];
 
     /// <summary>Notifications with fewer failures are sent first, so that one which always fails does not block the others.</summary>
     public int FailureCount { get; set; }
@@ -39,10 +44,16 @@ internal sealed class OwedNotification(PagePlanned planned)
     public bool CanMerge { get; set; } = planned.IsMissed;
 
     public static OwedNotification Create(
-        PagePlanned planned, AlertsState state, NodeChanges? changes = null, RenderedReport? report = null) => new(planned)
+        PagePlanned planned, AlertsState state, NodeChanges? changes = null, RenderedReport? report = null)
+    {
+        var alerts = planned.Alerts.Select(state.Find).OfType<AlertInfo>().ToList();
+        var reportsFailures = planned.AnnouncesOpenAlerts() && alerts.TrueForAll(alert => alert.Rule == Rule.ReceiverFailureRuleName);
+        return new OwedNotification(planned)
         {
-            AlertKeys = [.. planned.Alerts.Select(state.Find).OfType<AlertInfo>().Select(AlertsState.GetKey)],
+            AlertKeys = [.. alerts.Select(AlertsState.GetKey)],
+            FailedReceivers = reportsFailures ? [.. alerts.Select(AlertLifecycle.GetFailedReceiver).OfType<string>()] : [],
             Changes = changes,
             Report = report,
         };
+    }
 }

@@ -32,7 +32,7 @@ internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle l
                 {
                     Receiver = receiver,
                     Recipient = address,
-                    Error = alert.Text.Split(": ", 2)[^1],
+                    Error = ReceiverStatusReader.GetLegacyError(alert),
                     SinceMs = alert.SinceMs,
                     TimeMs = now.WallMs,
                     MayHaveArrived = true,

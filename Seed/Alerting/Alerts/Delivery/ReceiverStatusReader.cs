@@ -18,7 +18,7 @@ internal static class ReceiverStatusReader
                 Name = name,
                 LastDeliveryMs = state.Notifications.LastDeliveryMs.GetValueOrDefault(name),
                 OnlyQueues = rules.FindChannel(name) is { OnlyQueues: true },
-                Queued = pending[name].Count(),
+                Queued = CountMessages(pending[name]),
                 OwedAlerts = pending[name].SelectMany(state.Notifications.GetOwedAlerts).DistinctBy(alert => alert.Id).Count(),
             };
             if (failures.Contains(name))
@@ -26,6 +26,11 @@ internal static class ReceiverStatusReader
                 var trouble = ToTrouble(failures[name]);
                 status.Error = trouble.Error;
                 status.FailingSinceMs = trouble.SinceMs;
+            }
+            else if (state.Find(AlertLifecycle.GetReceiverFailureKey(name)) is { } alert)
+            {
+                status.Error = GetLegacyError(alert);
+                status.FailingSinceMs = alert.SinceMs;
             }
 
             if (failures[name].Count() < rules.GetRecipients(name).Length)
@@ -48,6 +53,13 @@ internal static class ReceiverStatusReader
             .OrderBy(receiver => receiver.Key, StringComparer.Ordinal)
             .Select(ToTrouble),
     ];
+
+    /// <summary>A leader before 0.6.0 records the failure of a receiver only in the text of its alert.</summary>
+    public static string GetLegacyError(AlertInfo failureAlert) => failureAlert.Text.Split(": ", 2)[^1];
+
+    /// <summary>A recipient gets all missed alerts in one message.</summary>
+    private static int CountMessages(IEnumerable<PagePlanned> pending) =>
+        pending.DistinctBy(notification => notification.IsMissed ? notification.Recipient : notification.Key).Count();
 
     private static ReceiverTrouble ToTrouble(IEnumerable<RecipientFailure> failures)
     {

@@ -63,6 +63,9 @@ internal sealed class RecipientRecord
     /// <summary>Whether an attempt to send the owed alerts ended without an answer. This is known only to the leader.</summary>
     public bool MayHaveArrived { get; set; }
 
+    /// <summary>The alerts that are sent separately because the recipient has rejected them, or null if there are none.</summary>
+    public RejectedAlerts? Rejected { get; set; }
+
     public bool Contains(string alertId) => _accepted.Contains(alertId) || _owed.Contains(alertId);
 
     /// <summary>Returns the alerts that the recipient will know as firing once it has accepted its pending notifications.</summary>

@@ -13,12 +13,12 @@ internal sealed class RecipientSchedule(string definition)
 
     private readonly List<OwedNotification> _owed = [];
     private int _consecutiveFailures;
+    private long _attemptStartMs;
     private long _firstFailureMs;
     private long _retryAtMs = long.MinValue;
     private long _retryRejectedAtMs = long.MinValue;
     private long _blockedUntilMs = long.MinValue;
     private bool _hasNewNotification;
-    private bool _isAttemptOutdated;
     private bool _isProbeDue;
     private RecoveryOrder _recoveryOrder;
 
@@ -46,9 +46,17 @@ internal sealed class RecipientSchedule(string definition)
     /// <summary>Whether the attempt after <see cref="RetryNow"/> has yet to end.</summary>
     public bool IsProbing => _isProbeDue && !IsIdle;
 
+    /// <summary>Whether the attempt in progress started before a repair, so that its failure says nothing about the recipient.</summary>
+    public bool IsAttemptOutdated { get; private set; }
+
+    /// <summary>Whether the next attempts are expected to end the failure.</summary>
+    /// <remarks>Reports of other failures do not count, because two receivers could otherwise wait for each other.</remarks>
+    public bool IsRecovering =>
+        _owed.Exists(n => n.FailedReceivers.IsEmpty && (_isProbeDue || (IsAccepting && n is { HasFailed: true, IsRejected: false })));
+
     public bool IsIdle => _owed.Count == 0 && InFlight.Count == 0;
 
-    public bool HasFailedNotifications => _owed.Exists(notification => notification.HasFailed);
+    public bool HasFailedNotifications => _owed.Exists(notification => notification is { HasFailed: true, FailedReceivers: [] });
 
     /// <summary>The number of times that the error of the current failure was rewritten in the journal.</summary>
     public int ErrorUpdateCount { get; set; }
@@ -82,7 +90,7 @@ internal sealed class RecipientSchedule(string definition)
     public void RetryNow()
     {
         _retryAtMs = _retryRejectedAtMs = _blockedUntilMs = long.MinValue;
-        _isAttemptOutdated = InFlight.Count > 0;
+        IsAttemptOutdated = InFlight.Count > 0;
         _isProbeDue = true;
         IsBackingOff = false;
         ErrorUpdateCount = 0;
@@ -125,6 +133,7 @@ internal sealed class RecipientSchedule(string definition)
         next = recovery ?? next;
         InFlight = next.CanMerge ? _owed.FindAll(other => other.CanMerge && isCurrent(other)) : [next];
         _hasNewNotification = false;
+        _attemptStartMs = nowMs;
         return true;
     }
 
@@ -132,6 +141,7 @@ internal sealed class RecipientSchedule(string definition)
     public void Skip(long nowMs)
     {
         InFlight = [];
+        IsAttemptOutdated = false;
         _hasNewNotification = true;
         _blockedUntilMs = Math.Max(_blockedUntilMs, nowMs + SkippedAttemptDelayMs);
     }
@@ -140,23 +150,24 @@ internal sealed class RecipientSchedule(string definition)
     public void Complete(DeliveryResult result, long nowMs, double jitter)
     {
         var attempted = InFlight;
-        var isOutdated = _isAttemptOutdated;
+        var isOutdated = IsAttemptOutdated;
         InFlight = [];
-        _isAttemptOutdated = _isProbeDue = false;
+        IsAttemptOutdated = false;
+        _isProbeDue &= isOutdated;
         if (result.Outcome == DeliveryOutcome.Delivered)
         {
             MarkAccepting();
             return;
         }
 
-        if (_consecutiveFailures++ == 0)
-        {
-            _firstFailureMs = nowMs;
-        }
-
         if (isOutdated)
         {
             return;
+        }
+
+        if (_consecutiveFailures++ == 0)
+        {
+            _firstFailureMs = _attemptStartMs;
         }
 
         IsAccepting &= result.Outcome == DeliveryOutcome.Rejected && attempted[0].WasOvertaken;
@@ -171,8 +182,8 @@ internal sealed class RecipientSchedule(string definition)
     }
 
     /// <summary>Returns true if the failures have lasted long enough to be more than a brief interruption.</summary>
-    public bool IsPersistentlyFailing(long nowMs) =>
-        _consecutiveFailures >= RetryPolicy.FailureThreshold && nowMs - _firstFailureMs >= RetryPolicy.MinFailureDurationMs;
+    public bool IsPersistentlyFailing(long nowMs) => nowMs - _firstFailureMs
+        >= (_consecutiveFailures >= RetryPolicy.FailureThreshold ? RetryPolicy.MinFailureDurationMs : RetryPolicy.MaxDelayMs);
 
     private void Reject(IReadOnlyList<OwedNotification> attempted, long nowMs)
     {

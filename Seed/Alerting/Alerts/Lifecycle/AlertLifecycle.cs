@@ -62,6 +62,10 @@ internal sealed class AlertLifecycle(AlertsState state)
     public static AlertKey GetReceiverFailureKey(string receiver) =>
         new(Rule.ReceiverFailureRuleName, AlertKey.SeedNode, $"{ReceiverAttribute}={receiver}");
 
+    /// <summary>Returns the receiver whose failure an alert reports, or null for any other alert.</summary>
+    public static string? GetFailedReceiver(AlertInfo alert) =>
+        alert.Rule == Rule.ReceiverFailureRuleName ? alert.Attributes.GetValueOrDefault(ReceiverAttribute) : null;
+
     /// <summary>Fires the alert for a failing receiver or updates its text, and returns the alert.</summary>
     public AlertInfo FireReceiverFailure(string receiver, string text, long sinceMs, ClockReading now)
     {
@@ -149,6 +153,11 @@ internal sealed class AlertLifecycle(AlertsState state)
         var others = members.Where(a => a.State != AlertState.Resolved && a.Acknowledged is null).Select(a => a.Id)
             .Except(alerts.Select(a => a.Id))
             .ToList();
+        if (alertGroup is not null && !alertGroup.AlertIds.Any(target.IsInRange))
+        {
+            return Reject($"{target.GroupId} has no alert in the range of \"{ack.Id}\"");
+        }
+
         if (alerts.Count == 0 && alertGroup is not null)
         {
             return others.Count == 0

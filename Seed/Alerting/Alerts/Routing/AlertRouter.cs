@@ -13,7 +13,7 @@ internal static class AlertRouter
 
     public static IEnumerable<Destination> GetDestinations(AlertInfo alert, RuleSet rules)
     {
-        var failedReceiver = alert.Rule == Rule.ReceiverFailureRuleName ? alert.Attributes.GetValueOrDefault("receiver") : null;
+        var failedReceiver = AlertLifecycle.GetFailedReceiver(alert);
         var hasDestination = false;
         foreach (var route in rules.Routes)
         {

@@ -291,8 +291,7 @@ internal sealed class NotificationPlanner(
     /// <summary>An address is told that its receiver is failing only if it works itself while another does not.</summary>
     private bool IsAboutOwnFailure(GroupAlerts alerts, RecipientId recipient)
     {
-        var isAboutOwnReceiver = alerts.Active.TrueForAll(alert => alert.Rule == Rule.ReceiverFailureRuleName
-            && alert.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute) == recipient.Receiver);
+        var isAboutOwnReceiver = alerts.Active.TrueForAll(alert => AlertLifecycle.GetFailedReceiver(alert) == recipient.Receiver);
         return isAboutOwnReceiver
             && (Notifications.Log.Failures.ContainsKey(recipient) || !scheduler.HasUnreachableRecipient(recipient.Receiver));
     }

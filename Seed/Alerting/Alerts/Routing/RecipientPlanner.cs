@@ -12,7 +12,10 @@ internal sealed record GroupAlerts(AlertGroup Group, List<AlertInfo> Open, List<
 
 /// <summary>The escalation step that currently includes a recipient.</summary>
 /// <param name="RemindBeforeMs">A reminder is also due if the last notification was accepted before this wall-clock time.</param>
-internal readonly record struct DueStep(int Number, long RepeatIntervalMs, long RemindBeforeMs);
+internal readonly record struct DueStep(int Number, long RepeatIntervalMs, long RemindBeforeMs)
+{
+    public NotificationKind FirstKind => Number == 0 ? NotificationKind.Firing : NotificationKind.Escalation;
+}
 
 /// <summary>
 /// Computes the difference between what a recipient has accepted and the current alerts of a group, and keeps the recipient's pending
@@ -70,24 +73,36 @@ internal sealed class RecipientPlanner(
 
         var channel = rules.FindChannel(recipient.Receiver);
         var isOnCall = channel is { TracksIncidents: true };
-        var current = step is { } due ? GetAnnouncement(alerts, record, due, isOnCall) : null;
-        current = ApplyQuietHours(current, recipient.Receiver, record);
-        Draft? recovery = null;
+        List<Draft> drafts = step is { } due ? GetAnnouncements(alerts, record, due, isOnCall) : [];
         if (record is not null)
         {
-            if (channel is { AcceptsAcknowledgments: true })
+            AbandonUnacceptable(record);
+            if (channel is { AcceptsAcknowledgments: true } && GetAcknowledgment(alerts, record) is { } acknowledgment)
             {
-                current ??= GetAcknowledgment(alerts, record);
+                drafts.Add(acknowledgment);
             }
 
-            // An on-call service would keep escalating during quiet hours.
-            recovery = GetRecovery(alerts, record, isOnCall);
-            recovery = isOnCall ? recovery : ApplyQuietHours(recovery, recipient.Receiver, record);
-            AbandonOutdated(record, current, recovery, mayHaveArrived: isOnCall || record.MayHaveArrived);
+            if (GetRecovery(alerts, record, isOnCall) is { } recovery)
+            {
+                drafts.Add(recovery);
+            }
         }
 
-        Add(current, alerts.Group, recipient, isOnCall);
-        Add(recovery, alerts.Group, recipient, isOnCall);
+        if (rules.QuietHoursByReceiver.TryGetValue(recipient.Receiver, out var quiet))
+        {
+            // An on-call service would keep escalating during quiet hours.
+            drafts.RemoveAll(draft => !draft.UpdatesIncident(isOnCall) && TryDefer(draft, quiet, recipient.Receiver, record));
+        }
+
+        if (record is { Pending.Count: > 0 })
+        {
+            AbandonOutdated(alerts, record, drafts, mayHaveArrived: isOnCall || record.MayHaveArrived);
+        }
+
+        foreach (var draft in drafts)
+        {
+            Add(draft, alerts.Group, recipient, isOnCall);
+        }
     }
 
     private bool IsAwaitingResult(RecipientRecord record)
@@ -97,10 +112,28 @@ internal sealed class RecipientPlanner(
         return isInFlight;
     }
 
-    private Draft? GetAnnouncement(GroupAlerts alerts, RecipientRecord? record, DueStep step, bool isOnCall)
+    private List<Draft> GetAnnouncements(GroupAlerts alerts, RecipientRecord? record, DueStep step, bool isOnCall)
     {
         // An alert whose data is missing is not announced, but remains owed if it was due before.
         var due = alerts.Active.FindAll(alert => alert.State == AlertState.Firing || record?.Owed.Contains(alert.Id) == true);
+        List<Draft> drafts = [];
+        if (record?.Rejected is { } rejected)
+        {
+            var parts = due.ToLookup(alert => record.Owed.Contains(alert.Id) ? rejected.GetPart(alert.Id) : 0);
+            drafts.AddRange(parts.Where(part => part.Key > 0).Select(part => Draft.For(step.FirstKind, step.Number, [.. part])));
+            due = [.. parts[0]];
+        }
+
+        if (GetAnnouncement(due, record, step, isOnCall) is { } announcement)
+        {
+            drafts.Add(announcement);
+        }
+
+        return drafts;
+    }
+
+    private Draft? GetAnnouncement(List<AlertInfo> due, RecipientRecord? record, DueStep step, bool isOnCall)
+    {
         if (due.Count == 0)
         {
             return null;
@@ -108,7 +141,7 @@ internal sealed class RecipientPlanner(
 
         if (record?.AcceptedMonotonicMs is not { } acceptedMs)
         {
-            return Draft.For(step.Number == 0 ? NotificationKind.Firing : NotificationKind.Escalation, step.Number, due);
+            return Draft.For(step.FirstKind, step.Number, due);
         }
 
         if (record.IsAcknowledged)
@@ -165,7 +198,8 @@ internal sealed class RecipientPlanner(
             return null;
         }
 
-        if (isGroupOpen && resolved.Count > 0 && !record.Pending.Any(pending => pending.GetKind() == NotificationKind.Resolved))
+        var isAlreadyOwed = resolvedIds.Exists(record.Owed.Contains) || record.Pending.Any(p => p.GetKind() == NotificationKind.Resolved);
+        if (isGroupOpen && resolved.Count > 0 && !isAlreadyOwed)
         {
             // The absolute value limits the delay after the clock was set back.
             var agesMs = resolved.ConvertAll(alert => Math.Abs(now.WallMs - alert.ResolvedMs));
@@ -179,16 +213,16 @@ internal sealed class RecipientPlanner(
         return Draft.For(NotificationKind.Resolved, record.Step, resolved) with
         {
             AlertIds = resolvedIds,
-            IsPartial = resolvedIds.Count < record.Accepted.Count + record.Owed.Count,
+            IsPartial = record.AlertIds.Any(id => state.OpenAlerts.ContainsKey(id) && record.Rejected?.IsUnacceptable(id) != true),
             IsMissed = !isOnCall && !record.MayHaveArrived && !resolvedIds.Exists(record.Accepted.Contains),
         };
     }
 
-    private Draft? ApplyQuietHours(Draft? draft, string receiver, RecipientRecord? record)
+    private bool TryDefer(Draft draft, QuietHours quiet, string receiver, RecipientRecord? record)
     {
-        if (draft is null || rules.QuietHoursByReceiver.GetValueOrDefault(receiver)?.ShouldDefer(draft.Severity, now.WallMs) != true)
+        if (!quiet.ShouldDefer(draft.Severity, now.WallMs))
         {
-            return draft;
+            return false;
         }
 
         ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
@@ -201,25 +235,35 @@ internal sealed class RecipientPlanner(
             lifecycle.Emit(new PageHeld { Receiver = receiver, Alerts = { deferred } }, now);
         }
 
-        return null;
+        return true;
     }
 
-    /// <param name="mayHaveArrived">Whether a recovery is owed even for alerts that were muted before they were accepted.</param>
-    private void AbandonOutdated(RecipientRecord record, Draft? current, Draft? recovery, bool mayHaveArrived)
+    /// <summary>The recovery of such an alert would be rejected too, together with the other recoveries of its group.</summary>
+    private void AbandonUnacceptable(RecipientRecord record)
     {
-        if (record.Pending.Count == 0)
+        if (record.Rejected is not { } rejected || record.MayHaveArrived)
         {
             return;
         }
 
-        var keptCurrent = record.Pending.FirstOrDefault(pending => current?.Matches(pending) == true);
-        var keptRecovery = record.Pending.FirstOrDefault(pending => recovery?.Matches(pending) == true);
-        foreach (var pending in record.Pending.Where(p => !ReferenceEquals(p, keptCurrent) && !ReferenceEquals(p, keptRecovery)).ToList())
+        foreach (var pending in record.Pending.Where(p => p.AnnouncesOpenAlerts()).ToList())
         {
-            var isDropped = pending.AnnouncesOpenAlerts()
-                && !mayHaveArrived
-                && state.Notifications.GetOwedAlerts(pending).Select(alert => alert.Id).Except(current?.AlertIds ?? []).Any();
-            scheduler.Abandon(pending, cause: "", isStillOwed: !isDropped, now);
+            if (pending.Alerts is [var id] && rejected.IsUnacceptable(id) && record.Owed.Contains(id) && !state.OpenAlerts.ContainsKey(id))
+            {
+                scheduler.Abandon(pending, cause: "", isStillOwed: false, now, isUnacceptable: true);
+            }
+        }
+    }
+
+    /// <param name="mayHaveArrived">Whether a recovery is owed even for alerts that were muted before they were accepted.</param>
+    private void AbandonOutdated(GroupAlerts alerts, RecipientRecord record, List<Draft> drafts, bool mayHaveArrived)
+    {
+        var current = drafts.ConvertAll(draft => record.Pending.FirstOrDefault(draft.Matches));
+        foreach (var pending in record.Pending.Where(p => !current.Exists(kept => ReferenceEquals(kept, p))).ToList())
+        {
+            var omitted = state.Notifications.GetOwedAlerts(pending).ExceptBy(drafts.SelectMany(d => d.AlertIds), a => a.Id).ToList();
+            var isDropped = omitted.Count > 0 && !mayHaveArrived;
+            scheduler.Abandon(pending, GetOmissionCause(omitted, alerts), isStillOwed: !isDropped, now);
             if (isDropped)
             {
                 // Quiet hours now defer the alerts that were owed until this moment.
@@ -228,10 +272,25 @@ internal sealed class RecipientPlanner(
         }
     }
 
-    private void Add(Draft? draft, AlertGroup alertGroup, RecipientId recipient, bool isOnCall)
+    private static string GetOmissionCause(List<AlertInfo> omitted, GroupAlerts alerts)
+    {
+        if (omitted.Count == 0 || omitted.Intersect<AlertInfo>(alerts.Active, ReferenceEqualityComparer.Instance).Any())
+        {
+            return "";
+        }
+
+        if (omitted.TrueForAll(alert => alert.Acknowledged is not null))
+        {
+            return "acknowledged first";
+        }
+
+        return omitted.TrueForAll(alert => alert.Acknowledged is null) ? "muted or inhibited first" : "muted or acknowledged first";
+    }
+
+    private void Add(Draft draft, AlertGroup alertGroup, RecipientId recipient, bool isOnCall)
     {
         var record = alertGroup.FindRecord(recipient);
-        if (draft is null || record?.Pending.Any(draft.Matches) == true)
+        if (record?.Pending.Any(draft.Matches) == true)
         {
             return;
         }
@@ -251,7 +310,7 @@ internal sealed class RecipientPlanner(
             EarlierSeverities = { record?.Severities ?? [] },
             IsPartial = draft.IsPartial,
             IsMissed = draft.IsMissed,
-            OnlyUpdatesIncident = draft.Kind == NotificationKind.Acknowledged || (draft.Kind == NotificationKind.Resolved && isOnCall),
+            OnlyUpdatesIncident = draft.UpdatesIncident(isOnCall),
         };
         notification.Title = NotificationBuilder.FormatTitle(notification, state);
         lifecycle.Emit(notification, now);
@@ -276,6 +335,9 @@ internal sealed class RecipientPlanner(
 
         public static Draft For(NotificationKind kind, int step, List<AlertInfo> alerts) =>
             new(kind, step, alerts.Count == 0 ? Severity.Info : alerts.Max(alert => alert.Severity), alerts.ConvertAll(alert => alert.Id));
+
+        public bool UpdatesIncident(bool isOnCall) =>
+            Kind == NotificationKind.Acknowledged || (Kind == NotificationKind.Resolved && isOnCall);
 
         public bool Matches(PagePlanned notification) => notification.GetKind() == Kind
             && notification.IsPartial == IsPartial

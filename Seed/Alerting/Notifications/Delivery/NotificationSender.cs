@@ -12,6 +12,9 @@ internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDe
 /// </summary>
 internal sealed class NotificationSender : ReceiveActor
 {
+    /// <summary>Allows a working attempt to end, because its repetition would be a duplicate.</summary>
+    private static readonly TimeSpan InterruptionDelay = TimeSpan.FromSeconds(3);
+
     private readonly SenderState _state;
     private readonly NotificationSenderDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -28,16 +31,30 @@ internal sealed class NotificationSender : ReceiveActor
         {
             foreach (var removed in _state.UpdateReceivers(message.Receivers))
             {
+                Interrupt(recipient => recipient.Receiver == removed.Name);
                 _ = removed.Channel.DisconnectAsync();
             }
         });
+        Receive<ReceiverTested>(tested => Interrupt(r => r.Receiver == tested.Receiver && tested.Recipients.Contains(r.Address)));
     }
 
     protected override void PreStart()
     {
-        foreach (var (request, result) in _state.RunningAttempts.Values)
+        foreach (var (request, result, _) in _state.RunningAttempts.Values)
         {
             AwaitAttempt(request, result);
+        }
+    }
+
+    /// <summary>After a repair, an attempt that hangs would otherwise hold up the recipient until its timeout.</summary>
+    private void Interrupt(Predicate<RecipientId> isAffected)
+    {
+        foreach (var (recipient, attempt) in _state.RunningAttempts)
+        {
+            if (isAffected(recipient))
+            {
+                attempt.Interruption.CancelAfter(InterruptionDelay);
+            }
         }
     }
 
@@ -59,8 +76,9 @@ internal sealed class NotificationSender : ReceiveActor
             return;
         }
 
-        var attempt = receiver.TrySendAsync(request.Notification, _dependencies.Channels);
-        _state.RunningAttempts[request.Recipient] = (request, attempt);
+        var interruption = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _dependencies.Channels.Clock);
+        var attempt = receiver.TrySendAsync(request.Notification, _dependencies.Channels, interruption.Token);
+        _state.RunningAttempts[request.Recipient] = new RunningAttempt(request, attempt, interruption);
         AwaitAttempt(request, attempt);
     }
 
@@ -88,6 +106,7 @@ internal sealed class NotificationSender : ReceiveActor
         }
 
         _state.RunningAttempts.Remove(request.Recipient);
+        running.Interruption.Dispose();
         if (result.Exception is { } exception)
         {
             _failureLog.ReportIfUnexpected($"receiver {request.Recipient.Receiver}", exception);

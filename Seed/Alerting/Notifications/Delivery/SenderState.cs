@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
+internal sealed record RunningAttempt(SendNotification Request, Task<DeliveryResult> Result, CancellationTokenSource Interruption);
+
 /// <summary>The state that outlives a <see cref="NotificationSender"/>, so that an actor restart does not repeat a notification.</summary>
 internal sealed class SenderState
 {
@@ -11,7 +13,7 @@ internal sealed class SenderState
 
     public ReceiverSet Receivers { get; private set; } = ReceiverSet.Empty;
 
-    public Dictionary<RecipientId, (SendNotification Request, Task<DeliveryResult> Result)> RunningAttempts { get; } = [];
+    public Dictionary<RecipientId, RunningAttempt> RunningAttempts { get; } = [];
 
     /// <summary>Gets a live view of the latest successful deliveries. Unlike the other members, it is thread-safe.</summary>
     public IReadOnlyCollection<PageTaken> RecentDeliveries => _recentDeliveries;

@@ -37,7 +37,7 @@ internal sealed class FakeChannel : IChannel
         _attempted.Enqueue(notification.Key);
         if (PendingResult is not null)
         {
-            return PendingResult;
+            return PendingResult.WaitAsync(token);
         }
 
         var delivery = TransientError is { } error ? DeliveryResult.Retry(error) : Handler(notification);

@@ -6,6 +6,7 @@ public sealed class NotificationSenderTests : AkkaTestKit
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly ManualTimeProvider _clock = new(NotificationTestData.Timestamp);
     private readonly SenderState _state = new();
     private readonly TaskCompletionSource<DeliveryResult> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TestProbe _alerts;
@@ -16,7 +17,7 @@ public sealed class NotificationSenderTests : AkkaTestKit
     {
         var state = _state;
         _alerts = CreateTestProbe();
-        var channels = new ChannelDependencies(new ManualTimeProvider(NotificationTestData.Timestamp), _ => null);
+        var channels = new ChannelDependencies(_clock, _ => null);
         var dependencies = new NotificationSenderDependencies(_alerts.Ref, channels) { IsLeader = () => _isLeader };
         _sender = Sys.ActorOf(Props.Create(() => new NotificationSender(state, dependencies)), "sender");
     }
@@ -64,6 +65,29 @@ public sealed class NotificationSenderTests : AkkaTestKit
         Send("k2", "sms");
 
         Assert.Equal(DeliveryOutcome.Delivered, ExpectResult("k2")!.Outcome);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Hanging_attempt_is_interrupted_after_an_edit_or_a_passed_test(bool isEdited)
+    {
+        SetReceivers(("mail", new FakeChannel { PendingResult = _answer.Task }));
+        Send("k1");
+        if (isEdited)
+        {
+            SetReceivers(("mail", new FakeChannel { Definition = "another server" }));
+        }
+        else
+        {
+            _sender.Tell(new ReceiverTested { Receiver = "mail", Recipients = { "" } });
+        }
+
+        Send("k2");
+        Assert.Null(ExpectResult("k2"));
+        _clock.Advance(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(DeliveryResult.Retry("interrupted") with { MayHaveArrived = true }, ExpectResult("k1"));
     }
 
     [Fact]

@@ -102,9 +102,9 @@ public sealed class MonitoringHealthTests
     public void A_stalled_leader_stops_sending_and_ranks_below_its_standby_even_after_it_recovers()
     {
         const long StandbyStartMs = 2;
-        var leadership = new SeedLeadership(_health);
+        var leadership = new SeedLeadership(_health, new ManualTimeProvider(DateTimeOffset.UnixEpoch));
         Start();
-        leadership.RecordElection(hasWon: true, _health.Outage);
+        leadership.RecordElection(hasWon: true, hasStandby: true, _health.Outage);
         Assert.True(leadership.IsLeader);
 
         Run(seconds: 8, SeedPaths.Alerts);
@@ -114,6 +114,22 @@ public sealed class MonitoringHealthTests
         Run(seconds: 2);
         Assert.False(leadership.IsLeader);
         Assert.InRange(SeedLeadership.GetRankMs(startedAtMs: 1, _health.Outage), StandbyStartMs + 1, _wallMs);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_suspended_leader_stops_sending_only_if_it_had_a_standby(bool hasStandby)
+    {
+        var clock = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
+        var leadership = new SeedLeadership(_health, clock);
+        leadership.RecordElection(hasWon: true, hasStandby, leadership.Outage);
+
+        clock.Advance(TimeSpan.FromSeconds(7));
+        Assert.True(leadership.IsLeader);
+
+        clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(!hasStandby, leadership.IsLeader);
     }
 
     private void Start()

@@ -258,6 +258,97 @@ public sealed class RetryTests : DeliveryTestBase
         Assert.InRange(AttemptsFor("chat").Count, 5, isRejected ? 12 : 85);
     }
 
+    [Theory]
+    [InlineData("chat")]
+    [InlineData("pager")]
+    public void Rejected_alert_withholds_neither_the_others_of_its_group_nor_their_reminders_and_recoveries(string receiver)
+    {
+        Start($"receivers = {receiver}", "grouping.repeat = 5m");
+        Scenario.Respond = n => n.Alerts.Any(alert => alert.Node == "b") ? Rejected : DeliveryResult.Delivered();
+
+        Stop("a", "b", "c", "d").Advance(2);
+        Assert.Equal(["Firing a", "Firing c,d"], Received(receiver).Order());
+        Assert.EndsWith("not delivered: away on b (a2)", FailureAlert!.Text, StringComparison.Ordinal);
+
+        Scenario.Advance(300);
+        Recover("a", "b", "c", "d").Advance(5);
+
+        Assert.Equal(["Reminder a,c,d", "Resolved a,c,d"], Received(receiver)[2..]);
+        Assert.Equal([$"{receiver} NotDelivered 400 bad request"], Deliveries("a2"));
+        Assert.Equal(5, Scenario.EngineState.LastAlertNumber);
+        Assert.Null(FailureAlert);
+    }
+
+    [Fact]
+    public void Recipient_that_rejects_everything_gets_a_bounded_number_of_attempts()
+    {
+        string[] nodes = [.. Enumerable.Range(0, 100).Select(i => $"n{i}")];
+        Start("receivers = chat").AddNodes(nodes);
+        Failing["chat"] = Rejected;
+
+        Stop(nodes).Advance(300);
+        Assert.InRange(AttemptsFor("chat").Count, 8, 30);
+
+        Failing.Clear();
+        Scenario.PassTest("chat").Advance(1);
+        Assert.Equal(100, Scenario.Delivered.Where(n => n.Receiver == "chat").Sum(n => n.Alerts.Length));
+    }
+
+    [Fact]
+    public void Receivers_that_recover_together_are_not_paged_about_each_other()
+    {
+        Start("receivers = [chat, pager]");
+        Scenario.ReloadRules(Scenario.Rules with { Routes = Scenario.Rules.Routes.RemoveAt(0) });
+        Failing["chat"] = Failing["pager"] = Refused;
+        Stop("a").Advance(600);
+
+        Failing.Clear();
+        Scenario.Advance(75);
+
+        Assert.Equal(["a1", "a1"], Scenario.Delivered.Where(n => n.Kind == NotificationKind.Firing).Select(n => n.Alerts[0].Id));
+    }
+
+    [Fact]
+    public void Receivers_that_are_owed_only_each_others_failure_recover_after_an_edit()
+    {
+        Start("receivers = [chat, pager]");
+        Scenario.ReloadRules(Scenario.Rules with { Routes = Scenario.Rules.Routes.RemoveAt(0) });
+        Failing["chat"] = Failing["pager"] = Refused;
+        Stop("a").Advance(600).AddSilence(TimeSpan.FromHours(1), node: "a");
+        Scenario.Advance(1);
+        Failing.Clear();
+
+        Scenario.ReloadRules(CreateRules("receivers = [chat, pager]", definition: "edited") with { Routes = Scenario.Rules.Routes });
+        Scenario.Advance(2);
+
+        Assert.Null(FailureAlert);
+    }
+
+    [Fact]
+    public void One_attempt_that_hangs_for_minutes_confirms_the_failure()
+    {
+        Start("receivers = chat");
+        Failing["chat"] = null;
+
+        Stop("a").Advance(300).Answer(TimedOut).Advance(1);
+
+        Assert.NotNull(FailureAlert);
+    }
+
+    [Fact]
+    public void Address_that_was_told_late_has_its_own_outcome()
+    {
+        Start("receivers = team");
+        Failing["bob"] = Refused;
+        Stop("a").Advance(60);
+        Assert.Equal(["audit Delivered", "team ann Delivered"], Deliveries("a2"));
+
+        Failing.Clear();
+        Scenario.Advance(75);
+
+        Assert.Equal(["team ann Delivered", "team bob Delivered"], Deliveries("a1"));
+    }
+
     [Fact]
     public void Recovery_that_is_never_accepted_stops_alerting_once_another_notification_passes()
     {

@@ -9,6 +9,7 @@ public sealed class StaleNotificationTests : DeliveryTestBase
         Failing["chat"] = Failing["pager"] = Refused;
         Stop("a", "b").Advance(600);
         Recover("a", "b").Advance(60);
+        Assert.Equal(1, GetStatus("chat").Queued);
 
         Failing.Clear();
         Scenario.Advance(75);
@@ -51,7 +52,7 @@ public sealed class StaleNotificationTests : DeliveryTestBase
         Recover("a", "b", "c");
 
         Assert.Equal(["Firing c", "Resolved c"], Received("chat"));
-        Assert.Equal(["chat NotDelivered connection refused"], Deliveries("a1"));
+        Assert.Equal(["chat NotDelivered muted or acknowledged first; last error: connection refused"], Deliveries("a1"));
     }
 
     [Fact]
