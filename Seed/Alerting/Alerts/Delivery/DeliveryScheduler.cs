@@ -298,9 +298,9 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         {
             var isSameError = other.Receiver == recovered.Receiver && failure.Error == ended.Error;
             if (other != recovered && failure.RetryAfterMs == 0 && (isSameError || (ended.IsConfirmed && !failure.MayHaveArrived))
-                && _schedules.GetValueOrDefault(other) is { IsAccepting: false, InFlight: [] } schedule)
+                && _schedules.GetValueOrDefault(other) is { IsAccepting: false } schedule)
             {
-                schedule.RetryNow();
+                schedule.Probe();
             }
         }
     }

@@ -100,6 +100,16 @@ internal sealed class RecipientSchedule(string definition)
         }
     }
 
+    /// <summary>Like <see cref="RetryNow"/>, but an attempt in progress counts as the retry.</summary>
+    public void Probe()
+    {
+        _isProbeDue = true;
+        if (InFlight.Count == 0)
+        {
+            RetryNow();
+        }
+    }
+
     /// <summary>Records a successful attempt or test. Each notification that has failed gets one attempt in its usual order.</summary>
     public void MarkAccepting()
     {
@@ -242,8 +252,13 @@ internal sealed class RecipientSchedule(string definition)
 
         return best;
 
-        static bool Precedes(OwedNotification first, OwedNotification second) =>
-            first.FailureCount == second.FailureCount ? first.Priority > second.Priority : first.FailureCount < second.FailureCount;
+        bool Precedes(OwedNotification first, OwedNotification second) => Rank(first).CompareTo(Rank(second)) < 0;
+
+        // A report of another failure is a poor retry, because it pages someone even if the other receiver has recovered too.
+        (bool IsDeferred, int Failures, int Urgency) Rank(OwedNotification notification) => (
+            !IsAccepting && notification is { HasFailed: true, FailedReceivers.IsEmpty: false },
+            notification.FailureCount,
+            -notification.Priority);
     }
 
     /// <summary>If the recovery arrived after the new alert, the recipient would believe that the problem is over.</summary>

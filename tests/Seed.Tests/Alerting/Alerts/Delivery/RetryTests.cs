@@ -294,16 +294,29 @@ public sealed class RetryTests : DeliveryTestBase
         Assert.Equal(100, Scenario.Delivered.Where(n => n.Receiver == "chat").Sum(n => n.Alerts.Length));
     }
 
-    [Fact]
-    public void Receivers_that_recover_together_are_not_paged_about_each_other()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Receivers_that_recover_together_are_not_paged_about_each_other(bool isInFlight)
     {
         Start("receivers = [chat, pager]");
         Scenario.ReloadRules(Scenario.Rules with { Routes = Scenario.Rules.Routes.RemoveAt(0) });
         Failing["chat"] = Failing["pager"] = Refused;
         Stop("a").Advance(600);
+        if (isInFlight)
+        {
+            Failing["pager"] = null;
+            Scenario.Advance(75);
+        }
+        else
+        {
+            Failing.Remove("pager");
+        }
 
-        Failing.Clear();
+        Failing.Remove("chat");
         Scenario.Advance(75);
+        Failing.Clear();
+        Scenario.Answer(DeliveryResult.Delivered()).Advance(1);
 
         Assert.Equal(["a1", "a1"], Scenario.Delivered.Where(n => n.Kind == NotificationKind.Firing).Select(n => n.Alerts[0].Id));
     }
