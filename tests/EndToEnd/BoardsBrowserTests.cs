@@ -7,6 +7,12 @@ public sealed class BoardsBrowserTests : WebUiTestBase
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
         await SignInAsync("operator");
+
+        // The suggestions are requested only while typing, so the seed's agent must have reported the metric first.
+        await WaitForExpressionAsync("""
+            fetch('api/v1/explorer/completions?field=metric&prefix=context+sw&since=5m')
+              .then(response => response.text()).then(text => text.includes('system.linux.context_switches'))
+            """);
         await NavigateAsync("explorer?range=5m");
         await Page.TypeAsync("#metric", "context sw");
         await WaitForTextAsync("[role=option][aria-selected=true]", "system.linux.context_switches");
