@@ -13,16 +13,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 {
     private const int DeliveriesPerMessage = 100;
 
-    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
-
-    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(3);
-
-    /// <summary>
-    /// How long the leader must be unreachable before another seed takes over notifications. Prevents duplicate notifications during brief
-    /// link failures.
-    /// </summary>
-    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(10);
-
     private readonly SeedIdentity _self;
     private readonly SeedRosterStore _seeds;
     private readonly SeedPeersDependencies _dependencies;
@@ -34,16 +24,12 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly ConfigReplicator _replicator;
     private readonly AlertMessageChunker _chunker;
     private readonly UnreachablePeers _unreachablePeers;
+    private readonly LeaderElection _election;
     private IDisposable? _configSubscription;
     private IReadOnlyList<string> _removedSeeds = [];
-    private string _leaderName = "";
     private ulong? _checksHash;
     private IReadOnlyList<string> _peersWithDifferentChecks = [];
-    private long _leaderLastSeenTimestamp;
-    private long _electionStartTimestamp;
-    private long _lastElectionTimestamp;
     private long _announcedRankMs;
-    private MonitoringOutage _outage;
     private bool _isJournalFailing;
 
     /// <param name="seeds">The list of known seeds, which this actor updates as it discovers peers.</param>
@@ -53,8 +39,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _seeds = seeds;
         _dependencies = dependencies;
         _clock = clock;
-        _electionStartTimestamp = _lastElectionTimestamp = clock.GetTimestamp();
-        _outage = dependencies.Leadership.Outage;
+        _election = new LeaderElection(self, dependencies.Leadership, clock);
         var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
         _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, dependencies.Problems);
         _unreachablePeers = new UnreachablePeers(dependencies.Problems, clock);
@@ -185,15 +170,16 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         CompareChecks();
         ReportOlderPeers();
         _unreachablePeers.Update(OtherSeeds.Select(seed => seed.Name).Where(name => name.Length > 0 && !_activePeers.ContainsKey(name)));
-        foreach (var (name, _) in _modeMismatchTimestamps.Where(p => _clock.GetElapsedTime(p.Value) > LeaderTimeout).ToList())
+        var expired = _modeMismatchTimestamps.Where(p => _clock.GetElapsedTime(p.Value) > LeaderElection.LeaderTimeout).ToList();
+        foreach (var (name, _) in expired)
         {
             _modeMismatchTimestamps.Remove(name);
             _dependencies.Problems.Set(SeedProblemKind.General, $"database mode of {name}", "");
         }
     }
 
-    private bool HasTimedOut(Peer peer) =>
-        _clock.GetElapsedTime(peer.LastSeenTimestamp) > PeerTimeout && !_dependencies.IsDelayedByBacklog(peer.Actor.Path.Address);
+    private bool HasTimedOut(Peer peer) => _clock.GetElapsedTime(peer.LastSeenTimestamp) > LeaderElection.PeerTimeout
+        && !_dependencies.IsDelayedByBacklog(peer.Actor.Path.Address);
 
     private void ReportOlderPeers()
     {
@@ -220,65 +206,14 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>
-    /// Elects the longest-running seed as the leader that sends notifications. An unreachable leader gets a grace period, and a newly
-    /// started seed first waits to discover older peers.
-    /// </summary>
     private void ElectLeader()
     {
-        var now = _clock.GetTimestamp();
-        ExcludePauseFromLeaderTimeout(now);
-        if (_dependencies.Leadership.Outage is var outage && outage != _outage)
+        var candidates = _activePeers.Values
+            .Select(p => new LeaderCandidate(p.Name, p.Actor.Path.Address, p.StartedAtMs, p.LastSeenTimestamp));
+        if (_election.Run([.. candidates], hasMissingPeer: OtherSeeds.Any(seed => !_activePeers.ContainsKey(seed.Name))) is { } elected)
         {
-            // Another seed may have taken over while this one was stalled.
-            _outage = outage;
-            _leaderName = "";
-            _electionStartTimestamp = _clock.GetTimestamp();
-        }
-
-        var rankMs = SeedLeadership.GetRankMs(_self.StartedAtMs, _outage);
-        var oldest = _activePeers.Values.OrderBy(p => p.StartedAtMs).ThenBy(p => p.Name, StringComparer.Ordinal).FirstOrDefault();
-        var elected = oldest is not null && (oldest.StartedAtMs, oldest.Name).CompareTo((rankMs, _self.Name)) < 0
-            ? new LeaderElected(oldest.Name, oldest.Actor.Path.Address)
-            : new LeaderElected(_self.Name, null);
-        if (_activePeers.TryGetValue(_leaderName, out var leader))
-        {
-            _leaderLastSeenTimestamp = leader.LastSeenTimestamp;
-        }
-        else if (_leaderName.Length == 0)
-        {
-            var mayHaveOlderPeer = elected.Address is null && OtherSeeds.Any(seed => !_activePeers.ContainsKey(seed.Name));
-            if (mayHaveOlderPeer && _clock.GetElapsedTime(_electionStartTimestamp) < PeerTimeout)
-            {
-                return;
-            }
-        }
-        else if (_leaderName != _self.Name && _clock.GetElapsedTime(_leaderLastSeenTimestamp, now) < LeaderTimeout)
-        {
-            return;
-        }
-
-        _dependencies.Leadership.RecordElection(hasWon: elected.Address is null, hasStandby: _activePeers.Count > 0, _outage);
-        if (elected.Name != _leaderName)
-        {
-            _leaderName = elected.Name;
-            _leaderLastSeenTimestamp = _clock.GetTimestamp();
             _dependencies.Replicated?.Alerts.Tell(elected, Self);
             _dependencies.Replicated?.Checks.Tell(elected, Self);
-        }
-    }
-
-    /// <summary>
-    /// A seed that was suspended or starved of CPU time has not read the leader's heartbeats yet. A pause counts as one heartbeat interval,
-    /// so a seed that keeps pausing still replaces a failed leader.
-    /// </summary>
-    private void ExcludePauseFromLeaderTimeout(long now)
-    {
-        var elapsed = _clock.GetElapsedTime(_lastElectionTimestamp, now);
-        _lastElectionTimestamp = now;
-        if (elapsed > PeerTimeout)
-        {
-            _leaderLastSeenTimestamp += (long)((elapsed - HeartbeatInterval).TotalSeconds * _clock.TimestampFrequency);
         }
     }
 
@@ -319,7 +254,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     {
         if (!_dependencies.SharesDatabase)
         {
-            return OtherSeeds.Any() ? _leaderName : _self.Name;
+            return OtherSeeds.Any() ? _election.LeaderName : _self.Name;
         }
 
         // Akka runs the cluster singleton on the oldest member.
@@ -466,7 +401,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
         if (!Timers.IsTimerActive(nameof(Tick)))
         {
-            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, HeartbeatInterval);
+            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, LeaderElection.HeartbeatInterval);
         }
 
         var seedList = new SeedsKnown();

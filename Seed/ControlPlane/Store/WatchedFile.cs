@@ -141,13 +141,16 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
         }
 
         List<ConfigProblem> unreadableSecrets = [];
-        foreach (var path in state.Content is { } content ? reader.LoadSecrets(content) : [])
+        if (state.Content is { } content)
         {
-            Watch(path);
-            if (stamps[path] == FileStamp.Unreadable)
+            foreach (var path in reader.LoadSecrets(content))
             {
-                unreadableSecrets.Add(new ConfigProblem(
-                    path, $"cannot read secret file {path} of {reader.Name}; check its permissions, its directory and any link target"));
+                Watch(path);
+                if (stamps[path] == FileStamp.Unreadable)
+                {
+                    var hint = "check its permissions, its directory and any link target";
+                    unreadableSecrets.Add(new ConfigProblem(path, $"cannot read secret file {path} of {reader.Name}; {hint}"));
+                }
             }
         }
 

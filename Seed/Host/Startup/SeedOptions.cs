@@ -1,4 +1,3 @@
-using System.Data.Common;
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
 using ClusterMonitor.NodeAgent.Profile;
@@ -123,7 +122,14 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
 
         try
         {
-            _ = storage.IsPostgres ? ParsePostgres() : new SqliteConnectionStringBuilder(storage.ConnectionString);
+            if (storage.IsPostgres)
+            {
+                ParsePostgres();
+            }
+            else
+            {
+                _ = new SqliteConnectionStringBuilder(storage.ConnectionString);
+            }
         }
         catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
         {
@@ -136,7 +142,7 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         }
 
         // A separate method, so that Npgsql is loaded only if it is used.
-        DbConnectionStringBuilder ParsePostgres() => new NpgsqlConnectionStringBuilder(storage.ConnectionString);
+        void ParsePostgres() => _ = new NpgsqlConnectionStringBuilder(storage.ConnectionString);
     }
 
     private static int ReadBlockSeconds(MonitorSettings settings)

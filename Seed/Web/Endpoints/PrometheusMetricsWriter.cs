@@ -128,7 +128,7 @@ internal sealed class PrometheusMetricsWriter
             "clustermonitor_receiver_owed_alerts",
             "",
             "Number of open alerts that at least one recipient of the receiver is owed.",
-            status => status.OwedAlerts);
+            status => status.HasOwedAlerts ? status.OwedAlerts : null);
         WriteGauges(
             "clustermonitor_receiver_owed_notifications",
             "",

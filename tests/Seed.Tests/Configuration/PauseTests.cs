@@ -66,6 +66,10 @@ public sealed class PauseTests : ConfigTestBase
     }
 
     [Fact]
+    public void Number_of_owed_alerts_is_unknown_if_the_leader_does_not_report_it() =>
+        Assert.Null(Client.Dtos.ReceiverStatusDto.From(new ReceiverStatus { Name = "ops", Queued = 1 }).OwedAlerts);
+
+    [Fact]
     public void Status_has_the_queue_error_and_last_delivery_of_enabled_receivers()
     {
         var scenario = AlertScenario.WithOpsRoute(NodeDownRule + "receivers.boss.enabled = off");
@@ -79,7 +83,7 @@ public sealed class PauseTests : ConfigTestBase
 
         scenario.Respond = _ => DeliveryResult.Delivered();
         scenario.Advance(75).Restart(TimeSpan.Zero, snapshot: true);
-        Assert.Equal(new ReceiverStatus { Name = "ops", LastDeliveryMs = scenario.Attempts[^1].TimeMs }, GetStatus());
+        Assert.Equal(new ReceiverStatus { Name = "ops", OwedAlerts = 0, LastDeliveryMs = scenario.Attempts[^1].TimeMs }, GetStatus());
 
         ReceiverStatus GetStatus() => Assert.Single(ReceiverStatusReader.Read(scenario.EngineState, scenario.Rules).Items);
     }

@@ -438,7 +438,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         {
             Items =
             {
-                new ReceiverStatus { Name = "chat" },
+                new ReceiverStatus { Name = "chat", OwedAlerts = 0 },
                 new ReceiverStatus
                 {
                     Name = "ops",

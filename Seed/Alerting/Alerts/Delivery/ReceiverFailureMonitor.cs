@@ -9,6 +9,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler)
 {
     private readonly Dictionary<string, long> _unannouncedSinceMs = new(StringComparer.Ordinal);
+    private List<RecipientId> _previouslyFailing = [.. state.Notifications.Log.Failures.Keys];
 
     /// <summary>
     /// Returns the time at which the newest stuck alert that has reached nobody became due, or 0. Whoever was told of the failure before
@@ -60,16 +61,24 @@ internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle l
                 lifecycle.Resolve(alert, GetEndReason(receiver, rules), now);
             }
         }
+
+        _previouslyFailing = [.. state.Notifications.Log.Failures.Keys];
     }
 
-    private static string GetEndReason(string receiver, RuleSet rules)
+    private string GetEndReason(string receiver, RuleSet rules)
     {
         if (rules.PausedReceivers.Contains(receiver))
         {
             return "receiver paused";
         }
 
-        return rules.Receivers.ContainsKey(receiver) ? "receiver recovered" : "receiver removed";
+        if (!rules.Receivers.ContainsKey(receiver))
+        {
+            return "receiver removed";
+        }
+
+        var failed = _previouslyFailing.FindAll(recipient => recipient.Receiver == receiver);
+        return failed.Count > 0 && !failed.Exists(rules.HasRecipient) ? "failing recipient removed" : "receiver recovered";
     }
 
     private void Fire(ReceiverTrouble trouble, ClockReading now)

@@ -184,8 +184,9 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
 
         var subject = alerts is [var single] ? $"{single.Id}" : $"{alerts.Count} alerts";
+        var texts = SeedProblem.Summarize(alerts.Select(alert => alert.Text));
         var note = others.Count == 0 ? "" : $". Not covered, because the notification did not name them: {SeedProblem.Summarize(others)}";
-        return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {alerts[0].Text}{note}", alerts);
+        return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {texts}{note}", alerts);
     }
 
     public IMessage CreateSilence(SetSilence request, ClockReading now)

@@ -118,8 +118,16 @@ public sealed class SeedImpairmentTests
     public void The_time_to_reconnect_includes_the_admission_of_the_other_agents()
     {
         string[] names = ["a", "b", .. Enumerable.Range(1, 10).Select(i => $"n{i}")];
-        Array.ForEach(names, Connect);
-        Array.ForEach(names, Silence);
+        foreach (var name in names)
+        {
+            Connect(name);
+        }
+
+        foreach (var name in names)
+        {
+            Silence(name);
+        }
+
         Run(6);
 
         foreach (var name in names)

@@ -34,6 +34,7 @@ public sealed class RetryTests : DeliveryTestBase
 
         Assert.Equal(["Firing a", "Resolved a", "Firing b"], Received("ann"));
         Assert.Empty(Received("bob"));
+        Assert.DoesNotContain(Scenario.EngineState.ResolvedAlerts, alert => alert.Ended == "receiver recovered");
     }
 
     [Fact]
