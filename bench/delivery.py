@@ -43,7 +43,7 @@ def serve(server: socketserver.ThreadingTCPServer | http.server.ThreadingHTTPSer
 
 
 class Webhook:
-    """A receiver that answers with a status, or hangs if the status is 0."""
+    """A receiver that responds with a given status code, or hangs if the status is 0."""
 
     def __init__(self, status: int = 200, *, is_listening: bool = True) -> None:
         """Reserve a port, and listen on it unless connections are to be refused."""
@@ -87,7 +87,7 @@ class Webhook:
 
 
 class MailServer:
-    """An SMTP server that answers former@ with a fixed reply, or hangs if the reply is empty."""
+    """An SMTP server that sends a fixed reply for the recipient former@, or hangs if the reply is empty."""
 
     def __init__(self, reply: str) -> None:
         """Start the server."""
@@ -167,7 +167,7 @@ def wait_for_count(get_count: Callable[[], int], count: int) -> None:
 
 
 def measure_delays(fault: str) -> list[float]:
-    """Return the time from each change of a check to its arrival at the later of a working address and a working webhook."""
+    """Return the time from each change of a check until both a healthy address and a healthy webhook are notified."""
     mail, working = MailServer(SMTP_FAULTS[fault]), Webhook()
     delays = []
     with JobSeed([mail.config, Webhook(HTTP_FAULTS[fault]).config, working.config]) as seed:
@@ -193,7 +193,7 @@ def run_isolation() -> bool:
 
 
 def run_recovery() -> bool:
-    """Let receivers recover 10 s apart, so that the recoveries fall on all parts of the retry delay."""
+    """Let receivers recover 10 s apart, so that the recoveries are spread across the retry interval."""
     webhooks = [Webhook(503, is_listening=index % 2 == 0) for index in range(8)]
     recovered = []
     with JobSeed([webhook.config for webhook in webhooks]) as seed:
@@ -213,10 +213,10 @@ def run_recovery() -> bool:
 
 
 class StormRun:
-    """One seed in the storm, with its receivers and measurements."""
+    """One seed of the storm benchmark, with its receivers and measurements."""
 
     def __init__(self, group_by: str, seed_program: str | None) -> None:
-        """Create three working receivers, one that answers 503 and one that refuses connections."""
+        """Create three working receivers, one that returns 503 and one that refuses connections."""
         self.webhooks = [Webhook(), Webhook(), Webhook(), Webhook(503), Webhook(is_listening=False)]
         self.seed = JobSeed([webhook.config for webhook in self.webhooks], option("--alerts", 3000), group_by, seed_program)
         self.start_cpu = 0.0

@@ -213,7 +213,9 @@ internal sealed class AlertEngine
         _hasChanges |= State.Notifications.Log.Failures.ContainsKey(RecipientId.Of(notification.Planned));
     }
 
-    /// <summary>Starts no attempt while the planner has yet to see a restart, a mute or a change of the rules.</summary>
+    /// <summary>
+    /// Starts the attempts that are due. None are started after a restart, a new silence or a rule change until the planner has run.
+    /// </summary>
     public IReadOnlyList<IReadOnlyList<OwedNotification>> StartDueAttempts(ClockReading now) =>
         _isPlanOutdated || !ReferenceEquals(Suppressions.Rules, Evaluator.Rules) ? [] : _deliveries.StartDueAttempts(Suppressions, now);
 
@@ -223,7 +225,7 @@ internal sealed class AlertEngine
         _hasChanges |= _deliveries.Apply(completed, now) || _planner.IsAwaitingResult;
         if (failure is { IsConfirmed: true } && !State.Notifications.Log.Failures.ContainsKey(completed.Recipient))
         {
-            // After a restart, an alert without a recorded failure would be taken for one of an earlier release.
+            // Update the alert now. After a restart, an alert without a recorded failure would be treated as a legacy alert.
             _receiverFailures.Update(Evaluator.Rules, now);
         }
     }
@@ -316,7 +318,7 @@ internal sealed class AlertEngine
         _planner.Plan(RefreshSuppressions(now), now);
         _isPlanOutdated = false;
 
-        // A notification that was withdrawn may have been the last one that a failing recipient was owed.
+        // Run again, because the planner may have abandoned the last pending notification of a failing recipient.
         _hasChanges = Lifecycle.EventCount > eventCount && State.Notifications.Log.Failures.Count > 0;
     }
 
@@ -356,7 +358,9 @@ internal sealed class AlertEngine
     private bool IsReachable(string receiver) =>
         Evaluator.Rules.GetRecipients(receiver).Any(address => _deliveries.IsReachable(new RecipientId(receiver, address)));
 
-    /// <summary>A program can acknowledge a webhook's notification before it has answered the request.</summary>
+    /// <summary>
+    /// Includes attempts in flight, because a webhook handler can acknowledge an alert before it responds to the request.
+    /// </summary>
     private bool IsAnnounced(AlertInfo alert) => State.Notifications.GetNotifiedReceivers(alert.Id).Any()
         || State.Notifications.GetGroups(alert.Id)
             .SelectMany(alertGroup => alertGroup.Records)

@@ -32,7 +32,7 @@ internal static class AlertHistoryQuery
             .ToList();
         var newestFirst = matches.TakeLast(limit).Reverse().Select(view.ToView).ToList();
 
-        // Outputs and reports request more alerts. They need all of them, and their responses do not leave the seed.
+        // Outputs and reports use a higher limit. They need complete results, and the frame size does not apply within the seed.
         if (limit <= DefaultLimit)
         {
             newestFirst = [.. newestFirst.Take(DeliveryBudget.GetMaxAlerts(newestFirst))];

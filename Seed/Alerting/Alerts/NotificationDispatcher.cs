@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
-/// <summary>Reports that the summary of what changed is ready for a notification, or that it has timed out.</summary>
+/// <summary>Reports that the node changes for a notification have been read, or that the read has timed out.</summary>
 internal sealed record ChangesRead(PagePlanned Notification, NodeChanges? Changes, bool IsNew);
 
 /// <summary>Prepares the content of planned notifications, and passes each attempt that is due to the sender.</summary>
@@ -19,7 +19,7 @@ internal sealed class NotificationDispatcher(
 
     public void UpdateReceivers() => dependencies.NotificationSender.Tell(new UpdateReceivers(engine.Evaluator.Rules.Channels), owner);
 
-    /// <summary>Continues with the notifications that an earlier process or another seed has planned.</summary>
+    /// <summary>Resumes delivery of the notifications that an earlier process or another seed has planned.</summary>
     public void Start()
     {
         _awaitingReport.Clear();
@@ -31,7 +31,7 @@ internal sealed class NotificationDispatcher(
         }
     }
 
-    /// <summary>Releases the notifications among events that have been journaled.</summary>
+    /// <summary>Makes the notifications in journaled events available for delivery, and logs those that were abandoned.</summary>
     public void Release(IReadOnlyList<IMessage> events)
     {
         foreach (var dropped in events.OfType<PageTaken>().Where(completed => completed is { DeliveredMs: 0, IsStillOwed: false }))

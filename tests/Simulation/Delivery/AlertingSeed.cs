@@ -51,7 +51,7 @@ internal sealed class AlertingSeed(string name, SimulatedTime time, Random rando
 
     public void Ask(object request, Action<object> onResponse) => _alerts.Tell(request, new CallbackRef(onResponse));
 
-    /// <summary>Opens an ordered link on which this seed sends to the current actors of another.</summary>
+    /// <summary>Opens an ordered, one-way link from this seed to the current actors of another seed.</summary>
     public void ConnectTo(AlertingSeed peer)
     {
         var target = peer._alerts;

@@ -2,13 +2,13 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 
 namespace ClusterMonitor.Simulation.Delivery;
 
-/// <summary>Compares what the seeds claim, and what happened to the nodes, with the logs of the recipients.</summary>
+/// <summary>Verifies the recipients' logs against the delivery state that the seeds report and the simulated node outages.</summary>
 internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipients, SimulatedTime time)
 {
     /// <summary>How long a seed may take to notice a change or to record a result.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
-    /// <summary>The usual time, which includes the group interval, plus 2 s.</summary>
+    /// <summary>The normal delivery latency, including the group interval, plus 2 s.</summary>
     private static readonly TimeSpan Deadline = DeliveryConfig.GroupInterval + TimeSpan.FromSeconds(3);
 
     private readonly List<string> _violations = [];
@@ -37,7 +37,7 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
     public void RecordInterruption(TimeSpan duration, bool isCrash) =>
         _interruptions.Add((new Period("", time.Elapsed, time.Elapsed + duration), isCrash));
 
-    /// <summary>A view must claim exactly the deliveries that happened, except those whose answer was lost.</summary>
+    /// <summary>A view must report exactly the deliveries that occurred, except those whose response was lost.</summary>
     public void CheckViews(IReadOnlyList<AlertInfo> alerts)
     {
         foreach (var alert in alerts)
@@ -59,7 +59,7 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
                 }
             }
 
-            // An entry without addresses covers those for which the alert was due, which need not be all.
+            // An entry without addresses applies only to the addresses for which the alert was due.
             foreach (var entry in delivered.Where(d => d.Recipients.Count == 0))
             {
                 var hasArrived = recipients.Any(r => r.Receiver == entry.Receiver && r.Log.Exists(arrival => Names(arrival, alert.Id)));
@@ -68,7 +68,7 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
         }
     }
 
-    /// <summary>After all recipients have recovered, each must know the current state, and nothing may be owed.</summary>
+    /// <summary>After all recipients have recovered, each must be up to date and no alert may be awaiting delivery.</summary>
     public void CheckFinalState(IReadOnlyList<AlertInfo> alerts, ReceiverStatusList statuses)
     {
         var open = alerts.Where(alert => alert.State != AlertState.Resolved && alert.Rule == "away").ToList();
@@ -123,8 +123,8 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
         arrival.At + Margin < time.Elapsed && !WasInterrupted(arrival.SentAt, arrival.At + Margin, onlyCrashes: false);
 
     /// <summary>
-    /// Attempts are not journaled, so a seed that crashes during one can conclude that the alert never arrived. It then owes no recovery if
-    /// the alert is muted or acknowledged before it is accepted.
+    /// Attempts are not journaled, so a seed that crashes during one can conclude that the alert never arrived. It then sends no resolved
+    /// notification if the alert is muted or acknowledged before it is accepted.
     /// </summary>
     private bool WasLostInCrash(Arrival arrival, AlertInfo alert) =>
         WasInterrupted(arrival.SentAt, arrival.At + (arrival.IsAnswered ? Margin : SimulatedRecipient.Timeout), onlyCrashes: true)

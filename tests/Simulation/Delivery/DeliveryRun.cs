@@ -3,8 +3,8 @@ using ClusterMonitor.Seed.Fleet;
 namespace ClusterMonitor.Simulation.Delivery;
 
 /// <summary>
-/// Runs a leader and a standby seed through random outages, recipient faults, edits, mutes, restarts and failovers. The logs of the
-/// recipients are the truth against which <see cref="DeliveryChecker"/> compares the views.
+/// Runs a leader and a standby seed through random outages, recipient faults, edits, mutes, restarts and failovers.
+/// <see cref="DeliveryChecker"/> verifies the views against the logs of the recipients.
 /// </summary>
 internal sealed class DeliveryRun
 {
@@ -36,7 +36,7 @@ internal sealed class DeliveryRun
         _standby = new AlertingSeed("s2", _time, new Random(_random.Next()), _config, PublishNodes);
     }
 
-    /// <summary>The first recipient always works, and shares its receiver with one that does not.</summary>
+    /// <summary>The first recipient is always healthy, and shares its receiver with one that can fail.</summary>
     public IReadOnlyList<SimulatedRecipient> Recipients { get; }
 
     public SimulationTrace Trace { get; }
@@ -56,7 +56,7 @@ internal sealed class DeliveryRun
         {
             Pick(steps)();
 
-            // Most delays are short, so that steps fall into attempts and group intervals.
+            // Most delays are short, so that steps occur during attempts and group intervals.
             Run(TimeSpan.FromSeconds(Math.Pow(120 * 10, _random.NextDouble()) / 10));
             CheckViews(_leader);
         }

@@ -10,7 +10,7 @@ internal enum RecipientMode
     Refusing,
     Rejecting,
 
-    /// <summary>Never answers, but receives every other notification.</summary>
+    /// <summary>Never responds, but receives about half of the notifications.</summary>
     Hanging,
 
     /// <summary>Accepts one notification every 20 s, and asks for a delay in between.</summary>
@@ -27,7 +27,7 @@ internal sealed record Arrival(TimeSpan SentAt, TimeSpan At, Notification Notifi
     public bool IsPage => Notification.Kind is NotificationKind.Firing or NotificationKind.Reminder or NotificationKind.Escalation;
 }
 
-/// <summary>A person or service with its own log of what arrived. It outlives all seeds.</summary>
+/// <summary>A person or service that logs the notifications it receives. The log is independent of seed restarts.</summary>
 internal sealed class SimulatedRecipient(string receiver, string address, SimulatedTime time, Random random)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

@@ -78,7 +78,7 @@ internal sealed class AlertGroup
 
     public bool HasRecord(string receiver) => _records.Keys.Any(recipient => recipient.Receiver == receiver);
 
-    /// <summary>Returns true if a recipient of the receiver has accepted the alert or is owed it.</summary>
+    /// <summary>Returns true if the alert was delivered to, or is owed to, any recipient of the receiver.</summary>
     public bool IsAddressedTo(string receiver, string alertId) =>
         _records.Values.Any(record => record.Recipient.Receiver == receiver && record.Contains(alertId));
 
@@ -148,7 +148,9 @@ internal sealed class AlertGroup
         Pages = { _lastNumberByReceiver.Select(receiver => ToLegacyMark(receiver.Key, receiver.Value)) },
     };
 
-    /// <summary>Returns true for the usual record, which a snapshot of a large fleet should not contain twice.</summary>
+    /// <summary>
+    /// Returns true if the legacy mark fully describes the record. Omitting such records keeps the snapshots of large fleets small.
+    /// </summary>
     private bool IsDescribedByMark(RecipientRecord record) =>
         record is { Recipient.Address: "", Accepted.Count: > 0, Owed.Count: 0, Pending.Count: 0, IsAcknowledged: false }
         && !_records.Keys.Any(other => other.Receiver == record.Recipient.Receiver && other.Address.Length > 0);
@@ -156,7 +158,7 @@ internal sealed class AlertGroup
     private static int ParseNumber(string key) =>
         int.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    /// <summary>Describes a receiver as if its pending notifications had been sent, which is what a seed before 0.6.0 expects.</summary>
+    /// <summary>Creates a mark that treats pending notifications as sent, as seeds before 0.6.0 expect.</summary>
     private PageMark ToLegacyMark(string receiver, int lastNumber)
     {
         var mark = new PageMark { Receiver = receiver, Count = lastNumber };

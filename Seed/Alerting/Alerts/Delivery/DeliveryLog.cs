@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 /// </summary>
 internal sealed class DeliveryLog(Func<string, AlertInfo?> findAlert)
 {
-    /// <summary>Addresses that accept an alert within this time share one outcome.</summary>
+    /// <summary>Deliveries to a receiver's addresses within this interval are reported as one entry.</summary>
     private const long SimultaneousMs = 5_000;
 
     private readonly Dictionary<string, AlertEntries> _entriesByAlert = new(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ internal sealed class DeliveryLog(Func<string, AlertInfo?> findAlert)
             _entriesByAlert.Add(alertId, entries = new AlertEntries());
         }
 
-        // An address takes over what its whole receiver was owed.
+        // An entry for an address replaces an undelivered entry for the whole receiver.
         var index = entries.Items.FindIndex(entry => entry.Recipient == recipient
             || (entry.Recipient == recipient with { Address = "" } && !IsAccepted(entry.State)));
         entries.View = null;
@@ -101,7 +101,7 @@ internal sealed class DeliveryLog(Func<string, AlertInfo?> findAlert)
 
     public void Load(AlertsSnapshot snapshot)
     {
-        // Without sharing, each entry of a large history would hold its own copy of a few distinct strings.
+        // Deduplicate strings, because a large history repeats a few distinct values many times.
         var strings = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var alert in snapshot.Deliveries)
         {
@@ -147,7 +147,7 @@ internal sealed class DeliveryLog(Func<string, AlertInfo?> findAlert)
             }
         }
 
-        // The failure of a receiver is sent only to some of its addresses.
+        // An alert about a failing receiver is sent to only some of its addresses, so list them explicitly.
         var namesRecipients = outcomes.Count > 1 || (alert is not null && AlertLifecycle.GetFailedReceiver(alert) == receiver.Key);
         return outcomes.Select(outcome => ToProto(outcome[0], namesRecipients ? outcome : []));
     }

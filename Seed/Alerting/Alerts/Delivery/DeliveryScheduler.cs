@@ -8,13 +8,13 @@ using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
 /// <summary>
-/// Schedules the delivery attempts of all recipients, and converts their results into events. Acceptances are always journaled, whereas
-/// failures are journaled only if they change what the views show.
+/// Schedules the delivery attempts of all recipients and converts their results into events. Successful deliveries are always journaled.
+/// Failures are journaled only if they change the state that clients see.
 /// </summary>
 /// <param name="random">The source of retry jitter.</param>
 internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecycle, Random random)
 {
-    /// <summary>Some errors contain a request ID, and would otherwise be journaled after every attempt.</summary>
+    /// <summary>Limits journal writes for errors that differ on every attempt, such as those that contain a request ID.</summary>
     private const int MaxErrorUpdates = 5;
 
     private readonly Dictionary<RecipientId, RecipientSchedule> _schedules = [];
@@ -23,7 +23,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
 
     private NotificationState Notifications => state.Notifications;
 
-    /// <summary>Applies changes of the receivers. An edited or resumed receiver is retried at once.</summary>
+    /// <summary>Applies the receiver configuration. An edited or resumed receiver is retried immediately.</summary>
     public void Configure(RuleSet rules, ClockReading now)
     {
         _rules = rules;
@@ -65,7 +65,9 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         }
     }
 
-    /// <summary>Notes that the previous leader may have sent the pending notifications without learning the result.</summary>
+    /// <summary>
+    /// Marks undelivered alerts as possibly delivered, because the previous leader may have sent them without recording the result.
+    /// </summary>
     public void TakeOver(RuleSet rules)
     {
         _rules = rules;
@@ -75,7 +77,9 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         }
     }
 
-    /// <summary>Returns the notifications of each attempt that is due. It remains in flight until its result is applied.</summary>
+    /// <summary>
+    /// Starts the attempts that are due and returns the notifications of each. An attempt is in flight until its result is applied.
+    /// </summary>
     public IReadOnlyList<IReadOnlyList<OwedNotification>> StartDueAttempts(AlertSuppressions suppressions, ClockReading now)
     {
         if (_owedByKey.Count == 0)
@@ -147,7 +151,9 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
 
     /// <summary>Records that a pending notification will not be sent.</summary>
     /// <param name="cause">The reason, or an empty string if the alerts have changed.</param>
-    /// <param name="isUnacceptable">Whether the recipient is not owed the recovery of the alerts either.</param>
+    /// <param name="isUnacceptable">
+    /// Whether the recipient rejects the content of the alerts. If so, no resolved notification is sent either.
+    /// </param>
     public void Abandon(PagePlanned notification, string cause, bool isStillOwed, ClockReading now, bool isUnacceptable = false)
     {
         var error = Notifications.Log.Failures.GetValueOrDefault(RecipientId.Of(notification))?.Error;
@@ -181,20 +187,22 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         return owed.IsRejected || (isWaiting && Notifications.Log.Failures.GetValueOrDefault(recipient) is { IsConfirmed: true });
     }
 
-    /// <summary>Returns true unless the recipient is confirmed to be failing for more than the content of some notifications.</summary>
+    /// <summary>Returns true if the recipient has no confirmed failure, or if it rejects only specific notifications.</summary>
     public bool IsReachable(RecipientId recipient) => Notifications.Log.Failures.GetValueOrDefault(recipient) is not { IsConfirmed: true }
         || _schedules.GetValueOrDefault(recipient) is { IsAccepting: true };
 
-    /// <summary>Returns true if a recipient of the receiver is unreachable, and no attempt is about to show otherwise.</summary>
+    /// <summary>Returns true if the receiver has an unreachable recipient that is not currently being probed.</summary>
     public bool HasUnreachableRecipient(string receiver) => Notifications.Log.Failures.Keys
         .Any(r => r.Receiver == receiver && !IsReachable(r) && _schedules.GetValueOrDefault(r) is not { IsProbing: true });
 
-    /// <summary>The settings contain secrets, so the hash is too short to confirm a guess. It is never 0.</summary>
+    /// <summary>
+    /// Returns a nonzero hash. It is truncated to 16 bits so that it cannot be used to verify a guessed secret in the settings.
+    /// </summary>
     private static int GetSettingsHash(string definition) => BitConverter.ToUInt16(SHA256.HashData(Encoding.UTF8.GetBytes(definition))) + 1;
 
     private string GetDefinition(RecipientId recipient) => _rules.Channels.ByName.GetValueOrDefault(recipient.Receiver)?.Definition ?? "";
 
-    /// <summary>Receivers that recover together must not be paged about each other's failure.</summary>
+    /// <summary>Prevents receivers that recover at the same time from being notified of each other's failure.</summary>
     private bool IsAboutToResolve(OwedNotification notification) => notification.FailedReceivers.Length > 0
         && notification.FailedReceivers.All(receiver => Notifications.Log.Failures.Keys
             .Where(recipient => recipient.Receiver == receiver)
@@ -232,7 +240,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
 
         if (schedule.IsAccepting && first.IsRejected && (first.Planned.CanExpire() || !first.FailedReceivers.IsEmpty))
         {
-            // The recipient accepts other notifications, so this one is no reason to keep an alert open for days.
+            // The recipient accepts other notifications, so this rejection must not keep the receiver failure alert open for days.
             first.HasFailed = false;
             if (first.Planned.IsMissed)
             {
@@ -275,7 +283,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         _schedules.Add(recipient, schedule = new RecipientSchedule(GetDefinition(recipient)));
         if (Notifications.Log.Failures.TryGetValue(recipient, out var failure))
         {
-            // The time of the last delivery does not say to which of several recipients it went.
+            // The last delivery time is tracked per receiver, so it is conclusive only if there is a single recipient.
             var hasDeliveredSince = _rules.GetRecipients(recipient.Receiver).Length == 1
                 && Notifications.LastDeliveryMs.GetValueOrDefault(recipient.Receiver) > failure.TimeMs;
             schedule.Restore(failure, hasDeliveredSince, now);
@@ -289,8 +297,8 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     }
 
     /// <summary>
-    /// Other failures may have had the same cause, such as the network of the seed or a mail server. Those that ended without an answer
-    /// keep their delay, because a retry can repeat a notification.
+    /// Retries other failing recipients, because the failures may share a cause such as the seed's network or a mail server. A recipient
+    /// whose attempt got no response keeps its delay to avoid duplicates, unless it has the same receiver and error.
     /// </summary>
     private void RetryOthers(RecipientId recovered, RecipientFailure ended)
     {
@@ -402,7 +410,9 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         }
     }
 
-    /// <summary>A confirmed failure lasts while a notification is stuck, so that its alert does not flap with each delivery.</summary>
+    /// <summary>
+    /// A confirmed failure persists while any failed notification is pending, so that its alert does not flap with each delivery.
+    /// </summary>
     private bool HasRecovered(RecipientId recipient, RecipientFailure failure, RecipientSchedule schedule)
     {
         if (failure.IsConfirmed)
@@ -410,7 +420,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             return schedule is { IsAccepting: true, HasFailedNotifications: false };
         }
 
-        // Without further attempts, a brief failure could be neither confirmed nor cleared.
+        // Clear an unconfirmed failure if nothing is pending, because no further attempt would confirm or clear it.
         return schedule.IsAccepting || !Notifications.Pending.Values.Any(notification => RecipientId.Of(notification) == recipient);
     }
 

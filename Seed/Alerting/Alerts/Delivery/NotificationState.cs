@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
-/// <summary>The part of the event-sourced alert state that records what each recipient has accepted and what it is owed.</summary>
+/// <summary>The part of the event-sourced alert state that tracks the delivered and pending notifications of each recipient.</summary>
 /// <param name="findAlert">Returns an open or resolved alert, or null if it has expired.</param>
 internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
 {
@@ -13,7 +13,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _lastDeliveryMs = new(StringComparer.Ordinal);
 
-    /// <summary>The alert groups that have open alerts, or of whose end a recipient has not been notified.</summary>
+    /// <summary>The alert groups that have open alerts or undelivered resolved notifications.</summary>
     public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
 
     /// <summary>The notifications that have been neither accepted nor abandoned, by key.</summary>
@@ -33,7 +33,9 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     public RecipientRecord? FindRecord(PagePlanned notification) =>
         _groups.GetValueOrDefault(notification.Incident)?.FindRecord(RecipientId.Of(notification));
 
-    /// <summary>Returns the sorted names of the receivers of which a recipient has accepted a notification about the alert.</summary>
+    /// <summary>
+    /// Returns the sorted names of the receivers that accepted a notification about the alert for at least one recipient.
+    /// </summary>
     public IEnumerable<string> GetNotifiedReceivers(string alertId) =>
         Log.GetView(alertId).Where(delivery => DeliveryLog.IsAccepted(delivery.State)).Select(delivery => delivery.Receiver).Distinct();
 
@@ -171,8 +173,8 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     private bool IsOpen(string alertId) => findAlert(alertId) is { State: not AlertState.Resolved };
 
     /// <summary>
-    /// Releases before 0.3.0 recorded a delivery like an abandoned notification. Their open alerts have no text parts, and nothing is owed
-    /// for the resolved ones in either case.
+    /// Releases before 0.3.0 recorded delivered and abandoned notifications identically. Their open alerts are recognized by the missing
+    /// text parts. For resolved alerts the distinction is irrelevant, because nothing more is sent.
     /// </summary>
     private bool IsLegacyDelivery(PagePlanned notification, PageTaken completed) => completed.Reason.Length == 0
         && (completed.MessageId.Length > 0
@@ -237,7 +239,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         }
         else if (notification.AnnouncesOpenAlerts() && !completed.IsStillOwed && completed.Reason.Length > 0)
         {
-            // An alert that has resolved is now owed as a missed alert. So are those that a release before 0.6.0 dropped.
+            // Resolved alerts stay in Owed and are reported as missed, as are alerts that a release before 0.6.0 dropped.
             waivedAlertIds.AddRange(notification.Alerts.Where(IsOpen));
         }
 

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
-/// <summary>A planned notification that is ready to be sent, with the outcome of this process's attempts.</summary>
+/// <summary>A planned notification that is ready to be sent, with the in-memory state of its delivery attempts.</summary>
 internal sealed class OwedNotification(PagePlanned planned)
 {
     public PagePlanned Planned => planned;
@@ -37,7 +37,7 @@ internal sealed class OwedNotification(PagePlanned planned)
     /// <summary>Whether the recipient has accepted another notification since this one first failed.</summary>
     public bool WasOvertaken { get; set; }
 
-    /// <summary>Whether the last attempt was rejected, so that the notification waits for the long delay.</summary>
+    /// <summary>Whether the last attempt was rejected. If so, the next one is delayed by <see cref="RetryPolicy.LongDelayMs"/>.</summary>
     public bool IsRejected { get; set; }
 
     /// <summary>Whether the notification can be part of a summary. After a rejection, each is sent alone to find the cause.</summary>

@@ -9,7 +9,9 @@ internal static class PlannedNotificationExtensions
     public static bool AnnouncesOpenAlerts(this PagePlanned notification) =>
         notification.GetKind() is NotificationKind.Firing or NotificationKind.Reminder or NotificationKind.Escalation;
 
-    /// <summary>Returns true for a notification about the past. Other notifications are owed only while their alerts are open.</summary>
+    /// <summary>
+    /// Returns true for resolved notifications and reports. Other notifications stay pending only while their alerts are open.
+    /// </summary>
     public static bool CanExpire(this PagePlanned notification) =>
         notification.GetKind() is NotificationKind.Resolved or NotificationKind.Report;
 }

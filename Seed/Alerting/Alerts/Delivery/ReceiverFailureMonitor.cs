@@ -5,19 +5,19 @@ using ClusterMonitor.Seed.ControlPlane.Audit;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
-/// <summary>Raises an alert for each receiver that has a failing recipient, and names the stuck alerts in its text.</summary>
+/// <summary>Raises an alert for each receiver that has a failing recipient, and lists the undelivered alerts in its text.</summary>
 internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler)
 {
     private readonly Dictionary<string, long> _unannouncedSinceMs = new(StringComparer.Ordinal);
     private List<RecipientId> _previouslyFailing = [.. state.Notifications.Log.Failures.Keys];
 
     /// <summary>
-    /// Returns the time at which the newest stuck alert that has reached nobody became due, or 0. Whoever was told of the failure before
-    /// that time must be told again.
+    /// Returns the time at which the newest alert that could not be delivered to any recipient became due, or 0. Recipients that were
+    /// notified of the failure before that time must be notified again.
     /// </summary>
     public long GetLatestUnannouncedMs(AlertInfo failureAlert) => _unannouncedSinceMs.GetValueOrDefault(failureAlert.Id);
 
-    /// <summary>Records the failures for which a release before 0.6.0 stored only an alert, so that they do not appear to end.</summary>
+    /// <summary>Creates failure records for the alerts raised by releases before 0.6.0, which would otherwise be resolved.</summary>
     public void AdoptLegacyAlerts(RuleSet rules, ClockReading now)
     {
         foreach (var receiver in rules.Receivers.Keys.Except(state.Notifications.Log.Failures.Keys.Select(r => r.Receiver)).ToList())
@@ -111,7 +111,7 @@ internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle l
         return hasReachedNobody && HasFailed(alert) ? deliveries.Min(delivery => delivery.TimeMs) : 0;
     }
 
-    /// <summary>A new alert gets one attempt before others are woken, because the recipient may have recovered.</summary>
+    /// <summary>A new alert gets one attempt before other receivers are notified again, because the recipient may have recovered.</summary>
     private bool HasFailed(AlertInfo alert) => state.Notifications.GetGroups(alert.Id)
         .SelectMany(alertGroup => alertGroup.Records)
         .SelectMany(record => record.Pending)

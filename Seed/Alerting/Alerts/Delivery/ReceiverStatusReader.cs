@@ -57,7 +57,7 @@ internal static class ReceiverStatusReader
     /// <summary>A leader before 0.6.0 records the failure of a receiver only in the text of its alert.</summary>
     public static string GetLegacyError(AlertInfo failureAlert) => failureAlert.Text.Split(": ", 2)[^1];
 
-    /// <summary>A recipient gets all missed alerts in one message.</summary>
+    /// <summary>Counts the missed alerts of each recipient as one message, because they are merged into a summary.</summary>
     private static int CountMessages(IEnumerable<PagePlanned> pending) =>
         pending.DistinctBy(notification => notification.IsMissed ? notification.Recipient : notification.Key).Count();
 

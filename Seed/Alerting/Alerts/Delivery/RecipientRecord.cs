@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
-/// <summary>What one recipient has accepted about one alert group, and what it is owed.</summary>
+/// <summary>Tracks the delivered and undelivered alerts of one alert group for one recipient.</summary>
 internal sealed class RecipientRecord
 {
     private readonly HashSet<string> _accepted;
@@ -30,12 +30,12 @@ internal sealed class RecipientRecord
     /// <summary>The alerts that the recipient has accepted as firing, and not yet as resolved.</summary>
     public IReadOnlySet<string> Accepted => _accepted;
 
-    /// <summary>The alerts that were due, but that the recipient has not accepted. If one resolves, the recipient has missed it.</summary>
+    /// <summary>The alerts that were due but have not been delivered. If one of them resolves, it is reported as missed.</summary>
     public IReadOnlySet<string> Owed => _owed;
 
     public IEnumerable<string> AlertIds => _accepted.Concat(_owed);
 
-    /// <summary>The notifications that currently express the difference between this record and the alerts.</summary>
+    /// <summary>The planned notifications that will bring the recipient up to date with the current alerts.</summary>
     public IReadOnlyList<PagePlanned> Pending => _pending;
 
     public bool IsSettled => _accepted.Count + _owed.Count + _pending.Count == 0;
@@ -60,7 +60,9 @@ internal sealed class RecipientRecord
     /// <summary>Whether the service has accepted an acknowledgment, and has stopped escalating.</summary>
     public bool IsAcknowledged { get; private set; }
 
-    /// <summary>Whether an attempt to send the owed alerts ended without an answer. This is known only to the leader.</summary>
+    /// <summary>
+    /// Whether an attempt to send the alerts in <see cref="Owed"/> ended without a response. This value is not replicated.
+    /// </summary>
     public bool MayHaveArrived { get; set; }
 
     /// <summary>The alerts that are sent separately because the recipient has rejected them, or null if there are none.</summary>
@@ -68,7 +70,7 @@ internal sealed class RecipientRecord
 
     public bool Contains(string alertId) => _accepted.Contains(alertId) || _owed.Contains(alertId);
 
-    /// <summary>Returns the alerts that the recipient will know as firing once it has accepted its pending notifications.</summary>
+    /// <summary>Returns the alerts that the recipient will consider firing after its pending notifications are delivered.</summary>
     public IEnumerable<string> GetExpectedAlertIds()
     {
         var alertIds = _owed.Count == 0 ? _accepted : AlertIds;
@@ -141,7 +143,7 @@ internal sealed class RecipientRecord
         {
             MayHaveArrived = false;
 
-            // A storm creates tens of thousands of records, most of which are never owed anything again.
+            // Release memory. An alert storm creates tens of thousands of records, most of which never use these collections again.
             _owed.Clear();
             _owed.TrimExcess();
             _pending.TrimExcess();
@@ -164,7 +166,7 @@ internal sealed class RecipientRecord
         }
     }
 
-    /// <param name="waivedAlertIds">The alerts of which the recipient is no longer owed this kind of notification.</param>
+    /// <param name="waivedAlertIds">The alerts for which this kind of notification no longer needs to be sent.</param>
     public void Abandon(PagePlanned notification, IReadOnlyCollection<string> waivedAlertIds)
     {
         _pending.Remove(notification);

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
 /// <summary>
-/// Decides when one recipient gets its next attempt, and with which notification. Only one attempt runs at a time. Times are monotonic
+/// Selects the time and the notification of one recipient's next delivery attempt. Only one attempt runs at a time. Times are in monotonic
 /// milliseconds.
 /// </summary>
 /// <param name="definition">The settings of the receiver.</param>
@@ -22,13 +22,13 @@ internal sealed class RecipientSchedule(string definition)
     private bool _isProbeDue;
     private RecoveryOrder _recoveryOrder;
 
-    /// <summary>Tracks an earlier recovery that is sent ahead of an alert that has fired again.</summary>
+    /// <summary>Tracks a resolved notification that is sent before the notification that the alert has fired again.</summary>
     private enum RecoveryOrder
     {
         None,
         Attempting,
 
-        /// <summary>The recovery has just failed, and must not hold up the alert.</summary>
+        /// <summary>The resolved notification has just failed and must not delay the new alert.</summary>
         Failed,
     }
 
@@ -43,14 +43,14 @@ internal sealed class RecipientSchedule(string definition)
     /// <summary>Whether all notifications are waiting for the delay after a failed attempt.</summary>
     public bool IsBackingOff { get; private set; }
 
-    /// <summary>Whether the attempt after <see cref="RetryNow"/> has yet to end.</summary>
+    /// <summary>Whether the attempt triggered by <see cref="RetryNow"/> or <see cref="Probe"/> has not completed yet.</summary>
     public bool IsProbing => _isProbeDue && !IsIdle;
 
-    /// <summary>Whether the attempt in progress started before a repair, so that its failure says nothing about the recipient.</summary>
+    /// <summary>Whether the attempt in progress started before <see cref="RetryNow"/>. If so, its failure is not recorded.</summary>
     public bool IsAttemptOutdated { get; private set; }
 
     /// <summary>Whether the next attempts are expected to end the failure.</summary>
-    /// <remarks>Reports of other failures do not count, because two receivers could otherwise wait for each other.</remarks>
+    /// <remarks>Notifications about failing receivers are ignored, because two receivers could otherwise wait for each other.</remarks>
     public bool IsRecovering =>
         _owed.Exists(n => n.FailedReceivers.IsEmpty && (_isProbeDue || (IsAccepting && n is { HasFailed: true, IsRejected: false })));
 
@@ -217,7 +217,7 @@ internal sealed class RecipientSchedule(string definition)
         _retryAtMs = nowMs + RetryPolicy.GetDelayMs(_consecutiveFailures, usesLongDelay, jitter);
         if (result.RetryAfter is { } retryAfter)
         {
-            // A rate limit says nothing about the notification, so the order stays as it is.
+            // A rate limit is not specific to the notification, so keep the current order.
             _blockedUntilMs = nowMs + (long)retryAfter.TotalMilliseconds;
             IsBackingOff = true;
             return;
@@ -254,14 +254,14 @@ internal sealed class RecipientSchedule(string definition)
 
         bool Precedes(OwedNotification first, OwedNotification second) => Rank(first).CompareTo(Rank(second)) < 0;
 
-        // A report of another failure is a poor retry, because it pages someone even if the other receiver has recovered too.
+        // Retry notifications about failing receivers last, because they page someone even if that receiver has also recovered.
         (bool IsDeferred, int Failures, int Urgency) Rank(OwedNotification notification) => (
             !IsAccepting && notification is { HasFailed: true, FailedReceivers.IsEmpty: false },
             notification.FailureCount,
             -notification.Priority);
     }
 
-    /// <summary>If the recovery arrived after the new alert, the recipient would believe that the problem is over.</summary>
+    /// <summary>Finds a resolved notification that must be sent first. Otherwise, the new alert would appear to be resolved.</summary>
     private OwedNotification? FindEarlierRecovery(OwedNotification next, Predicate<OwedNotification> isCurrent)
     {
         if (!next.Planned.AnnouncesOpenAlerts())

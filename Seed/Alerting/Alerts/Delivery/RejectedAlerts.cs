@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
 /// <summary>
-/// Finds the alerts whose content a recipient rejects by halving each rejected notification, so that they do not withhold the other alerts
-/// of their group. Only the leader knows this, and it starts again after a restart.
+/// Isolates the alerts whose content a recipient rejects by bisecting each rejected notification, so that they do not block the other
+/// alerts of their group. This state is kept in the leader's memory and is lost on restart.
 /// </summary>
 internal sealed class RejectedAlerts
 {

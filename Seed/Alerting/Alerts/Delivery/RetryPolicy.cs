@@ -12,10 +12,10 @@ internal static class RetryPolicy
     /// <summary>The maximum delay after a failure that cannot have delivered the notification.</summary>
     public const long MaxDelayMs = 60_000;
 
-    /// <summary>The maximum delay if a retry could repeat the notification, and the delay after a rejection.</summary>
+    /// <summary>The maximum delay if a retry could cause a duplicate, and the delay after a rejection.</summary>
     public const long LongDelayMs = 600_000;
 
-    /// <summary>How long a failing recipient is owed a report or a notification about resolved alerts.</summary>
+    /// <summary>How long a report or a resolved notification is retried for a failing recipient.</summary>
     public const long MaxAgeMs = 3 * TimeSpan.MillisecondsPerDay;
 
     private const long InitialDelayMs = 5_000;

@@ -10,7 +10,7 @@ internal sealed record AcknowledgmentTarget(string GroupId, (long First, long La
     public static string Format(string groupId, IReadOnlyCollection<string> alertIds) =>
         $"{groupId}:a{alertIds.Min(AlertsState.ParseIdNumber)}-a{alertIds.Max(AlertsState.ParseIdNumber)}";
 
-    /// <summary>Any other text is returned as a group ID, for which no group exists.</summary>
+    /// <summary>Parses a group ID with an optional range. Text without a valid range is treated as a plain group ID.</summary>
     public static AcknowledgmentTarget Parse(string id) =>
         id.Split(':', '-') is [var groupId, ['a', ..] first, ['a', ..] last]
             ? new AcknowledgmentTarget(groupId, (AlertsState.ParseIdNumber(first), AlertsState.ParseIdNumber(last)))
@@ -19,13 +19,13 @@ internal sealed record AcknowledgmentTarget(string GroupId, (long First, long La
     public bool IsInRange(string alertId) =>
         Range is not var (first, last) || (AlertsState.ParseIdNumber(alertId) is var number && number >= first && number <= last);
 
-    /// <summary>Returns the alerts in the range that a notification has named.</summary>
+    /// <summary>Returns the announced alerts in the range, or all alerts in the range if none has been announced.</summary>
     /// <param name="alerts">The open and resolved alerts of the group.</param>
     public List<AlertInfo> Select(IEnumerable<AlertInfo> alerts, Predicate<AlertInfo> isAnnounced)
     {
         var inRange = alerts.Where(alert => IsInRange(alert.Id)).ToList();
 
-        // If nothing is known to have arrived, the ID comes from a screen or from a notification whose attempt timed out.
+        // If no delivery is recorded, the user got the ID from the UI or from a notification whose attempt timed out.
         return inRange.Exists(isAnnounced) ? inRange.FindAll(isAnnounced) : inRange;
     }
 }

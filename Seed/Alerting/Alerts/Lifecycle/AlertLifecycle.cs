@@ -142,7 +142,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         _events.Add(e);
     }
 
-    /// <param name="isAnnounced">Returns true for an alert that a recipient has accepted or is being sent.</param>
+    /// <param name="isAnnounced">Returns true for an alert that has been delivered or is being sent.</param>
     public IMessage Acknowledge(AckAlert ack, Predicate<AlertInfo> isAnnounced, ClockReading now)
     {
         var target = AcknowledgmentTarget.Parse(ack.Id);

@@ -54,7 +54,7 @@ internal static class AlertRouter
 
         if (failedReceiver is not null && rules.Receivers.ContainsKey(failedReceiver) && rules.GetRecipients(failedReceiver).Length > 1)
         {
-            // The recipients that work are told of those that do not, because there may be no other receiver.
+            // Notify the receiver's healthy recipients of its failing ones, because there may be no other receiver.
             yield return new Destination(
                 GetGroupKey(alert, rules.Grouping, [failedReceiver]),
                 [new EscalationStep(0, [failedReceiver])],

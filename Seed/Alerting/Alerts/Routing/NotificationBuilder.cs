@@ -121,7 +121,7 @@ internal static class NotificationBuilder
             : notification with { Link = $"{externalUrl}alerts?id={Uri.EscapeDataString(notification.Id)}" };
     }
 
-    /// <summary>The key is derived from the parts, so that a retry of the same summary has the same key.</summary>
+    /// <summary>Merges notifications into a summary. Its key is derived from their keys, so that it is stable across retries.</summary>
     private static PagePlanned Merge(List<PagePlanned> parts, AlertsState state)
     {
         var alerts = GetAlerts(parts, state);

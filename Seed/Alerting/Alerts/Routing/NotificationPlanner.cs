@@ -7,8 +7,8 @@ using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 
 /// <summary>
-/// Groups alerts, and determines which recipients each group is due for. <see cref="RecipientPlanner"/> then plans what each of them is
-/// owed. All decisions except the group wait and early escalation depend only on persisted state.
+/// Groups alerts and determines which recipients to notify of each group. <see cref="RecipientPlanner"/> then plans the notifications of
+/// each recipient. All decisions except the group wait and early escalation depend only on persisted state.
 /// </summary>
 internal sealed class NotificationPlanner(
     AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler, ReceiverFailureMonitor receiverFailures)
@@ -52,9 +52,7 @@ internal sealed class NotificationPlanner(
         }
     }
 
-    /// <summary>
-    /// Gives up on a notification that is too old, and addresses a report or summary to the current recipients of its receiver.
-    /// </summary>
+    /// <summary>Abandons an expired notification, or readdresses a report or summary to the current recipients of its receiver.</summary>
     private void Review(PagePlanned notification, RuleSet rules, ClockReading now)
     {
         var expiresInMs = notification.TimeMs + RetryPolicy.MaxAgeMs - now.RetentionTimeMs;
@@ -213,7 +211,7 @@ internal sealed class NotificationPlanner(
     {
         return groups.Where(IsJoinable).MaxBy(alertGroup => alertGroup.OpenedMonotonicMs)?.Id;
 
-        // An on-call service pages nobody for an addition to an incident that has been acknowledged.
+        // On-call services do not page for alerts that are added to an acknowledged incident.
         bool IsJoinable(AlertGroup alertGroup) =>
             (alertGroup.AnnouncedMonotonicMs is not { } last || now.MonotonicMs - last < suppressions.Rules.Grouping.IntervalMs)
             && GetOpenAlerts(alertGroup) is { Count: > 0 } open
@@ -288,7 +286,7 @@ internal sealed class NotificationPlanner(
         return dueRecipients;
     }
 
-    /// <summary>An address is told that its receiver is failing only if it works itself while another does not.</summary>
+    /// <summary>An address is notified of its own receiver's failure only if it is healthy and another address is unreachable.</summary>
     private bool IsAboutOwnFailure(GroupAlerts alerts, RecipientId recipient)
     {
         var isAboutOwnReceiver = alerts.Active.TrueForAll(alert => AlertLifecycle.GetFailedReceiver(alert) == recipient.Receiver);
@@ -296,7 +294,7 @@ internal sealed class NotificationPlanner(
             && (Notifications.Log.Failures.ContainsKey(recipient) || !scheduler.HasUnreachableRecipient(recipient.Receiver));
     }
 
-    /// <summary>Returns true if the recipient is owed an open alert and cannot be reached. A missed reminder does not count.</summary>
+    /// <summary>Returns true if delivery of an open alert to the recipient is failing. Failed reminders are ignored.</summary>
     private bool IsUnreached(RecipientRecord? record) => record is { Owed.Count: > 0 }
         && record.Pending.Any(pending => pending.AnnouncesOpenAlerts() && scheduler.IsStuck(pending));
 

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 
-/// <summary>The alerts of a group, as one planning run sees them.</summary>
+/// <summary>The alerts of a group at the time of a planning run.</summary>
 /// <param name="Active">The open alerts that are neither acknowledged nor suppressed.</param>
 internal sealed record GroupAlerts(AlertGroup Group, List<AlertInfo> Open, List<AlertInfo> Active);
 
@@ -18,8 +18,8 @@ internal readonly record struct DueStep(int Number, long RepeatIntervalMs, long 
 }
 
 /// <summary>
-/// Computes the difference between what a recipient has accepted and the current alerts of a group, and keeps the recipient's pending
-/// notifications equal to it. A notification keeps its key while its kind and alerts are the same. An instance serves one planning run.
+/// Reconciles a recipient's pending notifications with the difference between the alerts it has accepted and the current alerts of a group.
+/// A notification keeps its key as long as its kind and alerts are unchanged. Each instance is used for one planning run.
 /// </summary>
 internal sealed class RecipientPlanner(
     AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler, RuleSet rules, ClockReading now)
@@ -38,7 +38,7 @@ internal sealed class RecipientPlanner(
 
     public void ScheduleRunAt(long monotonicMs) => NextRunMs = Math.Min(NextRunMs, monotonicMs);
 
-    /// <summary>Withdraws the notifications of a recipient that is paused or no longer configured.</summary>
+    /// <summary>Abandons the notifications of a recipient that is paused or no longer configured.</summary>
     public void Retire(AlertGroup alertGroup, RecipientRecord record)
     {
         if (IsAwaitingResult(record))
@@ -90,7 +90,7 @@ internal sealed class RecipientPlanner(
 
         if (rules.QuietHoursByReceiver.TryGetValue(recipient.Receiver, out var quiet))
         {
-            // An on-call service would keep escalating during quiet hours.
+            // Incident updates bypass quiet hours, because the on-call service would otherwise keep escalating.
             drafts.RemoveAll(draft => !draft.UpdatesIncident(isOnCall) && TryDefer(draft, quiet, recipient.Receiver, record));
         }
 
@@ -114,7 +114,7 @@ internal sealed class RecipientPlanner(
 
     private List<Draft> GetAnnouncements(GroupAlerts alerts, RecipientRecord? record, DueStep step, bool isOnCall)
     {
-        // An alert whose data is missing is not announced, but remains owed if it was due before.
+        // An alert with missing data is announced only if it was already due before.
         var due = alerts.Active.FindAll(alert => alert.State == AlertState.Firing || record?.Owed.Contains(alert.Id) == true);
         List<Draft> drafts = [];
         if (record?.Rejected is { } rejected)
@@ -178,8 +178,8 @@ internal sealed class RecipientPlanner(
     }
 
     /// <summary>
-    /// While the group is open, waiting for a quiet interval combines the recoveries of a rack in one message. An on-call service has one
-    /// incident per group, which must stay open as long as any alert that it has or is due does.
+    /// While the group is open, waits until no alert has resolved for an interval, so that related recoveries are sent in one message. An
+    /// on-call service has one incident per group, which must stay open while any alert that was delivered to it or is due is open.
     /// </summary>
     private Draft? GetRecovery(GroupAlerts alerts, RecipientRecord record, bool isOnCall)
     {
@@ -238,7 +238,10 @@ internal sealed class RecipientPlanner(
         return true;
     }
 
-    /// <summary>The recovery of such an alert would be rejected too, together with the other recoveries of its group.</summary>
+    /// <summary>
+    /// Abandons resolved alerts whose content the recipient rejects. Their resolved notification would be rejected too, which would block
+    /// the other recoveries of the group.
+    /// </summary>
     private void AbandonUnacceptable(RecipientRecord record)
     {
         if (record.Rejected is not { } rejected || record.MayHaveArrived)
@@ -255,7 +258,9 @@ internal sealed class RecipientPlanner(
         }
     }
 
-    /// <param name="mayHaveArrived">Whether a recovery is owed even for alerts that were muted before they were accepted.</param>
+    /// <param name="mayHaveArrived">
+    /// Whether to send a resolved notification even for alerts that were muted before they were delivered.
+    /// </param>
     private void AbandonOutdated(GroupAlerts alerts, RecipientRecord record, List<Draft> drafts, bool mayHaveArrived)
     {
         var current = drafts.ConvertAll(draft => record.Pending.FirstOrDefault(draft.Matches));
@@ -266,7 +271,7 @@ internal sealed class RecipientPlanner(
             scheduler.Abandon(pending, GetOmissionCause(omitted, alerts), isStillOwed: !isDropped, now);
             if (isDropped)
             {
-                // Quiet hours now defer the alerts that were owed until this moment.
+                // Run again, so that quiet hours can defer the alerts that were just removed from Owed.
                 ScheduleRunAt(now.MonotonicMs);
             }
         }

@@ -79,10 +79,12 @@ internal sealed class AlertScenario
     /// <summary>Gets all scheduled notifications, across restarts.</summary>
     public IReadOnlyList<PagePlanned> Notifications => [.. _journal.OfType<PagePlanned>()];
 
-    /// <summary>Gets or sets the answer of the recipients. After null, the attempt stays in flight until <see cref="Answer"/>.</summary>
+    /// <summary>
+    /// Gets or sets the result of each attempt. If it is null, the attempt stays in flight until <see cref="Answer"/> is called.
+    /// </summary>
     public Func<Notification, DeliveryResult?> Respond { get; set; } = _ => DeliveryResult.Delivered();
 
-    /// <summary>Gets all attempts that have been answered, across restarts.</summary>
+    /// <summary>Gets all completed attempts, including those before a restart.</summary>
     public IReadOnlyList<Attempt> Attempts => _attempts;
 
     public IReadOnlyList<Notification> Delivered =>

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts.Delivery;
 
-/// <summary>Has three receivers: "chat", the on-call service "pager", and "team" with the addresses "ann" and "bob".</summary>
+/// <summary>Provides three receivers: "chat", the on-call service "pager", and "team" with the addresses "ann" and "bob".</summary>
 public abstract class DeliveryTestBase
 {
     private protected static readonly DeliveryResult Refused = DeliveryResult.Retry("connection refused");
@@ -21,7 +21,7 @@ public abstract class DeliveryTestBase
     private protected AlertInfo? FailureAlert =>
         Scenario.EngineState.OpenAlerts.Values.SingleOrDefault(alert => alert.Rule == Rule.ReceiverFailureRuleName);
 
-    /// <summary>The alerts about receivers go to "audit", so that they do not mix with those under test.</summary>
+    /// <summary>Routes receiver failure alerts to "audit" to keep them separate from the alerts under test.</summary>
     private protected static RuleSet CreateRules(string route, string extra = "", string definition = "", string[]? team = null)
     {
         var rules = AlertScenario.ParseRules($$"""

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts.Delivery;
 
-/// <summary>Uses snapshots as release 0.5.0 writes them, which counted a notification as sent when it was planned.</summary>
+/// <summary>Uses the snapshot format of release 0.5.0, which counted a notification as sent when it was planned.</summary>
 public sealed class DeliveryUpgradeTests : DeliveryTestBase
 {
     private const string Route = "receivers = [chat, team]";
