@@ -295,7 +295,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
 
         foreach (var problem in _config.File.Warnings.Except(previous.Warnings))
         {
-            _log.Warning("Checks file loaded with a problem: {Problem}", problem.Text);
+            _log.Warning("Loaded the checks file with a warning: {Problem}", problem.Text);
         }
 
         if (checks.Count > 0 || _engine.Services.Count > 0)

@@ -159,7 +159,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         var error = Notifications.Log.Failures.GetValueOrDefault(RecipientId.Of(notification))?.Error;
         var reason = (cause, error) switch
         {
-            ("", null) => "no longer due",
+            ("", null) => "notification canceled",
             ("", _) => error,
             (_, null) => cause,
             _ => $"{cause}; last error: {error}",

@@ -155,14 +155,14 @@ internal sealed class AlertLifecycle(AlertsState state)
             .ToList();
         if (alertGroup is not null && !alertGroup.AlertIds.Any(target.IsInRange))
         {
-            return Reject($"{target.GroupId} has no alert in the range of \"{ack.Id}\"");
+            return Reject($"\"{ack.Id}\" matches no alert in group {target.GroupId}");
         }
 
         if (alerts.Count == 0 && alertGroup is not null)
         {
             return others.Count == 0
                 ? Reject($"all alerts in {ack.Id} are already resolved")
-                : Reject($"the alerts of that notification are already resolved; not covered: {SeedProblem.Summarize(others)}");
+                : Reject($"the notified alerts are already resolved; still unacknowledged: {SeedProblem.Summarize(others)}");
         }
 
         if (alerts.Count == 0)
@@ -185,7 +185,7 @@ internal sealed class AlertLifecycle(AlertsState state)
 
         var subject = alerts is [var single] ? $"{single.Id}" : $"{alerts.Count} alerts";
         var texts = SeedProblem.Summarize(alerts.Select(alert => alert.Text));
-        var note = others.Count == 0 ? "" : $". Not covered, because the notification did not name them: {SeedProblem.Summarize(others)}";
+        var note = others.Count == 0 ? "" : $". Still unacknowledged (not in the notification): {SeedProblem.Summarize(others)}";
         return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {texts}{note}", alerts);
     }
 

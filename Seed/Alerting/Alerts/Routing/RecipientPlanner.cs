@@ -286,10 +286,10 @@ internal sealed class RecipientPlanner(
 
         if (omitted.TrueForAll(alert => alert.Acknowledged is not null))
         {
-            return "acknowledged first";
+            return "alert acknowledged";
         }
 
-        return omitted.TrueForAll(alert => alert.Acknowledged is null) ? "muted or inhibited first" : "muted or acknowledged first";
+        return omitted.TrueForAll(alert => alert.Acknowledged is null) ? "alert muted or inhibited" : "alert muted or acknowledged";
     }
 
     private void Add(Draft draft, AlertGroup alertGroup, RecipientId recipient, bool isOnCall)

@@ -40,7 +40,7 @@ internal sealed class RulesReloader(IAlertingConfigSource config, ILoggingAdapte
 
         foreach (var problem in loaded.File.Warnings.Except(_applied?.File.Warnings ?? []))
         {
-            log.Warning("Rules file loaded with a problem: {Problem}", problem.Text);
+            log.Warning("Loaded the rules file with a warning: {Problem}", problem.Text);
         }
 
         Warning = ReportWarnings(rules);

@@ -18,7 +18,7 @@ public sealed class AcknowledgmentTests : DeliveryTestBase
         Scenario.Advance(30);
 
         Assert.Equal(["a", "b"], Acknowledged);
-        Assert.EndsWith("did not name them: a3", response.Text, StringComparison.Ordinal);
+        Assert.EndsWith("Still unacknowledged (not in the notification): a3", response.Text, StringComparison.Ordinal);
         Assert.Equal(["Firing a,b", "Firing c"], Received("chat"));
     }
 

@@ -52,7 +52,7 @@ public sealed class StaleNotificationTests : DeliveryTestBase
         Recover("a", "b", "c");
 
         Assert.Equal(["Firing c", "Resolved c"], Received("chat"));
-        Assert.Equal(["chat NotDelivered muted or acknowledged first; last error: connection refused"], Deliveries("a1"));
+        Assert.Equal(["chat NotDelivered alert muted or acknowledged; last error: connection refused"], Deliveries("a1"));
     }
 
     [Fact]
