@@ -219,6 +219,34 @@ public sealed class DeviceCheckTests
         Assert.DoesNotContain("hunter2", info.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Device_whose_polls_stop_times_out_while_the_seed_pauses_repeatedly()
+    {
+        const long RunningMs = 1_300;
+        const long PausedMs = 1_700;
+        var scenario = new ChecksScenario(Device, "a").ProbeSuccessfully();
+
+        for (var i = 0; i < scenario.Shop.Check.MaxResultAgeMs / RunningMs; i++)
+        {
+            scenario.Advance(RunningMs).Advance(PausedMs, hasPaused: true);
+            Assert.Equal(AvailabilityUp, scenario.Shop.TakeDeviceStatus().State);
+        }
+
+        Assert.Equal(AvailabilityUnknown, scenario.Advance(RunningMs).Shop.TakeDeviceStatus().State);
+    }
+
+    [Fact]
+    public void Pause_of_the_seed_does_not_time_out_a_device_or_replace_its_poller()
+    {
+        var scenario = new ChecksScenario(Device, "a", "b", "c").ProbeSuccessfully();
+        var poller = GetPoller(scenario);
+        var timeoutMs = scenario.Shop.Check.MaxResultAgeMs;
+
+        scenario.Advance(10 * timeoutMs, hasPaused: true).Advance(timeoutMs - 1);
+
+        Assert.Equal((AvailabilityUp, poller), (scenario.Shop.TakeDeviceStatus().State, GetPoller(scenario)));
+    }
+
     private static void ReportReading(ChecksScenario scenario, string node)
     {
         var report = ChecksScenario.CreateReport("id-" + node, scenario.Shop.Check.Task, 1, CheckOutcome.Good, "", 1, 1);

@@ -286,6 +286,24 @@ public sealed class EmailChannelTests
             StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("end", "250 queued", DeliveryOutcome.Delivered, 1)]
+    [InlineData("RCPT", "550 5.1.1 no such user", DeliveryOutcome.Retry, 0)]
+    [InlineData("end", "452 disk full", DeliveryOutcome.Retry, 0)]
+    [InlineData("end", "550 this is spam", DeliveryOutcome.Rejected, 0)]
+    public async Task Reports_the_host_only_if_it_accepts_the_message(string step, string response, object outcome, int expectedCount)
+    {
+        await using var server = new ScriptedServer(t => ServeSmtpAsync(t, new() { [step] = response }));
+        List<string> hosts = [];
+
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = email, tls = none, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\"",
+            CreateDependencies() with { OnDelivered = hosts.Add });
+
+        Assert.Equal(outcome, delivery.Outcome);
+        Assert.Equal(Enumerable.Repeat("127.0.0.1", expectedCount), hosts);
+    }
+
     /// <summary>Runs an SMTP session that accepts every command, except for steps that have a response override.</summary>
     private async Task ServeSmtpAsync(ScriptedServer.ScriptedConnection session, Dictionary<string, string>? responseOverrides = null)
     {

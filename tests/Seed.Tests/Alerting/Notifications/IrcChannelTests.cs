@@ -213,6 +213,24 @@ public sealed class IrcChannelTests
         Assert.Contains(expectedError, delivery.Reason, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(":s PONG s :said", true)]
+    [InlineData(":s 404 monitor #ops :Cannot send to channel\r\n:s PONG s :said", false)]
+    public async Task Reports_the_host_only_if_it_accepts_the_message(string response, bool isAccepted)
+    {
+        await using var server = StartServer(
+            ("USER", ":s 001 monitor :hi"), ("JOIN", ":s 366 monitor #ops :end"), ("PING", response), ("QUIT", ""));
+        List<string> hosts = [];
+
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = irc, tls = off, server = \"127.0.0.1:{server.Port}\", to = \"#ops\", timeout = 30s, idle-timeout = 0s",
+            CreateDependencies() with { OnDelivered = hosts.Add });
+
+        Assert.Contains(_receivedLines, line => line.StartsWith("PRIVMSG #ops", StringComparison.Ordinal));
+        Assert.Equal(isAccepted ? DeliveryOutcome.Delivered : DeliveryOutcome.Retry, delivery.Outcome);
+        Assert.Equal(Enumerable.Repeat("127.0.0.1", isAccepted ? 1 : 0), hosts);
+    }
+
     /// <summary>
     /// Starts a server that waits for a line with each prefix in turn, sends the paired reply, and disconnects at the end of the script.
     /// </summary>
