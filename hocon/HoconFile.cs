@@ -64,7 +64,7 @@ public static class HoconFile
     {
         try
         {
-            // File.Exists is also false for an inaccessible file. The attributes are -1 only if it was not found.
+            // File.Exists also returns false for an inaccessible file. Attributes is -1 only if the file was not found.
             var attributes = path.Length == 0 ? (FileAttributes)(-1) : new FileInfo(path).Attributes;
             if (attributes == (FileAttributes)(-1))
             {

@@ -70,7 +70,7 @@ internal readonly struct AlertDto(AlertInfo alert)
     public string Incident => alert.Incident;
     public bool Flapping => alert.Flapping;
 
-    /// <summary>Gets the receivers of which at least one recipient accepted a notification.</summary>
+    /// <summary>Gets the receivers for which at least one recipient accepted a notification.</summary>
     public IEnumerable<string> Told => alert.Told;
 
     /// <summary>Gets whether the alert was resolved by a release that did not record its receivers.</summary>
@@ -95,7 +95,7 @@ internal readonly struct AlertDeliveryDto(AlertInfo alert, AlertDelivery deliver
     /// <summary>Gets the state: <c>sending</c>, <c>retrying</c>, <c>delivered</c>, <c>accepted</c> or <c>not-delivered</c>.</summary>
     public string State => DeliveryFormatter.FormatState(delivery.State).Replace(' ', '-');
 
-    /// <summary>Gets the time of delivery, or else the time at which the notification became due.</summary>
+    /// <summary>Gets the time of delivery, or the time at which the notification became due if it was not delivered.</summary>
     public DateTimeOffset? Time => Json.ToTimestamp(delivery.TimeMs);
 
     public string? Error => Json.NullIfEmpty(delivery.Error);

@@ -3,11 +3,11 @@ using ClusterMonitor.Client.Formatting;
 namespace ClusterMonitor.Client.Dtos;
 
 /// <param name="Queued">The number of notifications that are awaiting delivery, counted once for each recipient.</param>
-/// <param name="OwedAlerts">The number of open alerts that at least one recipient is owed.</param>
+/// <param name="OwedAlerts">The number of open alerts that are awaiting delivery to at least one recipient.</param>
 /// <param name="FailingRecipients">The failing email addresses or phone numbers. Empty if none or all of them are failing.</param>
 /// <param name="OnlyQueues">Whether the service only queues notifications, and does not report whether they arrive.</param>
-/// <param name="Label">The display text that precedes the time of the current failure, or else of the last delivery.</param>
-/// <param name="OwedText">The display text for the owed alerts and notifications, or null if there are none.</param>
+/// <param name="Label">The display text that precedes the failure time, or the last delivery time if there is no failure.</param>
+/// <param name="OwedText">The display text for the undelivered alerts and notifications, or null if there are none.</param>
 internal sealed record ReceiverStatusDto(
     string Name,
     DateTimeOffset? LastDelivery,

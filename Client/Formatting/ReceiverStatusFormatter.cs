@@ -8,7 +8,7 @@ internal static class ReceiverStatusFormatter
     public static string FormatSuccess(ReceiverStatus? status) =>
         DeliveryFormatter.FormatState(status is { OnlyQueues: true } ? DeliveryState.Accepted : DeliveryState.Delivered);
 
-    /// <summary>Returns the text that precedes the time of the current failure, or else of the last delivery.</summary>
+    /// <summary>Returns the text that precedes the failure time, or the last delivery time if there is no failure.</summary>
     public static string FormatLabel(ReceiverStatus status) => status switch
     {
         _ when IsFailing(status) => "failing since",
@@ -24,7 +24,7 @@ internal static class ReceiverStatusFormatter
         return timeMs > 0 ? $"{label} {clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize])}" : label;
     }
 
-    /// <summary>Returns what a receiver is owed, for example <c>3 alerts, 1 notification</c>, or an empty string.</summary>
+    /// <summary>Formats the undelivered counts, for example <c>3 alerts, 1 notification</c>. Empty if there are none.</summary>
     public static string FormatOwed(ReceiverStatus status)
     {
         (int Count, string Noun)[] counts = [(status.OwedAlerts, "alert"), (status.Queued, "notification")];

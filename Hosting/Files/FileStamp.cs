@@ -21,7 +21,7 @@ public readonly record struct FileStamp(long LastWriteTicks, long Length)
                 file = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
             }
 
-            // Unlike Exists, the attributes throw for any error other than "not found".
+            // Unlike Exists, Attributes throws for any error other than "not found".
             _ = file.Attributes;
             return file.Exists ? new FileStamp(file.LastWriteTimeUtc.Ticks, file.Length) : default;
         }

@@ -14,7 +14,9 @@ public enum PathKind
     Inaccessible,
 }
 
-/// <summary>Tests whether a path exists. Unlike <c>File.Exists</c> and <c>Directory.Exists</c>, it takes no error for absence.</summary>
+/// <summary>
+/// Tests whether a path exists. Unlike <c>File.Exists</c> and <c>Directory.Exists</c>, it does not report an inaccessible path as missing.
+/// </summary>
 public static class PathProbe
 {
     /// <summary>The value of <see cref="FileSystemInfo.Attributes"/> for a path that was not found. Other errors throw.</summary>
@@ -38,7 +40,7 @@ public static class PathProbe
         return kind == PathKind.Directory;
     }
 
-    /// <summary>Does not throw, so the caller must decide what <see cref="PathKind.Inaccessible"/> means.</summary>
+    /// <summary>Returns the kind of a path without throwing. The caller must handle <see cref="PathKind.Inaccessible"/>.</summary>
     public static PathKind GetKind(string? path)
     {
         try

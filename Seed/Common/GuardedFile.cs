@@ -33,7 +33,9 @@ internal static class GuardedFile
     /// <summary>Differs from the stamp of any file, so that both the start and the end of a hang count as a change.</summary>
     public static FileStamp UnknownStamp { get; } = new(-1, -1);
 
-    /// <summary>Returns <see cref="FileStamp.Unreadable"/> for a file that cannot be opened, so that this counts as a change.</summary>
+    /// <summary>
+    /// Returns <see cref="FileStamp.Unreadable"/> if the file cannot be opened, so that loss of access is detected as a change.
+    /// </summary>
     public static FileStamp GetStamp(string path) => TryRun(path, () => ReadStamp(path), out var stamp) ? stamp : UnknownStamp;
 
     /// <summary>Returns overrides for <see cref="HoconFile.ReadWithOverrides"/> that read the remaining files with a timeout.</summary>

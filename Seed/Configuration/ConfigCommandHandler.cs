@@ -21,7 +21,7 @@ internal sealed class ConfigCommandHandler(
     ChannelDependencies channels,
     Random random)
 {
-    /// <summary>Shorter than the timeout of the request, so that the result can name a recipient for which the server hangs.</summary>
+    /// <summary>Shorter than the request timeout, so that the result can identify a recipient whose SMTP session stalls.</summary>
     private static readonly TimeSpan TestStepTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();

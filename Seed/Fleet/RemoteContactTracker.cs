@@ -21,7 +21,7 @@ internal sealed class RemoteContactTracker(TimeProvider clock)
         }
     }
 
-    /// <summary>Records a contact with a host that is known not to be the seed's own.</summary>
+    /// <summary>Records a contact with a host that is known to be remote.</summary>
     public void RecordContact() => Record(clock.GetTimestamp());
 
     /// <summary>Records that a host has accepted a message, unless it is the seed's own host.</summary>
@@ -43,7 +43,7 @@ internal sealed class RemoteContactTracker(TimeProvider clock)
         }
         catch (SocketException)
         {
-            // A name that only a proxy can resolve belongs to another host.
+            // A name that only a proxy can resolve is treated as remote.
             return false;
         }
 

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Tests a seed against a real Postfix.</summary>
+/// <summary>Tests a seed against a real Postfix server.</summary>
 public sealed partial class MailDeliveryTests
 {
     private const string UnknownAddress = "former@mail.test";

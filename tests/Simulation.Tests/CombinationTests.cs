@@ -2,7 +2,7 @@ using ClusterMonitor.Simulation.Combinations;
 
 namespace ClusterMonitor.Simulation.Tests;
 
-/// <summary>Combines each kind of seed trouble with each real outage. A failure prints the command that replays the run.</summary>
+/// <summary>Combines each kind of seed fault with each real outage. A failure prints the command that replays the run.</summary>
 public sealed class CombinationTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace ClusterMonitor.TestKit;
 
-/// <summary>The Postfix that <c>.ci/postfix-server</c> starts. All tests share it.</summary>
+/// <summary>The Postfix server that <c>.ci/postfix-server</c> starts. All tests share it.</summary>
 public static class PostfixServer
 {
     public const string Variable = "MONITOR_TEST_POSTFIX";

@@ -31,7 +31,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
     public ulong ConfigHash { get; private set; } = ComputeHash([]);
 
-    /// <summary>Receives the probes that show that the seed is not cut off.</summary>
+    /// <summary>Records the probes that reach another host, which show that the seed is not isolated.</summary>
     public RemoteContactTracker? RemoteContacts { get; init; }
 
     public CheckAssigner Assigner => field ??= new(_services, _locations, mesh);
@@ -212,7 +212,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     }
 
     /// <summary>Performs time-based processing. Returns true if the agent assignments must be republished.</summary>
-    /// <param name="hasPaused">Whether the seed was not running since the previous tick.</param>
+    /// <param name="hasPaused">Whether the seed was paused since the previous tick.</param>
     public bool Tick(ClockReading now, bool hasPaused = false)
     {
         var unobservedMs = hasPaused || _isSeedBehind ? now.MonotonicMs - _lastTickMonotonicMs ?? 0 : 0;

@@ -20,7 +20,7 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     /// </summary>
     public bool IsConfigError { get; init; }
 
-    /// <summary>Whether the attempt ended without an answer after the message may have been sent, so that a retry can repeat it.</summary>
+    /// <summary>Whether the message may have been sent but no response was received, in which case a retry can cause a duplicate.</summary>
     public bool MayHaveArrived { get; init; }
 
     /// <summary>The exception that the channel threw, if any. Its message can contain secrets.</summary>
@@ -42,7 +42,7 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     public static DeliveryResult Retry(string reason, TimeSpan? retryAfter = null) =>
         new(DeliveryOutcome.Retry, reason) { RetryAfter = retryAfter };
 
-    /// <summary>Creates a result for a refusal of this message or recipient, which says nothing about other messages.</summary>
+    /// <summary>Creates a result for a rejection of this message or recipient that does not affect other messages.</summary>
     public static DeliveryResult Rejected(string reason) => new(DeliveryOutcome.Rejected, reason);
 }
 

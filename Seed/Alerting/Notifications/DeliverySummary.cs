@@ -19,7 +19,7 @@ internal sealed record DeliverySummary(ImmutableArray<RecipientResult> Results, 
     /// <summary>Returns what the service has reported about a successful delivery, as a suffix that may be empty.</summary>
     public string FormatDetails() => FormatReasons(Results, delivery => delivery.Reason) is { Length: > 0 } details ? $"; {details}" : "";
 
-    /// <summary>Names the recipients that were not reached, with the reasons, followed by those that were.</summary>
+    /// <summary>Lists the failed recipients with their errors, followed by the successful recipients.</summary>
     /// <param name="hideResponses">Whether to use <see cref="DeliveryResult.RedactedReason"/>.</param>
     public string FormatFailure(bool hideResponses)
     {
@@ -32,7 +32,7 @@ internal sealed record DeliverySummary(ImmutableArray<RecipientResult> Results, 
     private static string FormatRecipients(IEnumerable<RecipientResult> results) =>
         string.Join(", ", results.Select(result => result.Recipient));
 
-    /// <summary>The destination already names the recipient if there is only one.</summary>
+    /// <summary>Groups the recipients by reason. A single recipient is omitted, because the destination already includes it.</summary>
     private string FormatReasons(IEnumerable<RecipientResult> results, Func<DeliveryResult, string> getReason) => string.Join(
         "; ",
         results.GroupBy(result => getReason(result.Delivery), StringComparer.Ordinal)

@@ -45,7 +45,7 @@ internal sealed record Notification(
     /// <summary>One of the <see cref="IChannel.Recipients"/> of the receiver.</summary>
     public string Recipient { get; init; } = "";
 
-    /// <summary>Whether the service has accepted an acknowledgment for this thread, and must start to escalate again.</summary>
+    /// <summary>Whether the service has accepted an acknowledgment for this thread and must resume escalation.</summary>
     public bool Reopens { get; init; }
 
     public int TruncatedAlertCount { get; init; }
@@ -56,7 +56,7 @@ internal sealed record Notification(
     /// <summary>The alert group ID, which can be used to acknowledge all alerts at once.</summary>
     public string GroupId { get; init; } = "";
 
-    /// <summary>The ID that acknowledges only the alerts of this notification, or an empty string if <see cref="Id"/> does.</summary>
+    /// <summary>The ID for acknowledging only the alerts of this notification, or an empty string to use <see cref="Id"/>.</summary>
     public string AcknowledgmentId { get; init; } = "";
 
     /// <summary>Whether this resolved notification leaves other alerts of its group open.</summary>

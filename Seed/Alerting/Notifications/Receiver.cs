@@ -35,7 +35,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
     /// Makes one delivery attempt for <see cref="Notification.Recipient"/>. Failures are returned as a one-line reason with secrets and
     /// control characters removed.
     /// </summary>
-    /// <param name="interruption">Ends the attempt like a timeout.</param>
+    /// <param name="interruption">Cancels the attempt, which is then handled like a timeout.</param>
     public async Task<DeliveryResult> TrySendAsync(
         Notification notification, ChannelDependencies dependencies, CancellationToken interruption = default)
     {
@@ -62,7 +62,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            // A channel that knows that it has not sent the message returns its own result.
+            // A channel returns its own result instead if it can determine that the message was not sent.
             var error = interruption.IsCancellationRequested ? "interrupted" : $"timed out after {SendTimeout.TotalSeconds:0.#}s";
             delivery = DeliveryResult.Retry(error) with { MayHaveArrived = true };
         }

@@ -95,7 +95,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         };
     }
 
-    /// <summary>An invalid zone is not an error here, because earlier releases accepted it without quiet hours or a report.</summary>
+    /// <summary>Ignores an invalid zone, because earlier releases accepted one on a receiver without quiet hours or a report.</summary>
     private static TimeZoneInfo? FindZone(HoconObject block) =>
         block.Find([TimeZoneKey]) is HoconScalar name && TimeZoneLookup.TryFind(name.Text, out var zone) ? zone : null;
 }

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Seed.Alerting.Outbound;
 
-/// <summary>Keeps the last value of the secret files of receivers, so that notifications continue if one is unreadable.</summary>
+/// <summary>Caches the last value of each receiver secret file, so that notifications continue if the file becomes unreadable.</summary>
 internal static class SecretFileCache
 {
     private static readonly ConcurrentDictionary<string, string?> ValuesByPath = new(StringComparer.Ordinal);

@@ -21,7 +21,10 @@ internal sealed class SeedLeadership(MonitoringHealth health, TimeProvider clock
     /// <summary>Gets a value indicating whether this seed is alone, or has won an election since its health last changed.</summary>
     public bool IsLeader => _lastElection is not { } election || (election.HasWon && election.Outage == Outage && !WasSuspended);
 
-    /// <summary>Gets a value indicating whether this seed led a standby, and has since held no election for too long.</summary>
+    /// <summary>
+    /// Gets a value indicating whether this seed won its last election while it had a standby, and that election is at least
+    /// <see cref="MonitoringHealth.OutageThreshold"/> old.
+    /// </summary>
     public bool WasSuspended => _lastElection is { HasWon: true, HasStandby: true } election
         && election.Outage == Outage
         && clock.GetElapsedTime(election.Timestamp) >= MonitoringHealth.OutageThreshold;
@@ -35,7 +38,7 @@ internal sealed class SeedLeadership(MonitoringHealth health, TimeProvider clock
     public void RecordElection(bool hasWon, bool hasStandby, MonitoringOutage outage) =>
         _lastElection = new Election(hasWon, hasStandby, outage, clock.GetTimestamp());
 
-    /// <summary>Makes this seed count as newly started, because the standby has the newer record of alerts and deliveries.</summary>
+    /// <summary>Ranks this seed as newly started, because the standby has more recent alert and delivery state.</summary>
     public void RecordResume() => Volatile.Write(ref _resumedMs, clock.GetUtcNow().ToUnixTimeMilliseconds());
 
     private sealed record Election(bool HasWon, bool HasStandby, MonitoringOutage Outage, long Timestamp);

@@ -25,7 +25,7 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
     /// <summary>The time without a failure after which the seed counts as recovered.</summary>
     public static readonly TimeSpan StablePeriod = TimeSpan.FromMinutes(2);
 
-    /// <summary>Shorter than the leader timeout of other seeds, so that a seed knows when it may have been replaced.</summary>
+    /// <summary>Shorter than the leader timeout of other seeds, so that a seed can detect that it may have been replaced.</summary>
     public static readonly TimeSpan OutageThreshold = TimeSpan.FromSeconds(8);
 
     /// <summary>How many times longer an overloaded seed may take. A restart would add load, but an actor can still hang.</summary>

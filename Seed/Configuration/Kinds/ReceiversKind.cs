@@ -64,7 +64,7 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
 
         body = ApplyRestriction(name, LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]), snapshot, caller);
         var receiver = StoredRuleReader.ReadReceiver(name, body, channels);
-        _ = RuleSetReader.ReadZone(new ConfigBlock(body, $"{Name}.{name}"), TimeZoneInfo.Utc); // Only a change requires a valid zone.
+        _ = RuleSetReader.ReadZone(new ConfigBlock(body, $"{Name}.{name}"), TimeZoneInfo.Utc); // The zone is validated only on edits.
         var activeRoutes = allRoutes.FindAll(route => route.Block.IsEnabled());
         var isUsed = activeRoutes.Count == 0 || receiver.Report is not null || !body.IsEnabled()
             || activeRoutes.SelectMany(route => RoutesKind.GetReceiverNames(route.Block)).Any(used => used == name || used == "{owner}");

@@ -47,7 +47,7 @@ internal sealed record LocalSettings(SeedSettings Explicit, ImmutableDictionary<
         }
 
 
-        // These files are inaccessible only to commands of other users, which do not publish the settings.
+        // Inaccessible files can be ignored. That happens only in commands run by other users, which do not publish the settings.
         var isJoined = PathProbe.GetKind(folder.JoinedSeedFile) == PathKind.File && !folder.HasCaKey;
         return new LocalSettings(new SeedSettings(seed, time.LocalTimeZone.Id, [.. values]), defaults.ToImmutable(), isJoined)
         {

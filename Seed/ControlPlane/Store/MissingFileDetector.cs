@@ -1,14 +1,14 @@
 namespace ClusterMonitor.Seed.ControlPlane.Store;
 
-/// <summary>Finds the config files and includes that have disappeared together with entries.</summary>
+/// <summary>Detects deleted config files and includes whose deletion removed entries.</summary>
 internal sealed class MissingFileDetector<T>(IConfigFileReader<T> reader, ConfigSnapshot snapshot)
     where T : class
 {
     private const int MaxListedEntries = 5;
 
-    /// <summary>A file is reported until it exists again, or is no longer included.</summary>
-    /// <param name="previous">The version in effect, or null at startup, when the stored version is compared instead.</param>
-    /// <param name="missingPaths">The paths that were looked for while reading <paramref name="content"/>, and not found.</param>
+    /// <summary>Returns a problem for each such file until it exists again or is no longer included.</summary>
+    /// <param name="previous">The version in effect, or null at startup to compare with the stored version.</param>
+    /// <param name="missingPaths">The paths that were not found while reading <paramref name="content"/>.</param>
     public List<ConfigProblem> Find(FileState<T>? previous, T? content, IReadOnlyCollection<string> missingPaths)
     {
         var problems = previous?.MissingFiles.Where(problem => missingPaths.Contains(problem.Source)).ToList() ?? [];

@@ -19,7 +19,7 @@ internal interface IConfigFileReader<T>
     /// <summary>Adds the new, valid entries of an invalid file to its last valid version.</summary>
     T AddNewEntries(T lastValid, T current);
 
-    /// <summary>Names the entries in effect, such as "check shop". The content is null if the file is missing.</summary>
+    /// <summary>Returns the names of the entries in effect, such as "check shop". The content is null if the file is missing.</summary>
     IEnumerable<string> ListEntries(T? content);
 
     /// <summary>Loads the secret files that the content refers to, and returns their paths.</summary>
@@ -38,7 +38,7 @@ internal sealed record FileState<T>(T? LastValid, HoconException? Error = null, 
     /// <summary>Gets the file and the includes from which <see cref="LastValid"/> was read.</summary>
     public IReadOnlyCollection<string> Paths { get; init; } = [];
 
-    /// <summary>Gets a problem for each file or include that has disappeared together with entries. Its source is the path.</summary>
+    /// <summary>Gets a problem for each file or include whose deletion removed entries. The source of the problem is the path.</summary>
     public IReadOnlyList<ConfigProblem> MissingFiles { get; init; } = [];
 
     public IReadOnlyList<ConfigProblem> UnreadableSecrets { get; init; } = [];

@@ -91,7 +91,10 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
         }
     }
 
-    /// <summary>Returns the time from which an unknown node was missing although the seed could observe it, if it was.</summary>
+    /// <summary>
+    /// Returns the time from which the absence of an unknown node counts as an outage because the seed could observe it, or null if there
+    /// is no such time.
+    /// </summary>
     private long? FindAbsenceStartMs(NodeRecord node, StateChanged change, ClockReading now)
     {
         if (change.To == AvailabilityDown)
@@ -99,7 +102,7 @@ internal sealed class AvailabilityCorrector(MembershipState state, string localN
             return now.ToWallMs(Math.Max(node.Observations.MonitoredSinceMonotonicMs, Impairments.AdmittedMonotonicMs));
         }
 
-        // An outage from before the gap has continued if the node returns much later than the other agents.
+        // If the node reconnects much later than the other agents, the outage from before the gap is treated as continuous.
         return change.To == AvailabilityUp
             && node.History.Transitions is [.., { From: AvailabilityUnreachable or AvailabilityDown } gap, _]
             && Impairments.Periods is [.., var period] && period.ToMs >= gap.TimeMs

@@ -25,7 +25,7 @@ internal static class ImpairmentReviewer
         {
             var (fromMs, toMs) = GetExplainedRange(node, impairment);
 
-            // The samples before the backlog have arrived live, and a gap that is too short to be an outage is ignored.
+            // Samples before the backlog were received live. A gap that is too short to be an outage is ignored.
             var lostMs = impairment.FromMs + LinkFailureDetector.MaxIdleMs;
             var overlapping = covered.FindAll(period => period.ToMs > fromMs
                 && (period.FromMs <= lostMs || period.FromMs < impairment.ToMs - AgentStartupMs));
@@ -47,16 +47,16 @@ internal static class ImpairmentReviewer
         return confirmed;
     }
 
-    /// <summary>Returns the range in which an impairment can explain the absence of a node.</summary>
+    /// <summary>Returns the time range in which the absence of a node can be attributed to an impairment.</summary>
     private static (long FromMs, long ToMs) GetExplainedRange(NodeRecord node, SeedImpairment impairment)
     {
-        // A node that was already lost had another reason to stay away, so it gets no time to reconnect.
+        // A node that was already unreachable or down failed for another reason, so it gets no grace period to reconnect.
         if (node.History.GetTransitionAt(impairment.FromMs - 1)?.To is AvailabilityUnreachable or AvailabilityDown)
         {
             return (impairment.FromMs, impairment.ToMs);
         }
 
-        // The link can still break just after the impairment. An outage that starts later is a new one.
+        // The link can still fail shortly after the impairment. An outage that starts later is unrelated.
         var deadlineMs = impairment.ReconnectDeadlineMs;
         var recovery = node.History.GetIntervals(Math.Min(impairment.ToMs + SeedImpairments.MarginMs, deadlineMs), deadlineMs)
             .Where(interval => interval.State == AvailabilityUp)

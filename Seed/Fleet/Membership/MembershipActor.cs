@@ -144,7 +144,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now, _dependencies.RemoteContacts?.IdleMs));
         if (State.RemoteContactMs > remoteContactMs)
         {
-            // The contact may be the only one during a site's outage, so it must survive a crash before the next heartbeat.
+            // Persist the contact now. It may be the only one during a site outage, and the seed can crash before the next heartbeat.
             RecordSeedHeartbeat(isStartup: false, onCommitted: null);
         }
 

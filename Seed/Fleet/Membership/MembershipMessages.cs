@@ -52,7 +52,7 @@ internal sealed record MembershipDependencies(
 
     public Func<IEnumerable<EnrolledAgent>> GetEnrolledAgents { get; init; } = () => [];
 
-    /// <summary>The contacts of the seed with hosts other than its agents, or null if they are not tracked.</summary>
+    /// <summary>Tracks the seed's contacts with hosts other than its agents. Null if they are not tracked.</summary>
     public RemoteContactTracker? RemoteContacts { get; init; }
 
     public required SeedProblemRegistry Problems { get; init; }

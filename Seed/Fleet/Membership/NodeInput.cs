@@ -41,7 +41,7 @@ internal abstract record NodeInput
     /// <param name="Reason">The reason, or null if no seed was running.</param>
     internal sealed record SeedOffline(long FromMs, long ToMs, string? Reason = null) : NodeInput
     {
-        /// <summary>Gets the limit on the node's time to reconnect, in addition to the configured one.</summary>
+        /// <summary>Gets an upper bound on the node's reconnect grace period. The configured limit also applies.</summary>
         public long MaxReconnectMs { get; init; } = long.MaxValue;
     }
 

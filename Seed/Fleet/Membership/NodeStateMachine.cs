@@ -236,7 +236,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         _ => current,
     };
 
-    /// <summary>Subtracts a pause from all timeouts. If it restarted them, repeated pauses would hide an outage.</summary>
+    /// <summary>Excludes a pause from all timeouts. Restarting the timeouts instead would let repeated pauses hide an outage.</summary>
     private static NodeObservations ApplyPause(NodeObservations current, NodeInput.MonitoringResumed pause, ClockReading now)
     {
         var isUnavailable = current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable

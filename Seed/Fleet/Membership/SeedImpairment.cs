@@ -3,19 +3,22 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 /// <summary>A period in which the seed may have been unable to observe a running node. Times are in Unix milliseconds.</summary>
 internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason)
 {
-    /// <summary>Gets the lost agents that have not yet shown that they kept running, or null if this is not an isolation.</summary>
+    /// <summary>Gets the disconnected agents that are not yet known to have kept running, or null if this is not an isolation.</summary>
     public HashSet<string>? UnconfirmedNodeIds { get; init; }
 
     /// <summary>Gets the time at which the seed first reached another host during an isolation, or null if it has not.</summary>
     public long? ReachedMs { get; init; }
 
-    /// <summary>Gets the time until which the seed was admitting the agents that it had lost.</summary>
+    /// <summary>Gets the time until which disconnected agents were still reconnecting.</summary>
     public long AdmittedMs { get; init; } = ToMs;
 
-    /// <summary>Gets the time by which a running agent has reconnected. It has as long as the impairment and the admission took.</summary>
+    /// <summary>
+    /// Gets the time by which a running agent must reconnect. The grace period equals the time from <see cref="FromMs"/> to
+    /// <see cref="AdmittedMs"/>, up to <see cref="SeedImpairments.ReconnectGraceMs"/>.
+    /// </summary>
     public long ReconnectDeadlineMs => AdmittedMs + Math.Min(AdmittedMs - FromMs, SeedImpairments.ReconnectGraceMs);
 
-    /// <summary>Gets a value indicating whether all agents stayed away although the seed's network was working.</summary>
+    /// <summary>Gets a value indicating whether all agents remained disconnected although the seed's network was working.</summary>
     public bool IsDisproved
     {
         get
@@ -25,7 +28,7 @@ internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason)
                 return false;
             }
 
-            // The contact may have ended the isolation. After a minute without a seed, an agent needs longer, because it restarts its
+            // The contact may have ended the isolation. After a minute without a seed, an agent reconnects later because it restarts its
             // actor system with a backoff.
             var durationMs = reachedMs - FromMs;
             var reconnectMs = durationMs < SeedImpairments.ReconnectGraceMs

@@ -37,7 +37,7 @@ internal sealed class SeedImpairments(MembershipState state, string localNodeNam
     /// <summary>Gets the monotonic time since which the seed has been running and keeping up.</summary>
     public long ObservingSinceMonotonicMs { get; set; }
 
-    /// <summary>Gets the monotonic time at which an agent last returned while the seed was still admitting the others.</summary>
+    /// <summary>Gets the monotonic time of the latest reconnect while agents were still reconnecting after an impairment.</summary>
     public long AdmittedMonotonicMs { get; private set; } = NodeObservations.UnsetTimestamp;
 
     /// <summary>Returns a warning after long pauses, or an empty string. Pauses cause no state change for rules to alert on.</summary>
@@ -78,7 +78,7 @@ internal sealed class SeedImpairments(MembershipState state, string localNodeNam
         }
     }
 
-    /// <summary>Extends the latest impairment while the agents that it has disconnected keep returning.</summary>
+    /// <summary>Extends the latest impairment while the agents that it disconnected are still reconnecting.</summary>
     public void RecordReturn(NodeRecord node, ClockReading now)
     {
         if (_periods is [.., var period] && node.History.FindLastDeparture()?.TimeMs >= period.FromMs
@@ -133,7 +133,7 @@ internal sealed class SeedImpairments(MembershipState state, string localNodeNam
         };
     }
 
-    /// <summary>The first contact is kept in the state, because a notification is not sent again after a restart.</summary>
+    /// <summary>Returns the time of the first contact. It is persisted, because a notification is not sent again after a restart.</summary>
     private long? FindFirstContactMs(long lostMs, long? lastContactMs, ClockReading now)
     {
         if (state.RemoteContactMs <= lostMs || state.RemoteContactMs > now.WallMs)
@@ -179,7 +179,7 @@ internal sealed class SeedImpairments(MembershipState state, string localNodeNam
         // Periods in the future were recorded while the clock was ahead.
         _periods.RemoveAll(other => other.ToMs > period.ToMs + MarginMs);
 
-        // The time between pauses was observed, so they are not merged.
+        // Pauses are not merged, because the seed was observing between them.
         if (period.Reason != PauseReason
             && _periods.FindLast(other => other.Reason == period.Reason) is { } last && period.FromMs <= last.ToMs)
         {

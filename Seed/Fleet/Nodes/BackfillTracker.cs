@@ -13,7 +13,10 @@ internal sealed class BackfillTracker
     private bool _hasLostContact;
     private bool _isCollecting;
 
-    /// <summary>A link that survives an interruption delivers up to 7 s of delayed samples as live ones, in any number of blocks.</summary>
+    /// <summary>
+    /// The number of live samples still to collect. A link that stays open during an interruption delivers up to 7 s of delayed samples as
+    /// live samples, in any number of blocks.
+    /// </summary>
     private int _remainingLiveSamples;
 
     public void OnContactLost() => _hasLostContact = _isCollecting = true;

@@ -103,7 +103,10 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
     private static IEnumerable<Target> GetTargets(string name, RuleSet rules) =>
         (rules.Channels.ByName.GetValueOrDefault(name)?.Channel.Recipients ?? []).Select(recipient => new Target(name, recipient));
 
-    /// <summary>Omits recipients that were removed. Earlier releases recorded only the receiver, which stands for all recipients.</summary>
+    /// <summary>
+    /// Returns the notified recipients that still exist. Earlier releases recorded only the receiver name, which matches all of its
+    /// recipients.
+    /// </summary>
     private static List<Target> GetNotifiedTargets(OutageState outage, RuleSet rules) =>
     [
         .. outage.Notified
@@ -172,7 +175,7 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
 
             logger.LogWarning("Failed to notify {Receiver} about the seed outage: {Reason}", target.Format(), delivery.Reason);
 
-            // The retries of a firing notification end with the outage, but those of a rejected resolution would never end.
+            // Do not retry a rejected resolution. Retries of a firing notification end with the outage, but these would never end.
             return kind == NotificationKind.Resolved && delivery.Outcome == DeliveryOutcome.Rejected ? target : null;
         })).ConfigureAwait(false);
         return results.OfType<Target>();

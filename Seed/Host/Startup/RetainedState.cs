@@ -13,7 +13,7 @@ internal sealed class RetainedState
     private readonly Dictionary<string, PendingEventBuffer> _pendingEvents = new(StringComparer.Ordinal);
     private volatile OutputsService? _outputs;
 
-    /// <summary>Gets the running and completed deliveries, which prevent repeated notifications.</summary>
+    /// <summary>Gets the running and completed deliveries, which are retained to avoid duplicate notifications.</summary>
     public SenderState Notifications { get; } = new();
 
     /// <summary>

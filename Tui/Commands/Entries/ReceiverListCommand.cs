@@ -11,7 +11,7 @@ internal static class ReceiverListCommand
     {
         var entries = await session.ListAsync().ConfigureAwait(false);
 
-        // The seed refuses the request while its alerts are loading. The list is still useful without the status.
+        // The seed rejects the request while its alerts are loading. The list is still useful without the status.
         var response = await session.Link.AskAsync<object>(new ReceiverStatusQuery()).ConfigureAwait(false);
         if (response is QueryRefused refusal)
         {

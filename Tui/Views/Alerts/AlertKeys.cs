@@ -141,7 +141,7 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
         {
             var undo = alerts.TrueForAll(alert => alert.Acknowledged is not null);
 
-            // A group ID covers only the alerts that have been announced, so it is sent only if the list may lack some members.
+            // A group ID covers only the alerts that were included in a notification, so it is sent only if the list may be incomplete.
             var sendsGroupIds = includeGroup && state.Alerts.Omitted.Any(group => AlertListState.IsOpen(group.State));
             var ids = (includeGroup ? alerts.Concat(GetGroupMembers(state, alerts)) : alerts)
                 .Where(alert => undo == (alert.Acknowledged is not null))

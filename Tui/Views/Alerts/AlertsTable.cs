@@ -64,7 +64,7 @@ internal sealed class AlertsTable
         cell.DrawText(FormatNote(alert, category, state), isFailure ? cell.GetStyle(cell.Theme.Error) : cell.MutedStyle);
     }
 
-    /// <summary>Failed deliveries precede the summary unless the last column shows them.</summary>
+    /// <summary>Draws the summary, prefixed with the failed deliveries unless the last column shows them.</summary>
     private void DrawSummary(TableCell cell, AlertInfo alert, AlertCategory category)
     {
         if (alert.Deliveries.Any(DeliveryFormatter.IsFailure) && !(_table[NoteColumn].IsVisible && IsDeliveryInNote(alert, category)))

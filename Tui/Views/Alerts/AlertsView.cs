@@ -201,7 +201,7 @@ internal sealed class AlertsView : IView
         }
     }
 
-    /// <summary>The height is the same for all rows, so that the list does not move with the selection.</summary>
+    /// <summary>Returns the same height for all alerts, so that the layout does not shift when the selection changes.</summary>
     private int GetDetailHeight() => Math.Clamp(DetailHeight + _list.MaxDeliveryHeight - 1, DetailHeight, MaxDetailHeight);
 
     private void RefreshList(AppState state) =>

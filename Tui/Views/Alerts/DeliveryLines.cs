@@ -3,10 +3,10 @@ namespace ClusterMonitor.Tui.Views.Alerts;
 /// <summary>Lays out the deliveries of an alert in a limited number of rows.</summary>
 internal static class DeliveryLines
 {
-    /// <summary>Returns the number of rows that leaves room for the start of each error.</summary>
+    /// <summary>Returns the number of rows needed to show each delivery and the start of its error.</summary>
     public static int GetPreferredHeight(AlertInfo alert) => alert.Deliveries.Sum(delivery => delivery.Error.Length > 0 ? 2 : 1);
 
-    /// <summary>Gives each delivery a row and wraps errors onto the spare rows. The last row summarizes those that do not fit.</summary>
+    /// <summary>Uses one row per delivery and wraps errors onto unused rows. The last row summarizes deliveries that do not fit.</summary>
     public static IEnumerable<(string Text, bool IsFailure)> Arrange(AlertInfo alert, Clock clock, int width, int height)
     {
         List<AlertDelivery> deliveries = [.. DeliveryFormatter.OrderByUrgency(alert)];
@@ -31,7 +31,7 @@ internal static class DeliveryLines
         }
     }
 
-    /// <summary>The last line contains all remaining text, so that it is drawn with an ellipsis.</summary>
+    /// <summary>Wraps the text. The last line contains all remaining text, so that it is truncated with an ellipsis when drawn.</summary>
     private static List<string> Wrap(string text, int width, int maxLines)
     {
         const string Indent = "  ";

@@ -13,7 +13,7 @@ public sealed class PathProbeTests : IDisposable
         File.CreateSymbolicLink($"{_root}/dangling", "removed");
         File.CreateSymbolicLink($"{_root}/linked", _root);
 
-        // A loop of links also stops root, unlike a file mode.
+        // Unlike file permissions, a symbolic link loop also makes the path inaccessible to root.
         File.CreateSymbolicLink($"{_root}/loop", "loop");
     }
 

@@ -92,7 +92,7 @@ public sealed class CustomSourcesTests : IDisposable
     [Fact]
     public async Task An_inaccessible_directory_is_reported_unless_it_is_a_default_of_node_exporter()
     {
-        // A loop of links also stops root, unlike a file mode.
+        // Unlike file permissions, a symbolic link loop also makes the path inaccessible to root.
         _harness.Tree.WithFile("var/lib/placeholder", "");
         File.CreateSymbolicLink($"{_harness.Tree.Root}/loop", "loop");
         File.CreateSymbolicLink($"{_harness.Tree.Root}/var/lib/prometheus", "prometheus");

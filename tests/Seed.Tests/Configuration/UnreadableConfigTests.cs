@@ -143,7 +143,7 @@ public sealed class UnreadableConfigTests : ConfigTestBase
         new FileMirror(file, Folder, Store, _ => null, NullLogger.Instance).Poll(new MirrorSeed("a", IsFirst: true, HasPeers: false));
     }
 
-    /// <summary>A loop of links also stops root, unlike a file mode.</summary>
+    /// <summary>Uses a symbolic link loop, which also makes the path inaccessible to root, unlike file permissions.</summary>
     private void WhileInaccessible(Action action)
     {
         Directory.Move(EtcPath, EtcPath + ".moved");

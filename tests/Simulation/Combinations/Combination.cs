@@ -16,7 +16,7 @@ internal enum OutageKind
     Hang,
     Cut,
 
-    /// <summary>All agents lose their line to the seed, and keep running.</summary>
+    /// <summary>All agents lose their network connection to the seed, but keep running.</summary>
     Site,
     FailingCheck,
 }
@@ -29,13 +29,13 @@ internal readonly record struct Period(TimeSpan From, TimeSpan To)
     public override string ToString() => $"from {From.TotalSeconds:0.0} to {To.TotalSeconds:0.0} s";
 }
 
-/// <summary>One kind of seed trouble and one real outage, at random offsets and lengths.</summary>
+/// <summary>One seed fault and one real outage, at random offsets and durations.</summary>
 internal sealed record Combination(int RandomSeed, SeedTrouble Trouble, Period TroublePeriod, OutageKind Outage, Period OutagePeriod)
 {
     private static readonly SeedTrouble[] Troubles = Enum.GetValues<SeedTrouble>();
     private static readonly OutageKind[] Outages = Enum.GetValues<OutageKind>();
 
-    /// <summary>Gets the number of consecutive random seeds that cover each pair of a trouble and an outage once.</summary>
+    /// <summary>Gets the number of consecutive random seeds that cover each pair of a fault and an outage once.</summary>
     public static int PairCount => Troubles.Length * Outages.Length;
 
     /// <summary>Gets the length of each of the repeated pauses.</summary>
@@ -44,7 +44,7 @@ internal sealed record Combination(int RandomSeed, SeedTrouble Trouble, Period T
     /// <summary>Gets the time that the seed runs between repeated pauses.</summary>
     public TimeSpan RunLength { get; private init; }
 
-    /// <summary>Gets a value indicating whether an overloaded seed turns connections away.</summary>
+    /// <summary>Gets a value indicating whether an overloaded seed delays new connections.</summary>
     public bool DelaysConnections { get; private init; }
 
     /// <summary>Gets a value indicating whether the seed sends heartbeats to another host, in addition to notifications.</summary>
@@ -86,7 +86,7 @@ internal sealed record Combination(int RandomSeed, SeedTrouble Trouble, Period T
             HasHeartbeat = random.Next(2) == 0,
         };
 
-        // Short and long durations are equally interesting, so the distribution is logarithmic.
+        // The distribution is logarithmic, so that short and long durations are covered equally.
         TimeSpan Pick(double minSeconds, double maxSeconds) =>
             TimeSpan.FromSeconds(minSeconds * Math.Pow(maxSeconds / minSeconds, random.NextDouble()));
     }

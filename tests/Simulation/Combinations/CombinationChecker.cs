@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Fleet.Membership;
 
 namespace ClusterMonitor.Simulation.Combinations;
 
-/// <summary>Verifies that the seed's trouble neither invents an outage nor cancels a real one.</summary>
+/// <summary>Verifies that a seed fault neither causes a false outage nor hides a real one.</summary>
 internal sealed class CombinationChecker(Combination combination, CombinationRun run)
 {
     private static readonly TimeSpan NodeDetectionTime = TimeSpan.FromSeconds(4);
@@ -22,7 +22,7 @@ internal sealed class CombinationChecker(Combination combination, CombinationRun
 
     private static readonly TimeSpan FailoverGrace = TimeSpan.FromMilliseconds(FailureDetectionTimeouts.FailoverGraceMs);
 
-    /// <summary>The longest delay of an agent's reconnect after its own outage, and its first sample.</summary>
+    /// <summary>The longest time that an agent needs to reconnect after its own outage and send its first sample.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(12);
 
     private Period Outage => combination.OutagePeriod;
@@ -65,7 +65,7 @@ internal sealed class CombinationChecker(Combination combination, CombinationRun
         return observed > allowed ? $"was not notified after {Format(observed)} of observation" : null;
     }
 
-    /// <summary>Returns the delay that follows the seed's trouble, which is at most as long as the trouble itself.</summary>
+    /// <summary>Returns the additional delay after a seed fault, which is at most the duration of the fault.</summary>
     private TimeSpan GetNotificationDelay()
     {
         var length = combination.Trouble == SeedTrouble.RepeatedPauses ? combination.PauseLength : combination.TroublePeriod.Length;
@@ -94,7 +94,9 @@ internal sealed class CombinationChecker(Combination combination, CombinationRun
             : null;
     }
 
-    /// <summary>A site's outage looks like the seed's own until it reaches another host, and the agents still stay away.</summary>
+    /// <summary>
+    /// A site outage is indistinguishable from seed isolation until the seed reaches a remote host while the agents remain disconnected.
+    /// </summary>
     private TimeSpan GetSiteDetectionTime() => combination.Outage != OutageKind.Site
         ? TimeSpan.Zero
         : (combination.HasHeartbeat ? CombinationRun.HeartbeatInterval : AlertDelay) + TimeSpan.FromMilliseconds(SeedImpairments.MarginMs);

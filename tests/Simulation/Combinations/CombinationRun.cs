@@ -4,7 +4,7 @@ using SeedLoad = ClusterMonitor.Hosting.Links.SeedLoad;
 
 namespace ClusterMonitor.Simulation.Combinations;
 
-/// <summary>Plays a combination, and records independently of the seed when it was unable to observe.</summary>
+/// <summary>Runs a combination, and independently records the periods in which the seed was unable to observe.</summary>
 internal sealed class CombinationRun
 {
     public const string CheckName = "shop";
@@ -14,7 +14,7 @@ internal sealed class CombinationRun
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Allows for the agents to reconnect and to send their backlog.</summary>
+    /// <summary>The time allowed for the agents to reconnect and send their backlog.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(90);
 
     private readonly Combination _combination;
@@ -40,7 +40,7 @@ internal sealed class CombinationRun
 
     public Fleet Fleet { get; }
 
-    /// <summary>Gets the nodes or the check that have the real outage.</summary>
+    /// <summary>Gets the nodes or the check affected by the real outage.</summary>
     public IReadOnlyList<string> Victims { get; }
 
     /// <summary>Runs the simulation, and returns the violated properties.</summary>
@@ -74,7 +74,7 @@ internal sealed class CombinationRun
     /// <summary>Returns how long the seed was unable to observe within a period.</summary>
     public TimeSpan GetUnobservedTime(Period period) => Step * _unobservedSteps.Count(time => time > period.From && time <= period.To);
 
-    /// <summary>The seed's trouble lasts until the healthy agents have their links again.</summary>
+    /// <summary>Returns false during a seed fault, and afterward until the healthy agents have reconnected.</summary>
     private bool CanObserve()
     {
         if (!Fleet.Seed.Process.IsRunning || Fleet.IsSeedCutOff || Fleet.SeedLoad.DelaysConnections)

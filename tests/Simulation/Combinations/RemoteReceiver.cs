@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Outbound;
 
 namespace ClusterMonitor.Simulation.Combinations;
 
-/// <summary>A receiver on another host, which accepts everything unless the seed is cut off.</summary>
+/// <summary>A receiver on another host that accepts all notifications unless the seed is isolated.</summary>
 internal sealed class RemoteReceiver(Fleet fleet) : IChannel
 {
     public string Destination => "on-call";

@@ -68,7 +68,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
     }
 
     /// <summary>Updates <see cref="MonitoredService.Push"/>, and returns the checks for which it has changed.</summary>
-    /// <param name="hasPaused">Whether the seed was not running since the previous tick. A long pause is recorded as an outage.</param>
+    /// <param name="hasPaused">Whether the seed was paused since the previous tick. A long pause is recorded as an outage.</param>
     /// <exception cref="UserError">Too many changes are waiting for the database.</exception>
     public List<MonitoredService> Tick(ClockReading now, bool hasPaused = false)
     {

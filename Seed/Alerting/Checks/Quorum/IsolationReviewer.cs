@@ -19,7 +19,7 @@ internal sealed class IsolationReviewer(string localNodeName)
 
     private readonly List<Isolation> _isolations = [];
 
-    /// <summary>Gets a value indicating whether the seed appears to be cut off.</summary>
+    /// <summary>Gets a value indicating whether the seed appears to be isolated from the network.</summary>
     public bool IsIsolated => _isolations is [.., { ToMs: null }];
 
     public void Apply(SeedCondition condition, long nowMs)
@@ -40,7 +40,7 @@ internal sealed class IsolationReviewer(string localNodeName)
     public bool MayExplain(MonitoredService service) => IsIsolated && HasRemoteTarget(service)
         && service.Reviewer?.FailingSinceMs >= _isolations[^1].FromMs - SeedImpairments.MarginMs;
 
-    /// <summary>Returns whether a probe has reached another host while the seed appears to be cut off.</summary>
+    /// <summary>Returns whether a probe has reached another host while the seed appears to be isolated.</summary>
     /// <param name="result">The result as the agent reported it. An error response also shows that the network works.</param>
     public bool IsContradictedBy(MonitoredService service, CheckResult result, long nowMs)
     {

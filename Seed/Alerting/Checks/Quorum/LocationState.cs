@@ -93,7 +93,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         return true;
     }
 
-    /// <summary>Subtracts time in which the seed was paused or behind from the time that the location has been silent.</summary>
+    /// <summary>Excludes a period in which the seed was paused or overloaded from the time since the location's last report.</summary>
     public void ExtendTimeout(long durationMs, ClockReading currentTime) =>
         _unobservedMs = Math.Min(_unobservedMs + durationMs, currentTime.MonotonicMs - _lastReportMonotonicMs);
 
@@ -106,7 +106,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool WasHealthyDuringLastProbeOf(LocationState other) =>
         Status == PlaceSays.Good && _recoveryMonotonicMs < other._probeStartMonotonicMs;
 
-    /// <summary>Returns true if the latest result is too old, which may be the seed's fault.</summary>
+    /// <summary>Returns true if the latest result is too old. The delay may have been caused by the seed.</summary>
     public bool IsLate(Check check, ClockReading currentTime) => currentTime.MonotonicMs - _lastReportMonotonicMs > check.MaxResultAgeMs;
 
     /// <summary>Returns true if the location has stopped reporting, so that the check should be reassigned.</summary>

@@ -35,7 +35,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The latest evaluation of a push check, or null if there is none yet.</summary>
     public PushEvaluation? Push { get; set; }
 
-    /// <summary>The total length of the seed's short pauses since the last push, which does not count toward the deadline.</summary>
+    /// <summary>The total duration of the seed's short pauses since the last push. It does not count toward the deadline.</summary>
     public long PushPausedMs { get; set; }
 
     /// <summary>The reason why the latest result or push could not be processed, or null.</summary>

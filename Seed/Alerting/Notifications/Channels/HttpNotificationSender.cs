@@ -93,7 +93,7 @@ internal static class HttpNotificationSender
             SslOptions = tls.CreateClientOptions(request.RequestUri!.Host),
             Proxy = proxies,
 
-            // Called after the TLS handshake, and also for the connection on which a proxy is asked for a tunnel.
+            // Called after the TLS handshake, and also for the connection that carries a CONNECT request to a proxy.
             PlaintextStreamFilter = (context, _) =>
             {
                 isConnected |= context.InitialRequestMessage.Method != HttpMethod.Connect;
@@ -156,7 +156,7 @@ internal static class HttpNotificationSender
 
         var responseBody = body.Length == 0 ? response.ReasonPhrase ?? "" : body;
 
-        // Discord's API v6, which a webhook URL without a version selects, gives Retry-After in milliseconds.
+        // Discord API v6, the default for webhook URLs without a version, returns Retry-After in milliseconds.
         TimeSpan?[] retryDelays = [GetRetryAfter(response.Headers, dependencies.Clock), GetRetryAfter(responseBody)];
         var delivery = (int)response.StatusCode is >= 300 and < 400
             ? DeliveryResult.Retry(FormatRedirectError(response, uri))

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 
 /// <summary>Describes how to interpret the responses of a notification service.</summary>
-/// <param name="IsRejection">Returns true if the response can concern this message alone, so that it must not delay others.</param>
+/// <param name="IsRejection">Returns true if the error may be specific to this message, in which case others are not delayed.</param>
 internal sealed record HttpServiceDescriptor(string Name, Func<HttpStatusCode, string, bool> IsRejection)
 {
     /// <summary>

@@ -86,7 +86,9 @@ internal sealed partial record NtfyChannel(
         json.WriteEndArray();
     });
 
-    /// <summary>Lists fewer alerts until the message fits, so that it keeps their count and the acknowledge command.</summary>
+    /// <summary>
+    /// Omits alerts until the message fits, so that truncation does not remove the alert count or the acknowledge command.
+    /// </summary>
     private static string FormatMessage(Notification notification, int maxBytes)
     {
         for (var count = Math.Min(notification.Alerts.Length, MaxListedAlerts); count > 0; count--)
@@ -98,7 +100,7 @@ internal sealed partial record NtfyChannel(
             }
         }
 
-        // This format also shortens an alert. A UTF-16 code unit takes up to three bytes.
+        // This format also truncates the text of a single alert. A UTF-16 code unit takes up to three bytes in UTF-8.
         return TextSanitizer.TruncateUtf8(ChatMessageFormatter.FormatWithoutSubject(notification, maxBytes / 3), maxBytes);
     }
 

@@ -15,7 +15,7 @@ internal sealed partial class OAuthTokenProvider(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ExpiryMargin = TimeSpan.FromMinutes(1);
 
-    /// <summary>Applies if the response has no <c>expires_in</c>, which is optional.</summary>
+    /// <summary>The token lifetime if the response omits the optional <c>expires_in</c> field.</summary>
     private static readonly TimeSpan DefaultLifetime = TimeSpan.FromMinutes(5);
 
     private static readonly HttpServiceDescriptor Service = new("the token endpoint", (_, _) => false)
@@ -74,7 +74,7 @@ internal sealed partial class OAuthTokenProvider(
         }
     }
 
-    /// <summary>Discards a token that the server has refused, unless it has already been replaced.</summary>
+    /// <summary>Discards a token that the server has rejected, unless it has already been replaced.</summary>
     public void Invalidate(string token)
     {
         if (Volatile.Read(ref _cached) is { } cached && cached.Value == token)

@@ -89,7 +89,7 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
             }
         }
 
-        // This restarts the notifications, so it follows the updates.
+        // Unacknowledging restarts Opsgenie's notifications, so it must be sent after the updates.
         if (notification.Reopens)
         {
             yield return (HttpMethod.Post, GetActionPath("unacknowledge"), CreateActionPayload(notification));
@@ -98,7 +98,9 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
         string GetActionPath(string action) => $"v2/alerts/{notification.ThreadId}/{action}?identifierType=alias";
     }
 
-    /// <summary>Opsgenie responds with 404 until it has processed the request.</summary>
+    /// <summary>
+    /// Returns the final result, or null if it is pending. Opsgenie responds with 404 until it has processed the request.
+    /// </summary>
     private static DeliveryResult? ParseFinalStatus(string responseBody)
     {
         const string Failure = "Opsgenie accepted the request but did not create the alert";

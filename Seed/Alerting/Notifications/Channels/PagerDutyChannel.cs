@@ -59,7 +59,7 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
             _ when previousSeverities is [.., var highest] && notification.Severity > highest =>
                 [("trigger", GetSeverityKey(notification.Severity))],
 
-            // The API cannot remove an acknowledgment, and a trigger for an acknowledged alert notifies nobody.
+            // The API cannot remove an acknowledgment, and triggering an acknowledged alert sends no notification.
             { Reopens: true } => [("resolve", openKeys[^1]), ("trigger", openKeys[^1])],
             _ => [("trigger", openKeys[^1])],
         };

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 
 /// <summary>
-/// Limits the number of concurrent connections to a server. A connection that makes no progress for one second no longer counts, so that a
-/// recipient for which the server hangs does not delay the others.
+/// Limits the number of concurrent connections to a server. A connection that makes no progress for one second no longer counts toward the
+/// limit, so that a stalled session does not delay other recipients.
 /// </summary>
 internal sealed class SmtpConnectionLimiter(int maxConnections, TimeProvider clock)
 {
@@ -27,7 +27,7 @@ internal sealed class SmtpConnectionLimiter(int maxConnections, TimeProvider clo
             _timer = clock.CreateTimer(_ => Release(), null, LeaseDuration, Timeout.InfiniteTimeSpan);
         }
 
-        /// <summary>Reports progress. Has no effect on a lease that has expired.</summary>
+        /// <summary>Extends the lease after the connection has made progress. Has no effect if the lease has expired.</summary>
         public void Renew() => _timer.Change(LeaseDuration, Timeout.InfiniteTimeSpan);
 
         public void Dispose()

@@ -216,8 +216,8 @@ internal sealed class SmtpSession : SmtpClient
     private static string ToBase64(string text) => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>
-    /// Classifies a reply by the step at which it arrived, because servers do not use enhanced status codes consistently. Only a reply to
-    /// the data, or to the size that MAIL declares (RFC 1870, section 6.1), can concern this message alone.
+    /// Classifies a reply by the SMTP command that caused it, because servers do not use enhanced status codes consistently. Only a reply
+    /// to the message data, or to the size declared in MAIL (RFC 1870, section 6.1), can be specific to this message.
     /// </summary>
     private static DeliveryResult ClassifyError(SmtpCommandException error, string sender)
     {
@@ -230,7 +230,7 @@ internal sealed class SmtpSession : SmtpClient
                 DeliveryResult.Rejected($"server refused the message: {reply}"),
             SmtpErrorCode.SenderNotAccepted => DeliveryResult.Retry($"server rejected sender {sender}: {reply}"),
 
-            // The reason does not blame the recipient, because Postfix also reports a refused sender at this step.
+            // The reason does not name the recipient as the cause, because Postfix also rejects a sender in its reply to RCPT.
             SmtpErrorCode.RecipientNotAccepted when isPermanent =>
                 DeliveryResult.Retry($"server refused delivery: {reply}") with { IsConfigError = true },
             SmtpErrorCode.RecipientNotAccepted or SmtpErrorCode.MessageNotAccepted =>

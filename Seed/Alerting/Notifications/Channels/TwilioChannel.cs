@@ -20,7 +20,7 @@ internal sealed partial record TwilioChannel(
     ChannelDependencies Dependencies) : IChannel
 {
     /// <summary>
-    /// A 400 response can concern the text, the recipient or the sender. Twilio advises against logic that depends on its error codes.
+    /// A 400 response can be caused by the text, the recipient or the sender. Twilio advises against relying on its error codes.
     /// </summary>
     private static readonly HttpServiceDescriptor Service = new("Twilio", (status, _) => status == HttpStatusCode.BadRequest)
     {

@@ -12,7 +12,7 @@ internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDe
 /// </summary>
 internal sealed class NotificationSender : ReceiveActor
 {
-    /// <summary>Allows a working attempt to end, because its repetition would be a duplicate.</summary>
+    /// <summary>Gives a running attempt time to complete before it is canceled, because a retry could send a duplicate.</summary>
     private static readonly TimeSpan InterruptionDelay = TimeSpan.FromSeconds(3);
 
     private readonly SenderState _state;
@@ -46,7 +46,10 @@ internal sealed class NotificationSender : ReceiveActor
         }
     }
 
-    /// <summary>After a repair, an attempt that hangs would otherwise hold up the recipient until its timeout.</summary>
+    /// <summary>
+    /// Cancels running attempts after a receiver is changed or tested. Otherwise, a stalled attempt would block the recipient until it
+    /// times out.
+    /// </summary>
     private void Interrupt(Predicate<RecipientId> isAffected)
     {
         foreach (var (recipient, attempt) in _state.RunningAttempts)
@@ -102,7 +105,7 @@ internal sealed class NotificationSender : ReceiveActor
         var (request, result) = ended;
         if (!_state.RunningAttempts.TryGetValue(request.Recipient, out var running) || !ReferenceEquals(running.Request, request))
         {
-            return; // A restarted actor keeps its mailbox, so it can be told twice.
+            return; // A restarted actor keeps its mailbox, so it can receive the same result twice.
         }
 
         _state.RunningAttempts.Remove(request.Recipient);

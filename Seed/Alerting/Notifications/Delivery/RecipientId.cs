@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
-/// <summary>A destination that accepts or refuses notifications independently of all others.</summary>
+/// <summary>Identifies a destination whose deliveries succeed or fail independently of other destinations.</summary>
 /// <param name="Address">One of the receiver's <see cref="IChannel.Recipients"/>.</param>
 internal readonly record struct RecipientId(string Receiver, string Address)
 {

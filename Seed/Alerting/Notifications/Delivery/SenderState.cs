@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 internal sealed record RunningAttempt(SendNotification Request, Task<DeliveryResult> Result, CancellationTokenSource Interruption);
 
-/// <summary>The state that outlives a <see cref="NotificationSender"/>, so that an actor restart does not repeat a notification.</summary>
+/// <summary>The state of a <see cref="NotificationSender"/> that is kept across actor restarts to avoid duplicate notifications.</summary>
 internal sealed class SenderState
 {
     private const int MaxRecentDeliveries = 1_000;

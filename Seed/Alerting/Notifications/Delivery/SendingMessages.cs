@@ -7,7 +7,6 @@ internal sealed record SendNotification(Notification Notification, ImmutableArra
     public RecipientId Recipient => new(Notification.Receiver, Notification.Recipient);
 }
 
-/// <summary>Replaces the set of receivers.</summary>
 internal sealed record UpdateReceivers(ReceiverSet Receivers);
 
 /// <param name="Result">The result, or null if the attempt could not be started and must be requested again.</param>

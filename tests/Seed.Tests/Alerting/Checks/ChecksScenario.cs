@@ -24,7 +24,7 @@ internal sealed class ChecksScenario
 
     public Action<string> LogError { get; set; } = text => Assert.Fail(text);
 
-    /// <summary>The probes that have reached another host while the seed appeared to be cut off.</summary>
+    /// <summary>Records the probes that reach another host while the seed appears to be isolated.</summary>
     public RemoteContactTracker RemoteContacts { get; } = new(new ManualTimeProvider(DateTimeOffset.UnixEpoch));
 
     public ChecksState ChecksState { get; private set; } = new();

@@ -98,7 +98,7 @@ public sealed class SeedImpairmentTests
     }
 
     [Theory]
-    [InlineData(20, 6, 41)] // The node was already silent, so only the pause is excused.
+    [InlineData(20, 6, 41)] // The node was already silent, so only the pause is excluded.
     [InlineData(20, 12, 34)]
     [InlineData(0, 6, 38)] // The node has another 6 s to reconnect.
     public void A_pause_excuses_an_outage_only_in_proportion(int offsetSeconds, int pauseSeconds, int expectedSeconds)
@@ -143,7 +143,7 @@ public sealed class SeedImpairmentTests
     [Theory]
     [InlineData(15, false, 117)]
     [InlineData(15, true, 117)]
-    [InlineData(115, false, 0)] // The seed's network has just returned.
+    [InlineData(115, false, 0)] // The seed's network has just recovered.
     public void Reaching_another_host_disproves_an_isolation_that_continues(int contactSeconds, bool isRestarted, int expectedSeconds)
     {
         Silence("a");
@@ -401,7 +401,7 @@ public sealed class SeedImpairmentTests
         return lostMs;
     }
 
-    /// <summary>The agents that are sampling keep their links.</summary>
+    /// <summary>Pauses the seed. Agents that are sampling stay connected.</summary>
     private void Pause(int durationMs)
     {
         _now = new ClockReading(_now.WallMs + durationMs, _now.MonotonicMs + durationMs);

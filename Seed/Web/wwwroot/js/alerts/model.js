@@ -26,7 +26,7 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {string} incident The ID of the alert group.
  * @property {boolean} flapping
  * @property {string[]} told The receivers that accepted a notification.
- * @property {Delivery[]} deliveries Failures are first. Empty if a seed before 0.6.0 sent the notifications.
+ * @property {Delivery[]} deliveries Sorted with failures first. Empty if a seed before 0.6.0 sent the notifications.
  * @property {boolean} [told_unknown] Whether the alert was resolved by a release that did not record its receivers.
  * @property {string} metric
  * @property {Record<string, string>} attributes

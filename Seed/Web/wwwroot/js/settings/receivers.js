@@ -11,7 +11,7 @@ import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } fr
  * An item of /api/v1/receivers.
  * @typedef {object} Status
  * @property {string} name
- * @property {string} label The text that precedes the time of the current failure, or else of the last delivery.
+ * @property {string} label The text that precedes the failure time, or the last delivery time if there is no failure.
  * @property {string | null} last_delivery
  * @property {string | null} failing_since
  * @property {string[]} failing_recipients
