@@ -28,7 +28,7 @@ internal sealed class MissingFileDetector<T>(IConfigFileReader<T> reader, Config
             var entries = string.Join(", ", lost.Take(MaxListedEntries))
                 + (lost.Count > MaxListedEntries ? $" and {lost.Count - MaxListedEntries} more" : "");
             problems.AddRange(vanished.Select(path => new ConfigProblem(
-                path, $"{path} has disappeared, and with it {entries}; restore the file, or create an empty one to confirm the removal")));
+                path, $"{path} is missing, which removes {entries}; restore the file, or create an empty one to confirm the removal")));
         }
 
         return problems;

@@ -135,7 +135,7 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         {
             // The parser's message can contain a part of the password.
             var key = storage.IsShared ? SeedStorageOptions.StoreKey : Key;
-            throw new UserError($"{settings.GetOrigin(key)}: invalid {key}: an option is malformed, or unknown to {storage.Provider}")
+            throw new UserError($"{settings.GetOrigin(key)}: invalid {key}: invalid or unsupported option for {storage.Provider}")
             {
                 ExitCode = ExitCodes.Usage,
             };

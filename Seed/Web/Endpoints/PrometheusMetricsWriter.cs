@@ -127,7 +127,7 @@ internal sealed class PrometheusMetricsWriter
         WriteGauges(
             "clustermonitor_receiver_owed_alerts",
             "",
-            "Number of open alerts that at least one recipient of the receiver is owed.",
+            "Number of open alerts awaiting delivery to at least one recipient of the receiver.",
             status => status.HasOwedAlerts ? status.OwedAlerts : null);
         WriteGauges(
             "clustermonitor_receiver_owed_notifications",

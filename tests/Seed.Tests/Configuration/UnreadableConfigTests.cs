@@ -95,7 +95,7 @@ public sealed class UnreadableConfigTests : ConfigTestBase
 
         var rules = config.Reload().Rules;
         Assert.Empty(rules.RuleSet.Receivers);
-        Assert.Contains($"{name} has disappeared, and with it receiver push", Assert.Single(rules.Problems).Text, StringComparison.Ordinal);
+        Assert.Contains($"{name} is missing, which removes receiver push", Assert.Single(rules.Problems).Text, StringComparison.Ordinal);
 
         Write(name, "");
         Assert.Empty(config.Reload().Rules.Problems);
