@@ -4,7 +4,7 @@
 lanes=()
 
 start_report() {
-  touch "${scratch:?}"/{counts,failures,times}
+  touch "${scratch:?}"/{counts,failures,labels,times}
 }
 
 # Prints its input without interleaving it with the output of another stage.
@@ -92,8 +92,33 @@ run_tests() {
     { echo "ok    $summary"; sed -nE 's/^Passed! .*Duration: (.*) - (.*)\.dll.*/        \2: \1/p' "$output"; } | print_atomically
   else
     { echo "FAIL  $summary"; grep -vE '^\s*(Passed |Skipped |\[xUnit\.net )' "$output" | tail -n 150 || true; } | print_atomically
+    label_failed_tests "$output" "$@"
     grep -A 4 '^  Failed ' "$output" | grep -vE '^(--| +(Error Message|Stack Trace):)' >>"$scratch/failures" || true
   fi
+}
+
+# label_failed_tests OUTPUT COMMAND…: reruns each failed test alone to show whether it is flaky or broken. The result of the stage does not
+# change. Only the first five tests are rerun, because each can wait for several minutes. All cases of a theory are rerun together.
+label_failed_tests() {
+  local output=$1 test label rerun command=()
+  shift
+  while (($#)); do
+    case $1 in
+      --filter) shift ;;
+      --no-build) ;;
+      *) command+=("$1") ;;
+    esac
+    shift
+  done
+  rerun=$(mktemp -p "$scratch")
+  while read -r test; do
+    label=BROKEN
+    if "${command[@]}" --no-build --filter "FullyQualifiedName=$test" </dev/null >"$rerun" 2>&1; then
+      label=FLAKY
+      grep -q '^Passed!' "$rerun" || label='NOT RERUN'
+    fi
+    echo "$label: $test" | tee -a "$scratch/labels" | print_atomically
+  done < <(sed -nE 's/^  Failed ([[:alnum:]_.+]+).*/\1/p' "$output" | sort -u | head -n 5)
 }
 
 # Repeats the times and failures at the end, which is the part of a long log that people see. Fails if any check has failed.
@@ -102,5 +127,6 @@ finish() {
   cat "$scratch/times"
   printf '      total           %6s\n' "$(format_time $SECONDS)"
   head -n 24 "$scratch/failures" | cut -c 1-200
+  cat "$scratch/labels"
   awk '{ p += $1; f += $2 } END { print p + 0 " passed, " f + 0 " failed"; exit (f > 0) }' "$scratch/counts"
 }

@@ -29,6 +29,11 @@ stage_programs() {
   check 'programs, compiled ahead of time' .ci/compile-ahead "${scratch:?}/programs"
 }
 
+stage_browser() {
+  check 'Chromium' install_programs chromium chromium-headless-shell
+  run_tests 'the browser tests' "${test_command[@]}" --no-build tests/EndToEnd --filter Stage=Browser
+}
+
 stage_extended() {
   export MONITOR_TEST_LINTERS=installed MONITOR_TEST_RABBITMQ=/usr/lib/rabbitmq/bin
   export MONITOR_TEST_KUBERNETES=$scratch/kubernetes/bin MONITOR_TEST_OIDC=$scratch/oidc
@@ -38,7 +43,7 @@ stage_extended() {
   check 'IRC server' start_irc_server
   check 'an independent decoder reads the format in docs/dev/storage.md' python3 bench/read-block.py \
     tests/Messages.Tests/Fixtures/wire/sampleblock-v3-recording.bin --is tests/Messages.Tests/Fixtures/recording/node-10min.csv.gz
-  run_tests 'the extended suite' "${test_command[@]}" --no-build --filter Suite=Extended
+  run_tests 'the extended suite' "${test_command[@]}" --no-build --filter 'Suite=Extended&Stage!=Browser'
 }
 
 stage_packages() {

@@ -14,16 +14,26 @@ declare -A tools=(
 )
 
 install_tools() {
-  local tool missing=()
-  for tool in "${!tools[@]}"; do PATH=$PATH:/usr/sbin command -v "$tool" >/dev/null || missing+=("${tools[$tool]}"); done
+  local missing=()
   find_postgres >/dev/null || missing+=(postgresql)
   [[ -x /lib/systemd/systemd-journal-remote ]] || missing+=(systemd-journal-remote)
   [[ -x /usr/lib/wine/wine64 ]] || missing+=(wine64)
-  ((${#missing[@]})) || return 0
+  install_programs "${!tools[@]}" && install_packages "${missing[@]}"
+}
+
+# install_programs PROGRAM…: installs the packages of the programs that are missing.
+install_programs() {
+  local program missing=()
+  for program; do PATH=$PATH:/usr/sbin command -v "$program" >/dev/null || missing+=("${tools[$program]}"); done
+  install_packages "${missing[@]}"
+}
+
+install_packages() {
+  (($#)) || return 0
   if [[ $(id -u) -eq 0 ]] && command -v apt-get >/dev/null; then
-    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
+    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"
   else
-    echo "not installed: ${missing[*]}"
+    echo "not installed: $*"
   fi
 }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Deque.AxeCore.Commons;
 using PuppeteerSharp;
 
@@ -42,11 +43,12 @@ public abstract class ChromiumTestBase : IAsyncLifetime
             monitor.seed.web { {{webConfig}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }
             {{otherConfig}}
             """);
-        await StartOrRestartSeedAsync();
 
         // The URL is wider than any viewport, which exercises text wrapping.
         var address = $"http://127.0.0.1:{MonitoredFleet.GetFreePort()}/{new string('x', 250)}";
+        Directory.CreateDirectory(Fleet.Data);
         await File.WriteAllTextAsync(Path.Combine(Fleet.Data, "checks.conf"), $$"""shop { http = "{{address}}", every = 1s }""");
+        await StartOrRestartSeedAsync();
         await LaunchBrowserAsync();
     }
 
@@ -101,7 +103,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         page.PageError += (_, e) => BrowserErrors.Enqueue(e.Message);
         page.Console += (_, e) =>
         {
-            if (e.Message.Type == ConsoleType.Error)
+            if (e.Message.Type == ConsoleType.Error && !IsExpectedApiFailure(e.Message))
             {
                 BrowserErrors.Enqueue($"{e.Message.Text} ({e.Message.Location?.URL})");
             }
@@ -109,6 +111,14 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         await page.EvaluateExpressionOnNewDocumentAsync(initScript);
         return page;
     }
+
+    /// <summary>
+    /// Pages poll the API, so a request can arrive just after its entry was deleted or its session ended, or while the seed is busy or
+    /// restarting. Pages handle these responses, but Chromium logs them.
+    /// </summary>
+    private static bool IsExpectedApiFailure(ConsoleMessage message) =>
+        message.Location?.URL?.Contains("/api/v1/", StringComparison.Ordinal) == true
+        && Regex.IsMatch(message.Text, "^Failed to load resource: (net::|.* status of (401|404|502|503|504) )");
 
     // Assert.Empty would truncate the messages.
     protected void AssertNoBrowserErrors() => Assert.True(BrowserErrors.IsEmpty, string.Join('\n', BrowserErrors));

@@ -78,10 +78,19 @@ public abstract class WebUiTestBase : ChromiumTestBase
 
     protected static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
 
+    /// <summary>Finds and clicks the control in one script, because a live update can remove it between two scripts.</summary>
     private async Task ClickLastAsync(string candidates)
     {
-        var control = $"{candidates}.findLast(control => control.checkVisibility() && !control.disabled)";
-        await WaitForExpressionAsync(control);
-        await Page.EvaluateExpressionAsync($"{control}.click()");
+        var script = $$"""
+            {
+              const control = {{candidates}}.findLast(control => control.checkVisibility() && !control.disabled);
+              control?.click();
+              control ? '' : document.body.innerText || 'an empty page';
+            }
+            """;
+
+        // WaitForExpressionAsync would run the script again if the click caused a navigation.
+        await WaitForExpressionAsync($"{candidates}.some(control => control.checkVisibility() && !control.disabled)");
+        await Wait.ForAsync($"a click on {candidates}", () => Page.EvaluateExpressionAsync<string>(script), pageText => pageText == "");
     }
 }

@@ -167,7 +167,7 @@ internal static class DatabaseCommands
             using var progress = new ConsoleProgressBar(run.Context, "Migrate");
             var rows = new SqliteToPostgresMigrator(source, target).Run(progress.Report);
             guard.Register(target, run.Context.WriteError);
-            SqliteConnection.ClearAllPools();
+            source.ClearSqlitePool();
             SqliteFiles.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
             run.Context.Out.WriteLine(
                 $"Migrated {Quantity.FormatCount(rows, "row")}. The seed will use PostgreSQL on its next start. "

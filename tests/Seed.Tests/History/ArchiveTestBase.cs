@@ -1,6 +1,5 @@
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.Tests.Fleet.Nodes;
-using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.History;
 
@@ -26,7 +25,7 @@ public abstract class ArchiveTestBase : IDisposable
 
     public void Dispose()
     {
-        SqliteConnection.ClearAllPools();
+        SqlitePools.Clear(Harness.DatabasePath);
         Harness.Dispose();
         GC.SuppressFinalize(this);
     }

@@ -12,7 +12,7 @@ public sealed class JournalLockTests : IDisposable
 
     public void Dispose()
     {
-        SqliteConnection.ClearAllPools();
+        SqlitePools.Clear(_folder.SeedDatabaseFile);
         TemporaryFolder.Delete(_folder.Path);
     }
 

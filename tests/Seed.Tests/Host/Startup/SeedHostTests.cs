@@ -110,7 +110,7 @@ public sealed class SeedHostTests : DataFolderTestBase
         Assert.IsType<HelloAccepted>(await SendHelloAsync(seed));
         Directory.Delete(Folder.Path, recursive: true);
         var backupPath = await seed.StopAsync();
-        SqliteConnection.ClearAllPools(); // Pooled connections would keep using the deleted file.
+        SqlitePools.Clear(Folder.SeedDatabaseFile); // Pooled connections would keep using the deleted file.
 
         BackupFile.Restore(Folder, Folder.SeedDatabaseFile, backupPath!, TestCli.CreateContext());
         var restarted = await StartAsync();
@@ -260,7 +260,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     public async Task An_emptied_database_is_not_a_first_start()
     {
         await (await StartAsync()).StopAsync();
-        SqliteConnection.ClearAllPools();
+        SqlitePools.Clear(Folder.SeedDatabaseFile);
         File.Delete(Folder.SeedDatabaseFile);
         await AssertHistoryIsMissingAsync("");
         await File.WriteAllTextAsync(Folder.SeedDatabaseFile, "");
@@ -294,7 +294,7 @@ public sealed class SeedHostTests : DataFolderTestBase
         }
 
         await seed.StopAsync();
-        SqliteConnection.ClearAllPools(); // Pooled connections would keep using the damaged file.
+        SqlitePools.Clear(Folder.SeedDatabaseFile); // Pooled connections would keep using the damaged file.
         await RunShellAsync(
             """
             page=$(sqlite3 journal.db "SELECT pageno - 1 FROM dbstat WHERE name = 'journal' AND pagetype = 'leaf' LIMIT 1 OFFSET 1")
