@@ -120,6 +120,7 @@ internal readonly struct SilenceDto(SilenceInfo silence)
     public string Rule => silence.Rule;
     public string Node => silence.Node;
     public string Alert => silence.AlertId;
+    public string Description => AlertFormatter.Format(silence);
     public SortedList<string, string> Labels => Json.ToSortedMap(silence.Labels);
     public DateTimeOffset? Until => Json.ToTimestamp(silence.UntilMs);
     public string? Who => silence.Set?.Who;

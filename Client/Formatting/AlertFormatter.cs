@@ -111,17 +111,26 @@ internal static class AlertFormatter
         _ => "",
     };
 
-    /// <summary>Formats the matchers of a silence, for example <c>rule=disk-full node=web-*</c>.</summary>
+    /// <summary>Describes what a mute of the alert covers, for example <c>filesystem-full on web-1 (mountpoint=/var)</c>.</summary>
+    public static string FormatRuleAndSubject(AlertInfo alert)
+    {
+        var name = alert.CheckTitle.Length > 0 ? alert.CheckTitle : alert.Node;
+        var text = name.Length > 0 ? $"{alert.Rule} on {name}" : alert.Rule;
+        return alert.Instance.Length > 0 ? $"{text} ({alert.Instance})" : text;
+    }
+
+    /// <summary>Formats what a silence covers, for example <c>rule=disk-full node=web-*</c>.</summary>
     public static string Format(SilenceInfo silence)
     {
         (string Key, string Value)[] parts =
         [
-            ("alert", silence.AlertId),
+            ("alert", silence.Subject is null ? silence.AlertId : ""),
             ("rule", silence.Rule),
             ("node", silence.Node),
             .. silence.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => (l.Key, l.Value)),
         ];
-        return string.Join(' ', parts.Where(p => p.Value.Length > 0).Select(p => $"{p.Key}={p.Value}"));
+        var matchers = string.Join(' ', parts.Where(p => p.Value.Length > 0).Select(p => $"{p.Key}={p.Value}"));
+        return silence.Subject is { } subject ? $"{FormatRuleAndSubject(subject)} {matchers}".TrimEnd() : matchers;
     }
 
     /// <summary>A notice fires after its problem has ended, and states the duration in its text. It stays open for a fixed time.</summary>

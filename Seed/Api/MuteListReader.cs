@@ -10,7 +10,6 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
     /// <summary>The limit applies to each kind, so that the maintenance of a large fleet does not hide a paused rule.</summary>
     private const int MaxMutesPerKind = 500;
 
-
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     public async Task<IMessage> ReadAsync()
@@ -43,11 +42,10 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
 
     private static IEnumerable<Mute> FindSilences(AlertsFrame frame)
     {
-        var alertsById = frame.Alerts.Where(alert => alert.Id.Length > 0).ToLookup(alert => alert.Id);
         foreach (var silence in frame.Silences.OrderBy(silence => silence.UntilMs))
         {
             var mute = Create(MuteKinds.Silenced, "silence", silence.Id, FormatComment(silence.Set));
-            mute.Subject = alertsById[silence.AlertId].FirstOrDefault()?.Text ?? AlertFormatter.Format(silence);
+            mute.Subject = AlertFormatter.Format(silence);
             mute.UntilMs = silence.UntilMs;
             yield return mute;
         }

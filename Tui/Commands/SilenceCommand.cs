@@ -25,7 +25,9 @@ internal static class SilenceCommand
         var command = parent.AddCommand(name, "Mute alerts that match all specified options");
         var id = new Argument<string?>("ID")
         {
-            Description = parent.Context.IsUnifiedCli ? "Alert ID" : "Alert ID, or mute ID with --end",
+            Description = parent.Context.IsUnifiedCli
+                ? "Alert ID. The mute also applies if the alert resolves and fires again"
+                : "Alert ID, or mute ID with --end",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rule name pattern, such as filesystem-*" };

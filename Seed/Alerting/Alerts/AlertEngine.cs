@@ -329,7 +329,10 @@ internal sealed class AlertEngine
         id => Evaluator.IsInMaintenance(id, now),
         _bootTimes,
         now,
-        _inhibitions);
+        _inhibitions)
+    {
+        FindSubjectName = Evaluator.FindSubjectName,
+    };
 
     /// <summary>Returns an event that records all <c>for</c> timers, including those that have only just started.</summary>
     public AlertChanged? CreateFinalCheckpoint(ClockReading now) =>

@@ -12,7 +12,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
     public IEnumerable<AlertInfo> PendingAlerts =>
         suppressions.PendingAlerts.Select(p => p.Alert).Where(scope.ContainsAlert).Select(RemoveHiddenReferences);
 
-    public IEnumerable<SilenceInfo> Silences => suppressions.ActiveSilences.Select(s => s.Info).Where(ContainsSilence);
+    public IEnumerable<SilenceInfo> Silences => suppressions.ListSilences().Where(ContainsSilence);
 
     public IEnumerable<AlertDeed> AuditEntries => scope.IsUnlimited
         ? suppressions.State.AuditLog
@@ -40,12 +40,14 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
     /// Determines whether a silence is visible. The silence must target a single visible alert, node or check, because a pattern could also
     /// match resources outside the scope.
     /// </summary>
-    private bool ContainsSilence(SilenceInfo silence) =>
-        scope.IsUnlimited
-        || (silence.AlertId.Length > 0
-            ? ContainsAlert(silence.AlertId)
-            : (scope.ContainsNodeName(silence.Node) || scope.ContainsCheck(silence.Node))
-                && !silence.Labels.Keys.Any(key => key == "node" || ScopeMatcher.IsReferenceAttribute(key)));
+    private bool ContainsSilence(SilenceInfo silence) => silence switch
+    {
+        _ when scope.IsUnlimited => true,
+        { Subject: { } subject } => scope.ContainsAlert(subject),
+        { AlertId.Length: > 0 } => ContainsAlert(silence.AlertId),
+        _ => (scope.ContainsNodeName(silence.Node) || scope.ContainsCheck(silence.Node))
+            && !silence.Labels.Keys.Any(key => key == "node" || ScopeMatcher.IsReferenceAttribute(key)),
+    };
 
     private AlertInfo RemoveHiddenReferences(AlertInfo alert)
     {

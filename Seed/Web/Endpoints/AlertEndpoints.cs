@@ -38,7 +38,7 @@ internal static class AlertEndpoints
         routes.PostCommand<DurationRequest>(
             Permission.Operate,
             "/alerts/{name}/silence",
-            "Silence an alert for a duration",
+            "Silence an alert for a duration, even if it resolves and fires again",
             (name, body, userName) =>
                 new SetSilence { AlertId = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName });
         routes.PostCommand<SilenceRequest>(

@@ -108,7 +108,12 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
 
     private static string Describe(List<AlertInfo> alerts)
     {
-        var subject = alerts is [var alert] ? alert.Rule : $"{alerts.Count} alerts";
+        if (alerts is [var alert])
+        {
+            return AlertFormatter.FormatRuleAndSubject(alert);
+        }
+
+        var subject = $"{alerts.Count} alerts";
         var targets = alerts.Select(a => a.CheckTitle.Length > 0 ? a.CheckTitle : KubernetesObjects.GetName(a) ?? a.Node);
         return targets.Distinct().ToList() switch
         {

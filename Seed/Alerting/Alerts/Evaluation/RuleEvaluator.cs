@@ -131,6 +131,19 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     public string? GetNodeName(string nodeId) =>
         _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;
 
+    /// <summary>Returns the current name of an alert's node or check, or null if that subject or the rule no longer exists.</summary>
+    public string? FindSubjectName(AlertInfo alert)
+    {
+        if (alert.Rule != Rule.ReceiverFailureRuleName && Rules.Find(alert.Rule) is null && !Rules.IsPaused(alert.Rule))
+        {
+            return null;
+        }
+
+        return alert.NodeId == AlertKey.SeedNode
+            ? alert.Node
+            : GetNodeName(alert.NodeId) ?? _pausedChecks.FirstOrDefault(check => check.Id == alert.NodeId)?.Name;
+    }
+
     /// <summary>Whether any node is in a maintenance window with an end time.</summary>
     public bool HasActiveMaintenance { get; private set; }
 

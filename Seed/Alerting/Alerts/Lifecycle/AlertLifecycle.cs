@@ -201,9 +201,10 @@ internal sealed class AlertLifecycle(AlertsState state)
             return Reject("a rule, node, label or alert ID is required");
         }
 
-        if (request.AlertId.Length > 0 && !state.OpenAlerts.ContainsKey(request.AlertId))
+        var alert = state.Find(request.AlertId);
+        if (request.AlertId.Length > 0 && alert is null)
         {
-            return Reject($"open alert \"{request.AlertId}\" not found", hint: "run `clustermonitor alert list` to list alerts");
+            return Reject($"alert \"{request.AlertId}\" not found", hint: "run `clustermonitor alert list` to list alerts");
         }
 
         var silence = new SilenceInfo
@@ -212,6 +213,7 @@ internal sealed class AlertLifecycle(AlertsState state)
             Rule = request.Rule,
             Node = request.Node,
             AlertId = request.AlertId,
+            Subject = alert is null ? null : Lifecycle.Silence.CreateSubject(alert),
             FromMs = now.WallMs,
             UntilMs = now.WallMs + request.ForMs,
             Set = CreateAuditInfo(request.Who, request.Why, now),
@@ -237,7 +239,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// Creates the result of a silence operation. The subject is omitted if the silence uses patterns or labels, which can match multiple
     /// nodes.
     /// </summary>
-    private OperatorDone CreateResult(string text, SilenceInfo silence) => state.Find(silence.AlertId) is { } alert
+    private OperatorDone CreateResult(string text, SilenceInfo silence) => (state.Find(silence.AlertId) ?? silence.Subject) is { } alert
         ? CreateResult(text, [alert])
         : new OperatorDone
         {

@@ -36,7 +36,12 @@ internal sealed class Silence
 
     public static string Describe(SilenceInfo info) => string.Join(
         ", ",
-        new[] { info.AlertId, info.Rule.Length > 0 ? $"rule {info.Rule}" : "", info.Node.Length > 0 ? $"node {info.Node}" : "" }
+        new[]
+            {
+                info.Subject is { } subject ? AlertFormatter.FormatRuleAndSubject(subject) : info.AlertId,
+                info.Rule.Length > 0 ? $"rule {info.Rule}" : "",
+                info.Node.Length > 0 ? $"node {info.Node}" : "",
+            }
             .Where(part => part.Length > 0)
             .Concat(info.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}={l.Value}")));
 
@@ -46,10 +51,26 @@ internal sealed class Silence
     public bool CanDelete(ClockReading now) => now.RetentionTimeMs >= Info.UntilMs || now.MonotonicMs >= _untilMonotonicMs;
 
     public bool Matches(AlertInfo alert) =>
-        (Info.AlertId.Length == 0 || Info.AlertId == alert.Id)
+        MatchesSubject(alert)
         && (Info.Rule.Length == 0 || NamePattern.Matches(Info.Rule, alert.Rule))
         && (Info.Node.Length == 0 || NamePattern.MatchesHost(Info.Node, alert.Node))
         && Info.Labels.All(l => l.Key == "node"
             ? NamePattern.MatchesHost(l.Value, alert.Node)
             : NamePattern.Matches(l.Value, AlertFields.GetValue(alert, l.Key)));
+
+    /// <summary>Returns the fields that identify an alert each time that it fires, and those that scopes and lists need.</summary>
+    public static AlertInfo CreateSubject(AlertInfo alert) => new()
+    {
+        Rule = alert.Rule,
+        NodeId = alert.NodeId,
+        Instance = alert.Instance,
+        Node = alert.Node,
+        CheckTitle = alert.CheckTitle,
+        Metric = alert.Metric,
+        Attributes = { alert.Attributes },
+    };
+
+    private bool MatchesSubject(AlertInfo alert) => Info.Subject is { } subject
+        ? AlertsState.GetKey(subject) == AlertsState.GetKey(alert)
+        : Info.AlertId.Length == 0 || Info.AlertId == alert.Id;
 }

@@ -66,6 +66,10 @@ internal sealed class AlertSuppressions
     public AlertsState State { get; }
 
     public IEnumerable<Silence> ActiveSilences => State.Silences.Values.Where(s => !s.IsExpired(_now));
+
+    /// <summary>Returns the current name of an alert's node or check, or null if the alert cannot fire again.</summary>
+    public Func<AlertInfo, string?> FindSubjectName { get; init; } = static alert => alert.Node;
+
     public RuleSet Rules { get; }
 
     /// <summary>Gets the rules with only the routes that apply at the time of this snapshot.</summary>
@@ -75,6 +79,25 @@ internal sealed class AlertSuppressions
     public IReadOnlyDictionary<string, long> BootTimes { get; }
 
     public IReadOnlyList<(AlertInfo Alert, long DueMs)> PendingAlerts { get; }
+
+    /// <summary>Returns the silences that can match an alert. The others are kept, because a node, check or rule can come back.</summary>
+    public IEnumerable<SilenceInfo> ListSilences()
+    {
+        foreach (var silence in ActiveSilences.Select(silence => silence.Info))
+        {
+            if (silence.Subject is not { } subject)
+            {
+                if (silence.AlertId.Length == 0 || State.OpenAlerts.ContainsKey(silence.AlertId))
+                {
+                    yield return silence;
+                }
+            }
+            else if ((State.Find(AlertsState.GetKey(subject))?.Node ?? FindSubjectName(subject)) is { } name)
+            {
+                yield return name == subject.Node ? silence : new SilenceInfo(silence) { Subject = new AlertInfo(subject) { Node = name } };
+            }
+        }
+    }
 
     public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, new Suppression("", 0, false, ""));
 

@@ -36,7 +36,7 @@ import { matchesPattern } from '../lib/patterns.js';
 
 /** @typedef {{ state: string, label: string, time: string | null, error: string | null }} Delivery */
 /** @typedef {{ rule?: string, node?: string, labels?: Record<string, string> }} Matchers */
-/** @typedef {Matchers & { id: string, alert: string, until: string, who: string | null, why: string | null }} Silence */
+/** @typedef {Matchers & { id: string, alert: string, description: string, until: string, why: string | null }} Silence */
 /** @typedef {'firing' | 'pending' | 'silenced' | 'resolved'} Category */
 /** @typedef {{ id: string, title: string, alerts: Alert[] }} AlertGroup */
 /**

@@ -18,6 +18,31 @@ const MAX_PREVIEW_TARGETS = 5;
 /** @param {Silence} silence */
 const expire = silence => post(`silences/${encodeURIComponent(silence.id)}/end`);
 
+/** @param {Silence} silence */
+const formatRemainingTime = silence => `${Math.max(1, Math.ceil((Date.parse(silence.until) - now()) / MINUTE))}m`;
+
+/**
+ * Edits the silence of one alert, which may have resolved since the silence was created.
+ * @param {Silence} silence
+ */
+function openAlertSilenceEditor(silence) {
+  return openDialog({
+    title: `Edit mute ${silence.id}`,
+    content: [
+      renderDurationField(formatRemainingTime(silence)),
+      renderField({ path: 'why', label: 'Reason' }, silence),
+      h('p', { class: 'notice info', role: 'status' }, `Mutes ${silence.description}`),
+    ],
+    submitLabel: 'Save',
+    submit: async form => {
+      const { for: duration, why } = readFields(form);
+      await post(`alerts/${encodeURIComponent(silence.alert)}/silence`, { for: duration, why });
+      showToast(`Muted ${silence.description} for ${duration}`);
+      await expire(silence).catch(showErrorToast);
+    },
+  });
+}
+
 /** @param {Alert[]} matches */
 function describeMatches(matches) {
   const targets = [...new Set(matches.map(alert => alert.node))];
@@ -35,10 +60,12 @@ function describeMatches(matches) {
  * @param {Alert[]} [options.selected]
  * @param {Silence} [options.silence] The silence to edit.
  */
-export async function openSilenceDialog(
-  { active, isTruncated, silence, selected = active.filter(alert => alert.id && alert.id === silence?.alert) }) {
+export async function openSilenceDialog({ active, isTruncated, silence, selected = [] }) {
+  if (silence?.alert) {
+    return openAlertSilenceEditor(silence);
+  }
   const { scoped } = await currentUser;
-  const values = silence && !silence.alert ? silence : getCommonMatchers(selected);
+  const values = silence ?? getCommonMatchers(selected);
   const suggest = (/** @type {'rule' | 'node'} */ key) => [...new Set(active.map(alert => alert[key]))];
   const matchers = h('div', { class: 'stack', hidden: selected.length > 0 },
     h('div', { class: 'fields' },
@@ -50,7 +77,10 @@ export async function openSilenceDialog(
     path: 'scope',
     label: 'Applies to',
     type: 'select',
-    options: [['selected', `Only ${describeAlerts(selected)}`], ['matchers', 'All alerts that match, including new ones']],
+    options: [
+      ['selected', `Only ${describeAlerts(selected)}, including recurrences`],
+      ['matchers', 'All alerts that match, including new ones'],
+    ],
   });
   const preview = h('p', { class: 'notice info', role: 'status' });
   const readMatchers = () => {
@@ -104,7 +134,7 @@ export async function openSilenceDialog(
     content: [
       selected.length > 0 && !scoped && scope,
       matchers,
-      renderDurationField(silence && `${Math.max(1, Math.ceil((Date.parse(silence.until) - now()) / MINUTE))}m`),
+      renderDurationField(silence && formatRemainingTime(silence)),
       renderField({ path: 'why', label: 'Reason' }, silence),
       preview,
     ],

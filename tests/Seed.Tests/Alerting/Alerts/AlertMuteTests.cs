@@ -1,0 +1,73 @@
+using ClusterMonitor.Client.Formatting;
+
+namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
+
+public sealed class AlertMuteTests
+{
+    private const string DiskRule = "rules { disk { metric = system.filesystem.utilization, above = 0.9 } }";
+
+    private readonly AlertScenario _scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("web-1", "web-2");
+
+    public AlertMuteTests()
+    {
+        _scenario.SetDiskUsage("web-1", 0.95).Advance(60);
+        Assert.IsType<OperatorDone>(_scenario.AddSilence(TimeSpan.FromHours(1), alert: "a1"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Mute_of_an_alert_covers_its_recurrence_until_it_expires(bool fromSnapshot)
+    {
+        _scenario.SetDiskUsage("web-1", 0.1).Advance(120).Restart(TimeSpan.FromSeconds(5), fromSnapshot).Advance(60);
+        Assert.Equal("disk on web-1 (mountpoint=/)", AlertFormatter.Format(Assert.Single(ListSilences())));
+
+        _scenario.SetDiskUsage("web-1", 0.95).Advance(600);
+        Assert.Equal("s1", _scenario.GetView("a2").SilenceId);
+        Assert.False(WasAnnounced("a2"));
+
+        _scenario.Advance(3_000, stepMs: 5_000);
+        Assert.True(WasAnnounced("a2"));
+        Assert.Empty(ListSilences());
+    }
+
+    [Fact]
+    public void Mute_of_an_alert_does_not_cover_another_node_or_file_system()
+    {
+        _scenario.SetDiskUsage("web-2", 0.95).SetDiskUsage("web-1", 0.95, seriesIndex: 1).Advance(600);
+        Assert.True(WasAnnounced("a2"));
+        Assert.True(WasAnnounced("a3"));
+    }
+
+    [Fact]
+    public void Mute_is_not_listed_while_its_rule_does_not_exist()
+    {
+        _scenario.ReloadRules(AlertScenario.Receivers + AlertScenario.Routes).Sweep().Advance(5);
+        Assert.Empty(ListSilences());
+
+        _scenario.ReloadRules(AlertScenario.Receivers + DiskRule + AlertScenario.Routes).Advance(5);
+        Assert.Single(ListSilences());
+    }
+
+    [Fact]
+    public void Mute_is_not_listed_after_its_node_is_removed()
+    {
+        _scenario.SetDiskUsage("web-1", 0.1).Advance(120);
+        _scenario.Evaluator.RemoveNode(_scenario.GetAlert("a1").NodeId);
+        Assert.Empty(ListSilences());
+    }
+
+    [Fact]
+    public void Mute_of_an_earlier_release_is_not_listed_after_its_alert_resolves()
+    {
+        _scenario.Restart(TimeSpan.FromSeconds(5), snapshot: true, snapshot => snapshot.Silences[0].Subject = null).Advance(60);
+        Assert.Single(ListSilences());
+
+        _scenario.SetDiskUsage("web-1", 0.1).Advance(120);
+        Assert.Empty(ListSilences());
+    }
+
+    private List<SilenceInfo> ListSilences() => [.. _scenario.GetSuppressions().ListSilences()];
+
+    private bool WasAnnounced(string id) => _scenario.GetView(id).Told.Count > 0;
+}
