@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the ranking quality and the latency of "what changed".
+"""Measures the ranking quality, the noise in notifications and the latency of "what changed".
 
 usage: bench/changes.py [DATA] [--nodes 100] [--built Release | --no-publish]
 
@@ -34,6 +34,11 @@ BASELINE_ROWS = 240
 MIN_BASELINE_ROWS = 30
 REQUESTS = 60
 
+# A notification has three lines. Its window starts ten rows before the incident, and its alert fires by the incident's third row.
+SUMMARY_LINES = 3
+WINDOW_ROWS = 10
+DETECTION_ROWS = 3
+
 # After a restart, the seed and the agents are busy with recovery and JIT compilation.
 SETTLE_SECONDS = 20
 
@@ -56,22 +61,43 @@ class Incident(NamedTuple):
     labelled: set[int]
 
 
-def read_incidents(folder: Path, prefix: str) -> Iterator[Incident]:
+class Score(NamedTuple):
+    value: float
+    is_significant: bool
+    still_lasts: bool
+
+
+class Recording(NamedTuple):
+    rows: list[str]
+    labels: list[tuple[int, int, set[int]]]
+
+    def cut(self, start: int, end: int, labelled: set[int]) -> Incident:
+        first = max(0, start - BASELINE_ROWS)
+        values = [map(float, row.split(",")) for row in self.rows[first:max(end, start + 1)]]
+        return Incident(start - first, [list(c) for c in zip(*values, strict=True)], labelled)
+
+
+def read_recordings(folder: Path, prefix: str) -> Iterator[Recording]:
     for path in sorted(folder.glob(f"{prefix}-*.csv.xz")):
-        rows = lzma.decompress(path.read_bytes()).decode().splitlines()
+        labels = []
         for label in path.with_name(path.name.replace(".csv.xz", ".labels")).read_text(encoding="utf-8").split():
             period, labelled = label.split(":")
             start, end = map(int, period.split("-"))
-            if start >= MIN_BASELINE_ROWS:
-                first = max(0, start - BASELINE_ROWS)
-                values = [map(float, row.split(",")) for row in rows[first:max(end, start + 1)]]
-                yield Incident(start - first, [list(c) for c in zip(*values, strict=True)], {int(c) - 1 for c in labelled.split(",")})
+            labels.append((start, end, {int(c) - 1 for c in labelled.split(",")}))
+        yield Recording(lzma.decompress(path.read_bytes()).decode().splitlines(), labels)
+
+
+def score(benchmark: Path, incidents: list[Incident]) -> list[list[Score]]:
+    lines = "".join(f"{i.baseline_rows} {' '.join(map(str, column))}\n" for i in incidents for column in i.columns)
+    output = map(str.split, subprocess.check_output([benchmark, "change-scores"], input=lines, text=True).splitlines())
+    scores = (Score(float(value), significant == "True", lasts == "True") for value, significant, lasts in output)
+    return [[next(scores) for _ in i.columns] for i in incidents]
 
 
 def share_found(scores: list[float], labelled: set[int]) -> float:
     """Returns the share of the k labelled metrics among the top k. Tied metrics share the remaining places equally."""
     cutoff = sorted(scores, reverse=True)[len(labelled) - 1]
-    tie_share = (len(labelled) - sum(score > cutoff for score in scores)) / scores.count(cutoff)
+    tie_share = (len(labelled) - sum(value > cutoff for value in scores)) / scores.count(cutoff)
     return fmean(1 if scores[c] > cutoff else tie_share if scores[c] == cutoff else 0 for c in labelled)
 
 
@@ -80,15 +106,41 @@ def relative_change(values: list[float], baseline_rows: int) -> float:
     return abs(fmean(values[baseline_rows:]) - before) / (abs(before) + 1e-12)
 
 
-def measure_ranking(benchmark: Path, name: str, incidents: list[Incident]) -> None:
+def measure_ranking(benchmark: Path, name: str, recordings: list[Recording]) -> None:
+    incidents = [r.cut(*label) for r in recordings for label in r.labels if label[0] >= MIN_BASELINE_ROWS]
     if not incidents:
         raise SystemExit(f"no incidents of {name} found; see --help for the expected files")
-    lines = "".join(f"{i.baseline_rows} {' '.join(map(str, column))}\n" for i in incidents for column in i.columns)
-    scores = map(float, subprocess.check_output([benchmark, "change-scores"], input=lines, text=True).split())
-    product = fmean(share_found([next(scores) for _ in i.columns], i.labelled) for i in incidents)
+    scores = score(benchmark, incidents)
+    product = fmean(share_found([s.value for s in columns], i.labelled) for i, columns in zip(incidents, scores, strict=True))
     percent = fmean(share_found([relative_change(c, i.baseline_rows) for c in i.columns], i.labelled) for i in incidents)
     chance = fmean(len(i.labelled) / len(i.columns) for i in incidents)
     print(f"{name}, {len(incidents)} incidents: found {product:.2f}; change of the mean {percent:.2f}; chance {chance:.2f}", flush=True)
+
+
+def select_lines(scores: list[Score], only_lasting: bool) -> set[int]:
+    changed = [column for column, s in enumerate(scores) if s.is_significant and (s.still_lasts or not only_lasting)]
+    return set(sorted(changed, key=lambda column: -scores[column].value)[:SUMMARY_LINES])
+
+
+def measure_notifications(benchmark: Path, name: str, recordings: list[Recording]) -> None:
+    """Counts the labelled and unlabelled lines of a notification during each incident, and at regular times without an incident."""
+    incidents, quiet = [], []
+    for recording in recordings:
+        for start, end, labelled in recording.labels:
+            if start - WINDOW_ROWS >= MIN_BASELINE_ROWS:
+                incidents.append(recording.cut(start - WINDOW_ROWS, min(max(end, start + 1), start + DETECTION_ROWS), labelled))
+        for start in range(BASELINE_ROWS, len(recording.rows) - BASELINE_ROWS, BASELINE_ROWS):
+            end = start + WINDOW_ROWS + DETECTION_ROWS
+            if all(last < start or first > end for first, last, _ in recording.labels):
+                quiet.append(recording.cut(start, end, set()))
+    incident_scores, quiet_scores = score(benchmark, incidents), score(benchmark, quiet)
+    for title, only_lasting in (("all changes", False), ("lasting changes", True)):
+        results = [(select_lines(scores, only_lasting), i.labelled) for i, scores in zip(incidents, incident_scores, strict=True)]
+        found = sum(bool(lines & labelled) for lines, labelled in results)
+        noise = sum(len(lines - labelled) for lines, labelled in results)
+        quiet_noise = sum(len(select_lines(scores, only_lasting)) for scores in quiet_scores)
+        print(f"{name}, {title}: a cause in {found} of {len(incidents)} incidents, with {noise} other lines; "
+              f"{quiet_noise} lines in {len(quiet)} quiet periods", flush=True)
 
 
 def start_fleet(cluster: Cluster, config: Path, nodes: int) -> None:
@@ -144,8 +196,10 @@ def main() -> None:
         subprocess.run(["dotnet", "build", project, "-c", "Release", "-v", "q", "--nologo"], check=True)
     benchmark = project / f"bin/{arguments.built or 'Release'}/net10.0/Benchmarks"
     if arguments.data:
-        measure_ranking(benchmark, "SMD", list(read_incidents(arguments.data, "machine")))
-        measure_ranking(benchmark, "ASD", list(read_incidents(arguments.data, "omi")))
+        for name, prefix in (("SMD", "machine"), ("ASD", "omi")):
+            recordings = list(read_recordings(arguments.data, prefix))
+            measure_ranking(benchmark, name, recordings)
+            measure_notifications(benchmark, name, recordings)
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([benchmark, "changes", Path(folder, "journal.db")], check=True)
         measure_http(Path(folder, "journal.db"), arguments.nodes)

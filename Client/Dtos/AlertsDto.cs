@@ -80,6 +80,9 @@ internal readonly struct AlertDto(AlertInfo alert)
     /// <summary>Gets the outcome of the first notification for each receiver, failures first.</summary>
     public IEnumerable<AlertDeliveryDto> Deliveries => AlertDeliveryDto.From(alert);
 
+    /// <summary>Gets the top consumers and the changes that were found when the alert fired.</summary>
+    public IEnumerable<string> Evidence => AlertFormatter.GetEvidence(alert);
+
     public SortedList<string, string> Attributes => Json.ToSortedMap(alert.Attributes);
     public SortedList<string, string> Labels => Json.ToSortedMap(alert.Labels);
     public IEnumerable<ActionDto> Actions => alert.Actions.Select(a => new ActionDto(a));

@@ -80,6 +80,10 @@ internal static class AlertFormatter
     /// <summary>Returns the duration that lists show for a resolved alert. For a notice, this is how long it was open.</summary>
     public static long GetListedDurationMs(AlertInfo alert) => GetDurationMs(alert) ?? alert.ResolvedMs - alert.SinceMs;
 
+    /// <summary>Returns what was found when the alert fired, with the top consumers first.</summary>
+    public static IEnumerable<string> GetEvidence(AlertInfo alert) =>
+        alert.Evidence is { } evidence ? evidence.DiskUsage.Concat(evidence.Consumers).Concat(evidence.Changes) : [];
+
     public static bool AreReceiversUnknown(AlertInfo alert) =>
         alert is { State: AlertState.Resolved, ReceiversRecorded: false, Told.Count: 0, Deliveries.Count: 0 };
 

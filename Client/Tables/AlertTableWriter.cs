@@ -27,7 +27,8 @@ internal static class AlertTableWriter
         }
 
         var errors = GetDeliveryErrors(alerts, currentFrame?.Troubles ?? []);
-        foreach (var line in errors.Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)))
+        var evidence = GetEvidence(alerts);
+        foreach (var line in evidence.Concat(errors).Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)))
         {
             context.Out.WriteLine(ControlCharEscaper.Escape(line));
         }
@@ -62,6 +63,11 @@ internal static class AlertTableWriter
 
         return alert.State == AlertState.Resolved ? $"{text}; {AlertFormatter.FormatReceivers(alert)}" : text;
     }
+
+    private static IEnumerable<string> GetEvidence(IEnumerable<AlertInfo> alerts) =>
+        from alert in alerts
+        where alert.Evidence is not null
+        select $"when {alert.Id} fired: {string.Join(" | ", AlertFormatter.GetEvidence(alert))}";
 
     /// <summary>Lists each error once, because errors are long and many alerts share them.</summary>
     /// <param name="troubles">The receiver errors that the footer already shows.</param>

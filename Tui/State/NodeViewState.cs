@@ -56,8 +56,6 @@ internal sealed class NodeViewState
     /// <summary>The maximum process count seen so far. Keeps the layout stable when the count varies between samples.</summary>
     public int MaxProcessCount => Math.Max(_maxLiveProcessCount, Processes.Count);
 
-    public AlertConsumers Consumers { get; } = new();
-
     public PoolCharts Pools { get; } = new();
 
     public string Error { get; set; } = "";

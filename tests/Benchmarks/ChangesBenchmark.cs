@@ -13,6 +13,9 @@ namespace ClusterMonitor.Benchmarks;
 /// <summary>The parts of bench/changes.py that run the production code.</summary>
 internal static class ChangesBenchmark
 {
+    /// <summary>The values of the data sets range from 0 to 1, so they use the seed's threshold for ratios.</summary>
+    private const double MinRatioChange = 0.02;
+
     private const string NodeId = "node-1";
     private const int SeriesCount = 1_000;
     private const int Rounds = 30;
@@ -31,8 +34,10 @@ internal static class ChangesBenchmark
         while (Console.ReadLine() is { } line)
         {
             var numbers = Array.ConvertAll(line.Split(' '), text => double.Parse(text, CultureInfo.InvariantCulture));
-            var score = ChangeScore.Calculate(numbers.AsSpan(1), numbers.AsSpan(1), (int)numbers[0]).Score;
-            Console.WriteLine(score.ToString(CultureInfo.InvariantCulture));
+            var score = ChangeScore.Calculate(numbers.AsSpan(1), numbers.AsSpan(1), (int)numbers[0]);
+            var isSignificant = score.IsSignificant(MinRatioChange);
+            var stillLasts = score.IsChanged(numbers[^1], MinRatioChange);
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{score.Score} {isSignificant} {stillLasts}"));
         }
     }
 
@@ -52,7 +57,7 @@ internal static class ChangesBenchmark
         var range = ChangeWindow.GetRange(fromMs, EndMs);
         await MeasureAsync("what changed", reader =>
         {
-            var analysis = ChangeAnalysis.Read(reader, fromMs, EndMs, node: null, CancellationToken.None);
+            var analysis = ChangeAnalysis.Read(reader, fromMs, EndMs, node: null, forNotification: false, CancellationToken.None);
             return $"{analysis.Window.History.Series.Count} series, baseline {Durations.Say(analysis.ToMessage(NodeId, []).BaselineMs)}, "
                 + $"{reader.GetUnarchivedHours(range.FromMs, range.ToMs).Count} hours not archived";
         });

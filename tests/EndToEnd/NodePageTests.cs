@@ -61,7 +61,7 @@ public sealed class NodePageTests : ChromiumTestBase
             Path.Combine(Fleet.Data, "rules.conf"),
             "rules.any-memory { metric = system.memory.utilization, attributes { state = used }, above = 0, for = 1s }");
         await WaitForExpressionAsync(
-            "/^when it fired, peak memory: .*iB/.test(document.querySelector('#alerts .consumers')?.textContent)");
+            "/^When it fired: peak memory: .*iB/.test(document.querySelector('#alerts .evidence')?.textContent)");
     }
 
     private async Task VerifyZoomAsync()

@@ -2,6 +2,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts;
 
 /// <summary>Replicates and persists the events of the <see cref="AlertEngine"/>, and releases the notifications that they plan.</summary>
 /// <param name="commit">Persists events, and invokes the callback if the write succeeds.</param>
+/// <param name="owner">The actor that receives the evidence of new alerts.</param>
 internal sealed class AlertCommitter(
     AlertEngine engine,
     AlertPeers peers,
@@ -9,6 +10,7 @@ internal sealed class AlertCommitter(
     AlertSettings settings,
     AlertDependencies dependencies,
     Action<IReadOnlyList<IMessage>, Action?> commit,
+    IActorRef owner,
     ILoggingAdapter log)
 {
     private readonly PostCommitQueue _postCommitQueue = new((long)settings.CommitTimeout.TotalMilliseconds);
@@ -34,8 +36,9 @@ internal sealed class AlertCommitter(
         if (!engine.Evaluator.SeedCondition.IsBehind)
         {
             // Changes on the node that probes a site do not explain an alert about the site.
-            dependencies.Changes?.Prefetch(events.OfType<AlertFired>().Select(fired => fired.Alert)
-                .Where(alert => alert.CheckTitle.Length == 0 || alert.MachineId.Length > 0));
+            var alerts = events.OfType<AlertFired>().Select(fired => fired.Alert)
+                .Where(alert => alert.CheckTitle.Length == 0 || alert.MachineId.Length > 0);
+            dependencies.Changes?.Prefetch(alerts, evidence => owner.Tell(evidence, ActorRefs.NoSender));
         }
 
         var sequence = _postCommitQueue.Add(Dispatch, Now.MonotonicMs);

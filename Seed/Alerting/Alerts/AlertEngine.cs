@@ -238,6 +238,15 @@ internal sealed class AlertEngine
         _hasChanges = true;
     }
 
+    public void RecordEvidence(AlertEvidence evidence, ClockReading now)
+    {
+        if (State.Find(evidence.AlertId) is not null && !evidence.Equals(State.Evidence.Find(evidence.AlertId)))
+        {
+            Lifecycle.Emit(new AlertChanged { Evidence = evidence }, now);
+            _hasChanges = true;
+        }
+    }
+
     /// <summary>Resolves alerts that have no evaluated condition, such as those whose series disappeared while the seed was down.</summary>
     public void Sweep(ClockReading now)
     {

@@ -37,7 +37,7 @@ internal sealed class AlertLeader
         _dependencies = dependencies;
         _owner = context.Self;
         _notifications = new NotificationDispatcher(engine, settings, dependencies, _owner, log);
-        _committer = new AlertCommitter(engine, peers, _notifications, settings, dependencies, commit, log);
+        _committer = new AlertCommitter(engine, peers, _notifications, settings, dependencies, commit, _owner, log);
         _actions = new ActionRecorder(engine, dependencies.Actions, _owner, _committer.PersistAction);
         _unmatchedNameMonitor = new UnmatchedNameMonitor(
             log, text => dependencies.Problems.Set(SeedProblemKind.Notice, "unmatched names", text));
@@ -123,6 +123,9 @@ internal sealed class AlertLeader
                 _engine.Apply(completed, Now);
                 _committer.PersistEvents();
                 _notifications.SendDue();
+                break;
+            case AlertEvidence evidence:
+                _engine.RecordEvidence(evidence, Now);
                 break;
             case ChangesRead read:
                 _notifications.Apply(read);

@@ -62,6 +62,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
         {
             Cause = ContainsAlert(alert.Cause) ? alert.Cause : "",
             MachineId = scope.ContainsNode(alert.MachineId) ? alert.MachineId : "",
+            Evidence = scope.ContainsNode(ChangesQueries.GetNodeId(alert)) ? alert.Evidence : null,
             SilenceId = hasVisibleSilence ? alert.SilenceId : "",
         };
         copy.Actions.Clear();

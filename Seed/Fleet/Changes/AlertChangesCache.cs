@@ -1,10 +1,15 @@
 namespace ClusterMonitor.Seed.Fleet.Changes;
 
 /// <summary>
-/// Reads the changes for new alerts in the background, one at a time, so that notifications can include them. This type is not thread-safe.
+/// Reads the changes for new alerts in the background, one at a time, so that notifications can include them and alerts can
+/// keep them as evidence. This type is not thread-safe.
 /// </summary>
+/// <param name="waitForScan">See <see cref="ChangesReader.WaitForScanAsync"/>.</param>
 internal sealed class AlertChangesCache(
-    Func<ChangesQuery, CancellationToken, Task<NodeChanges>> read, TimeProvider clock, Action<string> logWarning)
+    Func<ChangesQuery, CancellationToken, Task<NodeChanges>> read,
+    Func<ChangesQuery, Task<IReadOnlyList<string>>> waitForScan,
+    TimeProvider clock,
+    Action<string> logWarning)
 {
     public const int MaxReadsPerMinute = 20;
     public const int MaxPendingReads = 4;
@@ -13,11 +18,16 @@ internal sealed class AlertChangesCache(
 
     private const int MaxAlerts = 1_000;
 
+    /// <summary>Keeps the identical evidence of many alerts on one node from displacing that of all other nodes.</summary>
+    private const int MaxAlertsWithEvidencePerRead = 20;
+    private const int MaxEvidenceLineLength = 400;
+
     private readonly OrderedDictionary<string, Task<NodeChanges?>> _readsByAlert = new(StringComparer.Ordinal);
     private readonly List<(long Timestamp, Task Task)> _recentReads = [];
 
     /// <summary>Starts one read per resource or fault of a node. During an alert storm, reads beyond the limits are skipped.</summary>
-    public void Prefetch(IEnumerable<AlertInfo> firedAlerts)
+    /// <param name="onEvidence">Called on any thread when a read completes, and again when its disk scan completes.</param>
+    public void Prefetch(IEnumerable<AlertInfo> firedAlerts, Action<AlertEvidence> onEvidence)
     {
         _recentReads.RemoveAll(r => r.Task.IsCompleted && clock.GetElapsedTime(r.Timestamp) >= TimeSpan.FromMinutes(1));
 
@@ -31,7 +41,9 @@ internal sealed class AlertChangesCache(
                 break;
             }
 
-            var task = ReadAsync(ChangesQueries.ForAlert(alerts.First()), _recentReads is [.., var last] ? last.Task : Task.CompletedTask);
+            var query = ChangesQueries.ForAlert(alerts.First());
+            var task = ReadAsync(query, _recentReads is [.., var last] ? last.Task : Task.CompletedTask);
+            _ = ReportEvidenceAsync(query, task, [.. alerts.Take(MaxAlertsWithEvidencePerRead).Select(alert => alert.Id)], onEvidence);
             _recentReads.Add((clock.GetTimestamp(), task));
             foreach (var alert in alerts.Take(MaxAlerts))
             {
@@ -67,7 +79,7 @@ internal sealed class AlertChangesCache(
 
         // Each further file system of the node gets its leading line.
         var others = GetFindings(scanReads).Where(changes => changes.Node == first.Node).Select(changes => changes.Summary[0]);
-        return new NodeChanges(first) { Summary = { others.Except(first.Summary) } };
+        return new NodeChanges { Node = first.Node, ToMs = first.ToMs, Summary = { first.Summary, others.Except(first.Summary) } };
     }
 
     private static IEnumerable<NodeChanges> GetFindings(IEnumerable<Task<NodeChanges?>> reads) =>
@@ -86,6 +98,46 @@ internal sealed class AlertChangesCache(
     private List<Task<NodeChanges?>> GetReads(IEnumerable<AlertInfo> alerts) =>
         [.. alerts.Select(alert => _readsByAlert.GetValueOrDefault(alert.Id)).OfType<Task<NodeChanges?>>()];
 
+    private static IEnumerable<string> Truncate(IEnumerable<string> lines) =>
+        lines.Select(line => string.Concat(line.EnumerateRunes().Take(MaxEvidenceLineLength)));
+
+    private async Task ReportEvidenceAsync(
+        ChangesQuery query, Task<NodeChanges?> reading, List<string> alertIds, Action<AlertEvidence> onEvidence)
+    {
+        var changes = await reading.ConfigureAwait(false) ?? new NodeChanges();
+        Report(changes.DiskUsage);
+        try
+        {
+            if (await waitForScan(query).ConfigureAwait(false) is { Count: > 0 } diskUsage)
+            {
+                Report(diskUsage);
+            }
+        }
+        catch (Exception e)
+        {
+            logWarning($"Failed to read the disk scan of node {query.Node} for an alert: {e.Message}");
+        }
+
+        void Report(IReadOnlyList<string> diskUsage)
+        {
+            if (diskUsage.Count == 0 && changes.Summary.Count == 0)
+            {
+                return;
+            }
+
+            foreach (var id in alertIds)
+            {
+                onEvidence(new AlertEvidence
+                {
+                    AlertId = id,
+                    DiskUsage = { Truncate(diskUsage) },
+                    Consumers = { Truncate(changes.Consumers.Except(changes.DiskUsage)) },
+                    Changes = { Truncate(changes.Summary.Except(changes.Consumers)) },
+                });
+            }
+        }
+    }
+
     private async Task<NodeChanges?> ReadAsync(ChangesQuery query, Task previous)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -93,7 +145,14 @@ internal sealed class AlertChangesCache(
         {
             using var timeout = new CancellationTokenSource(ChangesQueries.Timeout, clock);
             var changes = await read(query, timeout.Token).ConfigureAwait(false);
-            return new NodeChanges { Node = changes.Node, ToMs = changes.ToMs, Summary = { changes.Summary } };
+            return new NodeChanges
+            {
+                Node = changes.Node,
+                ToMs = changes.ToMs,
+                Summary = { changes.Summary },
+                Consumers = { changes.Consumers },
+                DiskUsage = { changes.DiskUsage },
+            };
         }
         catch (Exception e)
         {

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Fleet.Changes;
 
-/// <param name="EndMs">The time at which the usage returned to normal, or null if it has not.</param>
-internal sealed record BusyProcess(BusyWorkload Workload, long? EndMs);
+/// <param name="IsStillBusy">Whether the process was busy in one of the last two steps, of which the last can be almost empty.</param>
+internal sealed record BusyProcess(BusyWorkload Workload, bool IsStillBusy);
 
 /// <summary>Finds the processes that became busy. Processes are grouped by name, so a restarted worker does not count as new.</summary>
 internal static class BusyProcessDetector
@@ -59,8 +59,8 @@ internal static class BusyProcessDetector
             if (score.IsIncrease && score.IsSignificant(minChange))
             {
                 var workload = new BusyWorkload { Kind = "process", Name = name, Text = Format(name, score) + DescribeScript(name) };
-                var endMs = fromMs + ((score.FindEndStep(means, means, minChange) - WindowStart) * StepMs);
-                busy.Add((score.Value, new BusyProcess(workload, endMs)));
+                var isStillBusy = means.Where(mean => !double.IsNaN(mean)).TakeLast(2).Any(mean => score.IsChanged(mean, minChange));
+                busy.Add((score.Value, new BusyProcess(workload, isStillBusy)));
             }
         }
 
@@ -73,6 +73,9 @@ internal static class BusyProcessDetector
         }
     }
 
-    private static string Format(string name, ChangeScore score) => $"process {name} CPU: {Quantity.Say(score.Value, "1")}, "
-        + (score.High == 0 ? "not among the busiest before" : $"usually up to {Quantity.Say(score.High, "1")}");
+    private static string Format(string name, ChangeScore score)
+    {
+        var usual = score.High == 0 ? "not among the busiest before" : $"usually up to {MetricChangeFormatter.FormatCpuUsage(score.High)}";
+        return $"process {name} CPU: {MetricChangeFormatter.FormatCpuUsage(score.Value)}, {usual}";
+    }
 }

@@ -5,8 +5,9 @@ namespace ClusterMonitor.Seed.Fleet.Changes;
 /// <summary>The findings in the stored history of one node.</summary>
 internal sealed class ChangeAnalysis
 {
+    public const long ReliableBaselineMs = 30 * 60_000;
+
     private const long EventPeriodMs = 30 * 60_000;
-    private const long ReliableBaselineMs = 30 * 60_000;
     private const int MaxMetrics = 10;
     private const int MaxWorkloadsPerKind = 5;
     private const int MaxEventsPerKind = 20;
@@ -21,6 +22,7 @@ internal sealed class ChangeAnalysis
     public ChangeAnalysis(ChangeWindow window, List<BusyProcess>? processes, long atMs, long bootedMs)
     {
         Window = window;
+        Latest = new LatestValues(window.History);
         _atMs = atMs;
         _eventsFromMs = GetEventsFromMs(window.FromMs, atMs);
         _processes = processes;
@@ -33,12 +35,15 @@ internal sealed class ChangeAnalysis
 
     public IReadOnlyList<ChangedSeries> Metrics { get; }
 
+    /// <summary>Gets the values that show whether a change still lasts. Defaults to the last step of the window.</summary>
+    public LatestValues Latest { get; init; }
+
     private string? MemoryConsumers { get; init; }
 
     public static long GetEventsFromMs(long fromMs, long atMs) => Math.Min(fromMs, atMs - EventPeriodMs);
 
     public static ChangeAnalysis Read(
-        NodeHistoryReader reader, long fromMs, long atMs, NodeIdentity? node, CancellationToken cancellationToken)
+        NodeHistoryReader reader, long fromMs, long atMs, NodeIdentity? node, bool forNotification, CancellationToken cancellationToken)
     {
         var window = ChangeWindow.Read(reader, fromMs, atMs, cancellationToken);
         var samples = reader.ReadProcesses(window.FromMs - BusyProcessDetector.BaselineMs, atMs + 1, cancellationToken);
@@ -49,6 +54,9 @@ internal sealed class ChangeAnalysis
         var processes = window.CanCompare ? BusyProcessDetector.Detect(samples, window.FromMs, atMs, loadPerCore) : [];
         return new ChangeAnalysis(window, processes, atMs, node?.BootedMs ?? 0)
         {
+            Latest = forNotification && window.BaselineMs >= ReliableBaselineMs
+                ? LatestValues.Read(reader, atMs, cancellationToken)
+                : new LatestValues(window.History),
             MemoryConsumers = TopConsumers.DescribeMemory(reader.ReadProcesses(fromMs, atMs + 1, cancellationToken)),
         };
     }
@@ -56,12 +64,11 @@ internal sealed class ChangeAnalysis
     /// <summary>Creates the response. Its summary is empty if there are no findings.</summary>
     /// <param name="reported">The events from the seed and the agent.</param>
     /// <param name="alertSeries">The alert's series, which determines the top consumers listed first in the summary.</param>
-    /// <param name="includeTimes">Whether the summary states the time of everything that is over.</param>
+    /// <param name="forNotification">Whether the summary omits changes that have ended or have only a short baseline.</param>
     public NodeChanges ToMessage(
-        string node, IEnumerable<ChangeEvent> reported, MetricSelector? alertSeries = null, bool includeTimes = false)
+        string node, IEnumerable<ChangeEvent> reported, MetricSelector? alertSeries = null, bool forNotification = false)
     {
         var events = ChangeEvents.Merge(_events, reported, _eventsFromMs, _atMs);
-        var busyProcesses = (_processes ?? []).Select(p => p.Workload);
         var changes = new NodeChanges
         {
             Node = node,
@@ -69,7 +76,7 @@ internal sealed class ChangeAnalysis
             ToMs = _atMs,
             BaselineMs = Window.CanCompare ? Window.BaselineMs : 0,
             Events = { events.GroupBy(e => e.Kind).SelectMany(kind => kind.Take(MaxEventsPerKind)).OrderByDescending(e => e.TimeMs) },
-            Workloads = { GetBusyCgroups().Take(MaxWorkloadsPerKind), busyProcesses.Take(MaxWorkloadsPerKind) },
+            Workloads = { GetWorkloads(Metrics, _processes ?? []) },
             Metrics = { Metrics.Take(MaxMetrics).Select(ToMessage) },
             Notes = { GetNotes() },
             Consumers = { GetConsumers(alertSeries).OfType<string>() },
@@ -82,15 +89,31 @@ internal sealed class ChangeAnalysis
         // On a new node, the events before the first sample are part of provisioning.
         var firstSampleMs = Window.HasSamples ? Window.History.FirstMs + Window.History.Range.StepMs : 0;
         var summaryEvents = events.Where(e => e.TimeMs >= firstSampleMs || e.Kind == ChangeEventKind.Reboot);
-        var candidates = changes;
+        IEnumerable<ChangedSeries> metrics = Metrics;
+        IEnumerable<BusyProcess> processes = _processes ?? [];
+        if (forNotification)
+        {
+            var isBaselineReliable = Window.BaselineMs >= ReliableBaselineMs;
+            metrics = metrics.Where(change => isBaselineReliable && Latest.IsStillChanged(change));
+            processes = processes.Where(process => isBaselineReliable && process.IsStillBusy);
+        }
+
+        var workloads = GetWorkloads(metrics, processes);
         if (alertSeries is not null && Fault.Find(alertSeries.Metric, alertSeries.Attributes) is { } fault)
         {
-            var metrics = Metrics.Where(change => fault.IsRelated(change.Metric)).Take(MaxMetrics);
-            candidates = new NodeChanges { FromMs = Window.FromMs, Metrics = { metrics.Select(ToMessage) } };
+            metrics = metrics.Where(change => fault.IsRelated(change.Metric));
+            workloads = [];
             summaryEvents = summaryEvents.Where(fault.IsRelated);
         }
 
-        var summary = ChangeSummary.Create(candidates, summaryEvents, includeTimes ? GetTimes() : null);
+        var candidates = new NodeChanges
+        {
+            FromMs = Window.FromMs,
+            ToMs = _atMs,
+            Workloads = { workloads },
+            Metrics = { metrics.Take(MaxMetrics).Select(ToMessage) },
+        };
+        var summary = ChangeSummary.Create(candidates, summaryEvents, includeAges: forNotification);
         if (alertSeries is not null)
         {
             summary.InsertRange(0, changes.Consumers);
@@ -101,24 +124,6 @@ internal sealed class ChangeAnalysis
     }
 
     private MetricChange ToMessage(ChangedSeries change) => MetricChangeDetector.ToMessage(change, Window);
-
-    private ChangeTimes GetTimes()
-    {
-        var times = new ChangeTimes(_atMs);
-        foreach (var (series, score, text) in Metrics)
-        {
-            // A change also ends when its series is no longer reported.
-            var step = score.FindEndStep(series.Min, series.Max, ChangeMetrics.GetMinChange(series.Metric)) ?? series.LastStep + 1;
-            times.AddEnd(text, Window.History.GetTimeMs(step));
-        }
-
-        foreach (var process in _processes ?? [])
-        {
-            times.AddEnd(process.Workload.Text, process.EndMs);
-        }
-
-        return times;
-    }
 
     private string?[] GetConsumers(MetricSelector? alertSeries)
     {
@@ -136,7 +141,10 @@ internal sealed class ChangeAnalysis
         };
     }
 
-    private IEnumerable<BusyWorkload> GetBusyCgroups() => Metrics
+    private static IEnumerable<BusyWorkload> GetWorkloads(IEnumerable<ChangedSeries> metrics, IEnumerable<BusyProcess> processes) =>
+        GetBusyCgroups(metrics).Take(MaxWorkloadsPerKind).Concat(processes.Take(MaxWorkloadsPerKind).Select(process => process.Workload));
+
+    private static IEnumerable<BusyWorkload> GetBusyCgroups(IEnumerable<ChangedSeries> metrics) => metrics
         .Where(c => c.Score.IsIncrease
             && (c.Metric.Kind == MetricKind.Counter || c.Metric.Name.EndsWith(".working_set", StringComparison.Ordinal)))
         .Select(c => ChangeMetrics.GetWorkload(c.Metric) is var (kind, name)

@@ -31,29 +31,11 @@ internal readonly record struct ChangeScore(double Score, double Value, double L
     /// <param name="minChange">The smallest relevant distance from the usual range, in the unit of the series.</param>
     public bool IsSignificant(double minChange) => Score > 1 && Math.Max(Value - High, Low - Value) >= minChange;
 
-    /// <summary>Returns the step after the last one with a significant change, or null if the latest value is still changed.</summary>
-    public int? FindEndStep(ReadOnlySpan<double> minima, ReadOnlySpan<double> maxima, double minChange)
+    /// <summary>Returns whether a value deviates significantly in the same direction as <see cref="Value"/>. False for NaN.</summary>
+    public bool IsChanged(double value, double minChange)
     {
-        var values = IsIncrease ? maxima : minima;
-        var margin = Math.Max(minChange, High - Low);
-        int? endStep = null;
-        for (var step = values.Length - 1; step >= 0; step--)
-        {
-            if (double.IsNaN(values[step]))
-            {
-                continue;
-            }
-
-            var distance = IsIncrease ? values[step] - High : Low - values[step];
-            if (distance > 0 && distance >= margin)
-            {
-                break;
-            }
-
-            endStep = step;
-        }
-
-        return endStep;
+        var distance = IsIncrease ? value - High : Low - value;
+        return distance > 0 && distance >= Math.Max(minChange, High - Low);
     }
 
     /// <summary>Interpolates linearly between the closest ranks, ignoring NaN.</summary>

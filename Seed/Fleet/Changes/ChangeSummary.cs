@@ -14,8 +14,8 @@ internal static class ChangeSummary
     ];
 
     /// <param name="events">The candidate events, newest first.</param>
-    /// <param name="times">The times to add to the lines, or null to omit them.</param>
-    public static List<string> Create(NodeChanges changes, IEnumerable<ChangeEvent> events, ChangeTimes? times)
+    /// <param name="includeAges">Whether to state the age of events, because a notification has no event list that shows it.</param>
+    public static List<string> Create(NodeChanges changes, IEnumerable<ChangeEvent> events, bool includeAges)
     {
         // A successful job is routine unless something else changed at the same time.
         var hasActivity = changes.Metrics.Count + changes.Workloads.Count > 0;
@@ -25,14 +25,14 @@ internal static class ChangeSummary
         var workloads = changes.Workloads.Select(w => w.Text).ToList();
         var metrics = changes.Metrics.Where(m => !candidates.Exists(e => Explains(e, m.Selector, changes.FromMs))).Select(m => m.Text);
         var otherEvents = ranked.OrderByDescending(e => e.TimeMs >= changes.FromMs && IsFailure(e)).Select(Describe).Except(topEvent);
-        IEnumerable<string>[] sources = [topEvent, AddTimes(workloads), AddTimes(metrics.Except(workloads)), otherEvents];
+        IEnumerable<string>[] sources = [topEvent, workloads, metrics.Except(workloads), otherEvents];
         return [.. sources.SelectMany(lines => lines.Index()).OrderBy(line => line.Index).Select(line => line.Item).Take(MaxLines)];
 
-        string Describe(ChangeEvent e) => times?.Describe(e) ?? e.Text;
-
-        // A change that is still in progress is more likely to be the cause.
-        IEnumerable<string> AddTimes(IEnumerable<string> texts) =>
-            times is null ? texts : texts.OrderBy(times.HasEnded).Select(times.Describe);
+        // The times of events are accurate only to a minute.
+        string Describe(ChangeEvent e) =>
+            includeAges && (changes.ToMs - e.TimeMs) / 60_000 is > 0 and var minutes
+                ? $"{e.Text} ({Durations.Say(minutes * 60_000)} earlier)"
+                : e.Text;
     }
 
     private static (int, bool) GetRank(ChangeEvent e) => (Array.IndexOf(EventPriority, e.Kind), e.Subject.Length == 0);

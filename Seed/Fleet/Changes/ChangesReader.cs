@@ -12,6 +12,7 @@ internal sealed class ChangesReader(
 {
     private const long MaxClockSkewMs = 60_000;
     private const int MaxAgentEvents = 1_000;
+    private const int MaxAlerts = 200;
     private const int MaxAgentNotes = 10;
     private const int MaxAgentTextLength = 300;
     private const string AgentSources = "Package changes, jobs and some unit and container starts";
@@ -20,6 +21,9 @@ internal sealed class ChangesReader(
 
     /// <summary>Notifications are sent 0.3 s after an alert fires, and the agent of an unreachable node never responds.</summary>
     private static readonly TimeSpan NotificationSourceTimeout = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan ScanPollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ScanTimeout = TimeSpan.FromMinutes(10);
 
     private static readonly ScopeMatchQuery AllNodes = new(nameof(ChangesReader), (_, _) => true);
 
@@ -63,6 +67,37 @@ internal sealed class ChangesReader(
     public async Task<NodeChanges> ReadForNotificationAsync(ChangesQuery query, CancellationToken cancellationToken) =>
         await (await AnalyzeAsync(query, forNotification: true, cancellationToken).ConfigureAwait(false)).Changes.ConfigureAwait(false);
 
+    /// <summary>Waits for the disk scan of an alert that has just fired, because its notification does not.</summary>
+    /// <returns>The summary of the scan, or an empty list if the alert has no scan or the agent does not report its result.</returns>
+    public async Task<IReadOnlyList<string>> WaitForScanAsync(ChangesQuery query)
+    {
+        if (query.AlertSeries is null || DiskFindings.CreateQuery(query.AlertSeries, maxAgeMs: 0) is not { } scanQuery)
+        {
+            return [];
+        }
+
+        var startTimestamp = clock.GetTimestamp();
+        while (clock.GetElapsedTime(startTimestamp) < ScanTimeout)
+        {
+            var response = await DiskUsageReader.RequestAsync(nodes, query.Node, scanQuery, SourceTimeout).ConfigureAwait(false);
+            if (response is not DiskUsage usage)
+            {
+                break;
+            }
+
+            if (usage.State != DiskScanStates.Running)
+            {
+                // An old result remains if the agent has rejected the new scan.
+                var maxAgeMs = clock.GetElapsedTime(startTimestamp).TotalMilliseconds + DiskUsageReader.MaxRecentAgeMs;
+                return usage.Total is not null && usage.AgeMs <= maxAgeMs ? DiskFindings.Summarize(usage, query.AlertSeries) : [];
+            }
+
+            await Task.Delay(ScanPollInterval, clock).ConfigureAwait(false);
+        }
+
+        return [];
+    }
+
     private static string DescribeEmptySummary(ChangeAnalysis analysis, MetricSelector? alertSeries)
     {
         if (!analysis.Window.CanCompare)
@@ -102,7 +137,7 @@ internal sealed class ChangesReader(
             [node.NodeId],
             range.FromMs,
             range.ToMs,
-            reader => ChangeAnalysis.Read(reader, fromMs, atMs, node.Identity, cancellationToken),
+            reader => ChangeAnalysis.Read(reader, fromMs, atMs, node.Identity, forNotification, cancellationToken),
             cancellationToken).ConfigureAwait(false);
         var analysis = results.GetValueOrDefault(node.NodeId)
             ?? new ChangeAnalysis(new ChangeWindow(new NodeExtrema(range, [], IsTruncated: false), fromMs), [], atMs, bootedMs);
@@ -116,7 +151,7 @@ internal sealed class ChangesReader(
                 node.Identity?.Name ?? node.NodeId,
                 reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State),
                 query.AlertSeries,
-                includeTimes: forNotification);
+                forNotification);
 
             // The window is shortened only to make room for a baseline.
             if (!analysis.Window.CanCompare)
@@ -125,13 +160,46 @@ internal sealed class ChangesReader(
             }
 
             changes.Notes.Add(reports.SelectMany(r => r.Notes));
-            if (scan is not null)
+            if (scan is null)
+            {
+                return changes;
+            }
+
+            var stored = forNotification ? [] : await ReadStoredScansAsync(node.NodeId, query, fromMs, atMs).ConfigureAwait(false);
+            if (stored.Count > 0)
+            {
+                DiskFindings.AddTo(changes, stored, query.AlertSeries);
+            }
+            else
             {
                 var response = await scan.ConfigureAwait(false);
                 DiskFindings.AddTo(changes, response, query.AlertSeries, fromMs, clock.GetUtcNow().ToUnixTimeMilliseconds());
             }
 
             return changes;
+        }
+    }
+
+    /// <summary>Returns what filled the file systems whose alerts fired in the window. The agent keeps only its latest scan.</summary>
+    private async Task<List<string>> ReadStoredScansAsync(string nodeId, ChangesQuery query, long fromMs, long atMs)
+    {
+        var request = new AlertsQuery
+        {
+            Node = nodeId,
+            FromMs = fromMs,
+            ToMs = atMs + DiskFindings.MaxDelayMs,
+            Limit = MaxAlerts,
+            Scope = query.Scope,
+        };
+        try
+        {
+            return await alerts.Ask<object>(request, SourceTimeout).ConfigureAwait(false) is AlertsAnswer answer
+                ? DiskFindings.FindStored(answer.Alerts.Where(alert => alert.FiredMs >= fromMs), query.AlertSeries)
+                : [];
+        }
+        catch (AskTimeoutException)
+        {
+            return []; // The request for actions goes to the same actor, and adds a note.
         }
     }
 

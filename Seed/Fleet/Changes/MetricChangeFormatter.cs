@@ -22,6 +22,9 @@ internal static class MetricChangeFormatter
         return $"{SeriesLabel.Format(metric.Name, metric.Attributes)}: {FormatValue(metric, score.Value, unit)}, {usual}";
     }
 
+    public static string FormatCpuUsage(double cores) =>
+        cores > 1 ? string.Create(CultureInfo.InvariantCulture, $"{cores:0.0} cores") : Quantity.Say(cores, "1");
+
     private static string FormatFlag(MetricDescriptor metric, bool isSet)
     {
         var state = metric.Attribute("state")?.Replace('_', ' ');
@@ -46,6 +49,14 @@ internal static class MetricChangeFormatter
         if (metric.Name == "system.disk.io_time")
         {
             value = Math.Min(value, 1);
+        }
+
+        // The time of parallel operations is summed, so it is not a share of the elapsed time.
+        if (metric is { Kind: MetricKind.Counter, Unit: "s" } && value > 1)
+        {
+            return metric.Name.Contains(".cpu.", StringComparison.Ordinal)
+                ? FormatCpuUsage(value)
+                : string.Create(CultureInfo.InvariantCulture, $"{value:0.0} s per second");
         }
 
         return value == 0 ? "0" : (value < 0 ? "-" : "") + Quantity.Say(Math.Abs(value), unit);

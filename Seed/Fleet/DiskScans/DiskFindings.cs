@@ -3,8 +3,8 @@ namespace ClusterMonitor.Seed.Fleet.DiskScans;
 /// <summary>Adds the result of a disk scan to the changes of a node.</summary>
 internal static class DiskFindings
 {
-    /// <summary>A scan that started this long after the window still describes it, for example when an operator responds.</summary>
-    private const long MaxDelayMs = 10 * 60_000;
+    /// <summary>An alert starts its scan just after it fires. A later scan can show the state after a cleanup.</summary>
+    public const long MaxDelayMs = 5_000;
 
     /// <summary>Returns null if the query is for an alert about something else.</summary>
     public static DiskUsageQuery? CreateQuery(MetricSelector? alertSeries, long maxAgeMs)
@@ -18,6 +18,18 @@ internal static class DiskFindings
             ? new DiskUsageQuery { Path = mountpoint }
             : null;
     }
+
+    /// <summary>Returns the lines that are stored with the latest alert of each file system, or with that of the given series.</summary>
+    public static List<string> FindStored(IEnumerable<AlertInfo> alerts, MetricSelector? alertSeries) =>
+    [
+        .. alerts.Where(alert => alert.Evidence is { DiskUsage.Count: > 0 })
+            .Where(alert => alertSeries is null
+                || (alert.Metric == alertSeries.Metric && GetMountpoint(alert.Attributes) == GetMountpoint(alertSeries.Attributes)))
+            .OrderByDescending(alert => alert.FiredMs)
+            .DistinctBy(alert => (alert.Metric, GetMountpoint(alert.Attributes)))
+            .SelectMany(alert => alert.Evidence.DiskUsage)
+            .Distinct(),
+    ];
 
     /// <param name="response">The response to <see cref="CreateQuery"/>.</param>
     public static void AddTo(NodeChanges changes, IMessage response, MetricSelector? alertSeries, long fromMs, long nowMs)
@@ -34,21 +46,19 @@ internal static class DiskFindings
             return;
         }
 
-        IReadOnlyList<string> lines = alertSeries switch
+        var lines = Summarize(usage, alertSeries);
+        if (lines.Count > 0 && changes.ToMs - startedMs > DiskUsageReader.MaxRecentAgeMs)
         {
-            null => DiskUsageFormatter.Summarize(usage),
-            { Metric: var metric } when metric.Contains(".inodes.", StringComparison.Ordinal) => DiskUsageFormatter.SummarizeFiles(usage),
-            _ => DiskUsageFormatter.SummarizeSpace(usage),
-        };
-        if (lines.Count == 0 && usage.State is DiskScanStates.Running or DiskScanStates.Failed)
-        {
-            lines = [$"the scan of {usage.Path} {(usage.State == DiskScanStates.Running ? "has no result yet" : "failed")}"];
-        }
-        else if (lines.Count > 0 && !DiskUsageReader.IsRecent(usage))
-        {
-            lines = [.. lines, $"{usage.Path} was scanned {Durations.Say(usage.AgeMs)} ago"];
+            lines.Add($"{usage.Path} was scanned {Durations.Say(changes.ToMs - startedMs)} earlier");
         }
 
+        AddTo(changes, lines, alertSeries);
+        changes.Notes.Add(usage.Notes.Select(note => $"Disk scan of {usage.Path}: {note}."));
+    }
+
+    public static void AddTo(NodeChanges changes, IReadOnlyList<string> lines, MetricSelector? alertSeries)
+    {
+        changes.DiskUsage.Add(lines);
         foreach (var (index, line) in lines.Index())
         {
             changes.Consumers.Insert(index, line);
@@ -57,7 +67,24 @@ internal static class DiskFindings
                 changes.Summary.Insert(index, line);
             }
         }
-
-        changes.Notes.Add(usage.Notes.Select(note => $"Disk scan of {usage.Path}: {note}."));
     }
+
+    public static List<string> Summarize(DiskUsage usage, MetricSelector? alertSeries)
+    {
+        List<string> lines = alertSeries switch
+        {
+            null => DiskUsageFormatter.Summarize(usage),
+            { Metric: var metric } when metric.Contains(".inodes.", StringComparison.Ordinal) =>
+                [.. DiskUsageFormatter.SummarizeFiles(usage)],
+            _ => DiskUsageFormatter.SummarizeSpace(usage),
+        };
+        if (lines.Count == 0 && usage.State is DiskScanStates.Running or DiskScanStates.Failed)
+        {
+            lines.Add($"the scan of {usage.Path} {(usage.State == DiskScanStates.Running ? "has no result yet" : "failed")}");
+        }
+
+        return lines;
+    }
+
+    private static string? GetMountpoint(IReadOnlyDictionary<string, string> attributes) => attributes.GetValueOrDefault("mountpoint");
 }

@@ -5,6 +5,8 @@ namespace ClusterMonitor.Seed.Fleet.DiskScans;
 /// <summary>Asks an agent to start a disk scan or to return its latest result.</summary>
 internal static class DiskUsageReader
 {
+    public const long MaxRecentAgeMs = 60_000;
+
     private const int MaxEntries = 200;
     private const int MaxLeaders = 3;
     private const int MaxNotes = 5;
@@ -47,7 +49,7 @@ internal static class DiskUsageReader
         return usage.State == DiskScanStates.None ? new DiskUsage { Path = query.Path, State = DiskScanStates.Running } : usage;
     }
 
-    public static bool IsRecent(DiskUsage usage) => usage.AgeMs <= TimeSpan.MillisecondsPerMinute;
+    private static bool IsRecent(DiskUsage usage) => usage.AgeMs <= MaxRecentAgeMs;
 
     /// <summary>Applies limits to an agent's response, which is untrusted input.</summary>
     private static DiskUsage Limit(DiskUsage usage) => new()

@@ -142,7 +142,8 @@ internal static class MonitoringServiceCollectionExtensions
             context.SelectActor(SeedPaths.Alerts),
             options.Time);
         var logger = provider.GetLogger<AlertChangesCache>();
-        return new AlertChangesCache(reader.ReadForNotificationAsync, options.Time, message => logger.LogWarning("{Message}", message));
+        return new AlertChangesCache(
+            reader.ReadForNotificationAsync, reader.WaitForScanAsync, options.Time, message => logger.LogWarning("{Message}", message));
     }
 
     private static IServiceCollection AddNodes(this IServiceCollection services) => services

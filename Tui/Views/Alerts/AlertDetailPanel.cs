@@ -32,7 +32,7 @@ internal static class AlertDetailPanel
         DrawLine(FormatStatus(alert, state), new Style(theme.Text));
         DrawLine(FormatNotificationStatus(alert, state), new Style(theme.Text));
 
-        // The deliveries take precedence over the labels, which are also in the full text.
+        // The deliveries take precedence over the evidence and the labels, which are also in the full text.
         var freeRows = area.Bottom - y - Math.Min(1, alert.Actions.Count);
         var deliveryRows = freeRows > DeliveryLines.GetPreferredHeight(alert) ? freeRows - 1 : freeRows;
         foreach (var (text, isFailure) in DeliveryLines.Arrange(alert, state.Clock, area.Width - 2, deliveryRows))
@@ -43,6 +43,11 @@ internal static class AlertDetailPanel
         if (alert.Actions is [.., var action])
         {
             DrawLine(ActionWords.Sentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Error));
+        }
+
+        if (alert.Evidence is not null)
+        {
+            DrawLine($"when it fired: {string.Join(" | ", AlertFormatter.GetEvidence(alert))}", new Style(theme.Text));
         }
 
         DrawLine(FormatLabels(alert), new Style(theme.Muted));

@@ -84,6 +84,11 @@ internal sealed class AlertTextView : IView
                 yield return ($"resolved: {alert.Text}", text);
             }
 
+            foreach (var (index, line) in AlertFormatter.GetEvidence(alert).Index())
+            {
+                yield return (index == 0 ? $"when it fired: {line}" : line, text);
+            }
+
             if (AlertDetailPanel.FormatNotificationStatus(alert, state) is { Length: > 0 } status)
             {
                 yield return (status, muted);

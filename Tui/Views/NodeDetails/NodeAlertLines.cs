@@ -44,9 +44,10 @@ internal static class NodeAlertLines
             var maxLines = area.Height / RowsPerAlert / lineCount;
             y += DrawAlert(screen, new Rect(area.X + 1, y, area.Width - 2, maxLines), alerts[i], row, note, state, theme);
             var hasRoom = shownConsumers.Count < maxConsumerLines;
-            if (hasRoom && state.Node.Consumers.Find(alerts[i]) is { } consumers && shownConsumers.Add(consumers))
+            var consumers = alerts[i].Evidence is { } evidence ? evidence.DiskUsage.Concat(evidence.Consumers).FirstOrDefault() : null;
+            if (hasRoom && consumers is not null && shownConsumers.Add(consumers))
             {
-                screen.DrawField(area.X + 3, y++, consumers, Math.Max(0, area.Width - 4), new Style(theme.Text));
+                screen.DrawField(area.X + 3, y++, $"when it fired: {consumers}", Math.Max(0, area.Width - 4), new Style(theme.Text));
             }
         }
 

@@ -57,7 +57,6 @@ internal sealed class NodeView : IView
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
         state.Node.GetRequests()
             .Concat(state.FilteredAlerts.GetRequests(state.Alerts, state.Node.Id ?? "", ""))
-            .Concat(state.Node.Consumers.GetRequests(NodeAlertLines.GetAlerts(state.Node.Id, state)))
             .Concat(GetBoard(state)?.GetRequests(state) ?? []);
 
     public long? GetArrowStepMs(AppState state) => state.Node.DisplayedRange.PanStepMs;
@@ -83,8 +82,7 @@ internal sealed class NodeView : IView
         return null;
     }
 
-    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state) && GetBoard(state)?.IsReady(state) != false
-        && state.Node.Consumers.IsLoaded(NodeAlertLines.GetAlerts(state.Node.Id, state));
+    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state) && GetBoard(state)?.IsReady(state) != false;
 
     public void OnMouse(AppState state, Mouse mouse) => _detailRenderer.Scroll(Math.Sign(mouse.WheelDelta));
 

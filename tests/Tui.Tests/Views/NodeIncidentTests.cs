@@ -5,17 +5,15 @@ namespace ClusterMonitor.Tui.Tests.Views;
 public sealed class NodeIncidentTests : ViewTestBase
 {
     [Fact]
-    public void The_top_consumers_are_loaded_once_and_shown_below_the_alert()
+    public void The_top_consumers_are_shown_below_the_alert()
     {
         SampleFleet.OpenNode(_state, 1);
         var alert = new AlertInfo { Id = "a1", NodeId = _state.Node.Id, State = AlertState.Firing, Metric = "system.memory.utilization" };
+        alert.Evidence = new AlertEvidence { Consumers = { "peak memory: report" } };
         _state.Alerts.Apply(new AlertsFrame { Full = true, Version = 1, Alerts = { alert } });
 
-        var request = _state.View.GetRequests(_state).Single(r => r.Request is ChangesQuery);
-        request.OnResponse(new NodeChanges { Consumers = { "peak memory: report" } });
-        Assert.Matches(" a1 .*\n +when it fired, peak memory: report\n", ScreenText);
+        Assert.Matches(" a1 .*\n +when it fired: peak memory: report\n", ScreenText);
         Assert.Contains("by memory", ScreenText, StringComparison.Ordinal);
-        Assert.DoesNotContain(_state.View.GetRequests(_state), r => r.Request is ChangesQuery);
     }
 
     [Fact]

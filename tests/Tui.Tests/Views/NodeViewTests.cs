@@ -26,14 +26,15 @@ public sealed class NodeViewTests : ViewTestBase
     public void The_essentials_fit_at_80x24_with_any_number_of_alerts(int alertCount)
     {
         var alerts = Enumerable.Range(1, alertCount)
-            .Select(i => new AlertInfo { Id = $"a{i}", NodeId = "id-2", State = AlertState.Firing, Metric = "system.memory.utilization" });
+            .Select(i => new AlertInfo
+            {
+                Id = $"a{i}",
+                NodeId = "id-2",
+                State = AlertState.Firing,
+                Evidence = new AlertEvidence { Consumers = { $"consumers of a{i}" } },
+            });
         _state.Alerts.Apply(new AlertsFrame { Full = true, Version = 1, Alerts = { alerts } });
         SampleFleet.OpenNode(_state, 2);
-        foreach (var request in _state.View.GetRequests(_state).Where(request => request.Request is ChangesQuery).ToList())
-        {
-            request.OnResponse(new NodeChanges { Consumers = { request.Key } });
-        }
-
         var detail = _state.Node.Detail!;
         detail.Processes[3].Name = "kworker/u16:3-e"; // The kernel truncates names to 15 characters.
 

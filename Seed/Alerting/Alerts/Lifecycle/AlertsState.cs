@@ -24,7 +24,11 @@ internal sealed partial class AlertsState : IEventSourcedState
     private readonly FlapDetector _flapDetector = new();
     private readonly Dictionary<string, long> _reportedUntilMs = new(StringComparer.Ordinal);
 
-    public AlertsState() => Notifications = new NotificationState(Find);
+    public AlertsState()
+    {
+        Notifications = new NotificationState(Find);
+        Evidence = new AlertEvidenceLog(_openAlerts.ContainsKey);
+    }
 
     public IReadOnlyDictionary<string, AlertInfo> OpenAlerts => _openAlerts;
 
@@ -34,6 +38,8 @@ internal sealed partial class AlertsState : IEventSourcedState
     public IReadOnlyDictionary<string, Silence> Silences => _silences;
 
     public NotificationState Notifications { get; }
+
+    public AlertEvidenceLog Evidence { get; }
 
     public IReadOnlyCollection<AlertDeed> AuditLog => _auditLog;
 
@@ -82,6 +88,9 @@ internal sealed partial class AlertsState : IEventSourcedState
                 break;
             case AlertChanged { RecipientsChanged: { } recipients }:
                 Notifications.Apply(recipients, now);
+                break;
+            case AlertChanged { Evidence: { } evidence }:
+                Evidence.Set(evidence);
                 break;
             case AlertChanged changed:
                 ApplyChange(changed);
@@ -134,6 +143,11 @@ internal sealed partial class AlertsState : IEventSourcedState
             _silences[silence.Id] = new Silence(silence, now);
         }
 
+        foreach (var evidence in snapshot.Evidence)
+        {
+            Evidence.Set(evidence);
+        }
+
         Notifications.Load(snapshot, now);
         PendingTimers.Apply(snapshot.PendingTimers ?? new PendingTimers());
         _auditLog.AddRange(snapshot.Deeds);
@@ -154,6 +168,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         snapshot.Alerts.Add(ResolvedAlerts);
         snapshot.Alerts.Add(_openAlerts.Values);
         snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
+        snapshot.Evidence.Add(Evidence.All);
         snapshot.Deeds.Add(_auditLog);
         snapshot.Stops.Add(EvictedStopActions.All);
         snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
@@ -232,6 +247,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         if (_resolvedAlerts.Add(alert) is { } expired)
         {
             Notifications.Log.Remove(expired.Id);
+            Evidence.Remove(expired.Id);
         }
     }
 

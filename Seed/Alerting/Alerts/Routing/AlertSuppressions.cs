@@ -107,11 +107,12 @@ internal sealed class AlertSuppressions
     /// <summary>Returns true if an open alert is neither acknowledged nor suppressed, even if its data is missing.</summary>
     public bool IsActive(AlertInfo alert) => alert.Acknowledged is null && Get(alert.Id).IsEmpty;
 
-    /// <summary>Returns an open or resolved alert with its suppression, deliveries and actions.</summary>
+    /// <summary>Returns an open or resolved alert with its suppression, deliveries, evidence and actions.</summary>
     public AlertInfo ToView(AlertInfo alert)
     {
         var view = alert.Clone();
         view.Actions.Add(_actions[alert.Id].TakeLast(MaxActionsPerAlert));
+        view.Evidence = State.Evidence.Find(alert.Id);
         AddDeliveries(view);
         if (alert.State != AlertState.Resolved)
         {
@@ -131,6 +132,7 @@ internal sealed class AlertSuppressions
     public bool IsUpToDate(AlertInfo view) =>
         Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause)
         && (view.State == AlertState.Resolved || view.Incident == GetGroupId(view.Id))
+        && ReferenceEquals(view.Evidence, State.Evidence.Find(view.Id))
         && view.Deliveries.SequenceEqual(State.Notifications.Log.GetView(view.Id))
         && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
 

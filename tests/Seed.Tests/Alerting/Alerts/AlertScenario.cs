@@ -131,6 +131,8 @@ internal sealed class AlertScenario
 
     public void Apply(NodeStatusChanged change) => _engine.Apply(change, Now);
 
+    public void RecordEvidence(AlertEvidence evidence) => _engine.RecordEvidence(evidence, Now);
+
     public void Apply(CheckStatusChanged change) => _engine.Apply(change, Now);
 
     /// <summary>Replaces the set of configured checks.</summary>

@@ -264,14 +264,37 @@ public sealed class ChangeAnalysisTests
     }
 
     [Fact]
-    public void A_notification_states_when_a_change_ended_and_lists_it_after_current_ones()
+    public void A_notification_omits_changes_that_have_ended_and_states_the_age_of_events()
     {
         AddGauge("application.up", "1", m => m is 243 or 244 ? 0 : 1, ("application", "redis"));
         AddGauge("queue", "", m => m < 245 ? 5 : 9);
         ChangeEvent[] events = [Event(241, ChangeEventKind.Action, "a", "restart a")];
         Assert.Equal(
-            ["restart a (at 12:01 UTC)", "queue: 9, usually 5", "application redis went down (ended 12:05 UTC)"],
-            CreateAnalysis().ToMessage("web-1", events, includeTimes: true).Summary);
+            ["restart a (8m earlier)", "queue: 9, usually 5"],
+            CreateAnalysis(new BusyProcess(new BusyWorkload { Text = "gzip" }, IsStillBusy: false))
+                .ToMessage("web-1", events, forNotification: true).Summary);
+    }
+
+    [Theory]
+    [InlineData(29, 0)]
+    [InlineData(30, 2)]
+    public void A_notification_names_changes_only_with_a_long_baseline(int baselineMinutes, int lineCount)
+    {
+        AddGauge("queue", "", m => m < 240 - baselineMinutes ? None : m < 245 ? 5 : 9);
+        var analysis = CreateAnalysis(new BusyProcess(new BusyWorkload { Text = "gzip" }, IsStillBusy: true));
+
+        Assert.Equal(lineCount, analysis.ToMessage("web-1", [], forNotification: true).Summary.Count);
+        Assert.Equal(2, analysis.ToMessage("web-1", []).Summary.Count);
+    }
+
+    [Theory]
+    [InlineData("system.disk.operation_time", "32.1 s per second, usually 5")]
+    [InlineData("system.disk.weighted_io_time", "32.1 s per second, usually 5")]
+    [InlineData("container.cpu.time", "32.1 cores, usually 5")]
+    public void Summed_time_is_not_a_percentage_above_100(string metric, string expected)
+    {
+        AddCounter(metric, "s", m => m < 245 ? 0.05 : 32.14, ("device", "vda"));
+        Assert.Contains(expected, Assert.Single(Analyze().Metrics).Text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -293,7 +316,7 @@ public sealed class ChangeAnalysisTests
     public void The_summary_of_a_fault_omits_unrelated_load(string metric, string type, bool listsLoad)
     {
         AddGauge("queue", "", m => m < 245 ? 5 : 9);
-        var analysis = CreateAnalysis(new BusyProcess(new BusyWorkload { Text = "gzip" }, EndMs: null));
+        var analysis = CreateAnalysis(new BusyProcess(new BusyWorkload { Text = "gzip" }, IsStillBusy: true));
         var alertSeries = new MetricSelector { Metric = metric, Attributes = { ["type"] = type } };
 
         var changes = analysis.ToMessage("web-1", [Event(241, ChangeEventKind.Action, "a", "restart a")], alertSeries);
@@ -332,18 +355,19 @@ public sealed class ChangeAnalysisTests
         AddGauge("queue", "", m => m < 241 ? 5 : m < 243 ? 9 : None);
         AddGauge("steady", "", _ => 1);
 
-        Assert.Equal(["queue: 9, usually 5 (ended 12:03 UTC)"], CreateAnalysis().ToMessage("web-1", [], includeTimes: true).Summary);
+        Assert.Equal(["queue: 9, usually 5"], Analyze().Summary);
+        Assert.Empty(CreateAnalysis().ToMessage("web-1", [], forNotification: true).Summary);
     }
 
     [Theory]
-    [InlineData(120, 2)]
-    [InlineData(240, null)]
-    public void A_busy_process_has_an_end_time_once_it_is_idle(int idleFromSecond, int? endMinute)
+    [InlineData(215, false)]
+    [InlineData(240, true)]
+    public void A_process_is_no_longer_busy_once_it_is_idle(int idleFromSecond, bool isStillBusy)
     {
         var samples = Enumerable.Range(0, 240).Select(second =>
             new Sample(StartMs + (second * 1000), [], [new(1, "gzip", second >= 60 && second < idleFromSecond ? 9000 : 0, 0, 1)]));
         var process = Assert.Single(BusyProcessDetector.Detect([SampleColumns.Of(0, [.. samples])], At(1), At(4), 0)!);
-        Assert.Equal(StartMs + (endMinute * 60_000L), process.EndMs);
+        Assert.Equal(isStillBusy, process.IsStillBusy);
     }
 
     private static long At(int minute) => StartMs + (minute * 60_000L);

@@ -9,6 +9,8 @@ namespace ClusterMonitor.Seed.Tests.Fleet.Changes;
 
 public sealed class ChangesReaderTests : ArchiveTestBase
 {
+    private readonly AlertsAnswer _alerts = new();
+
     [Theory]
     [InlineData(4)]
     [InlineData(45)]
@@ -73,7 +75,35 @@ public sealed class ChangesReaderTests : ArchiveTestBase
         Assert.Equal(QueryRefusal.BadRange, error.Refusal.Reason);
     }
 
-    private ChangesQuery StoreBurstInLastMinute(int minutes)
+    [Theory]
+    [InlineData(60, 2)]
+    [InlineData(30, 0)]
+    public async Task A_notification_omits_a_burst_that_ended_within_the_last_minute(int burstSeconds, int lineCount)
+    {
+        var query = StoreBurstInLastMinute(45, burstSeconds);
+        Assert.Equal(lineCount, (await CreateReader().ReadForNotificationAsync(query, CancellationToken.None)).Summary.Count);
+        Assert.Equal(2, (await ReadAsync(query)).Summary.Count);
+    }
+
+    [Theory]
+    [InlineData("/srv", true)]
+    [InlineData("/var", false)]
+    public async Task The_scan_of_a_past_alert_is_read_from_the_alert(string mountpoint, bool isShown)
+    {
+        var query = StoreBurstInLastMinute(1);
+        query.AlertSeries = new MetricSelector { Metric = "system.filesystem.utilization", Attributes = { ["mountpoint"] = mountpoint } };
+        _alerts.Alerts.Add(new AlertInfo
+        {
+            Metric = query.AlertSeries.Metric,
+            Attributes = { ["mountpoint"] = "/srv" },
+            FiredMs = query.AtMs,
+            Evidence = new AlertEvidence { DiskUsage = { "largest: /srv/export.tar" } },
+        });
+
+        Assert.Equal(isShown, (await ReadAsync(query)).Summary.Contains("largest: /srv/export.tar"));
+    }
+
+    private ChangesQuery StoreBurstInLastMinute(int minutes, int burstSeconds = 60)
     {
         var aggregate = Harness.ConnectAgent();
         var received = NodeTestData.IndexOf("system.network.io", ("device", "eth0"), ("direction", "receive"));
@@ -81,34 +111,40 @@ public sealed class ChangesReaderTests : ArchiveTestBase
         for (var minute = 0; minute < minutes; minute++)
         {
             var samples = Enumerable.Range(minute * 60, 60).Select(second =>
-                NodeTestData.CreateSample(1).With(received, (second * 1000L) + (Math.Max(0, second - burstStart) * 4_999_000L)) with
+                NodeTestData.CreateSample(1).With(received, GetReceivedBytes(second)) with
                 {
                     TimeMs = NodeTestData.T0 + (second * 1000),
-                    Processes = [new(second, "postgres", 5000, 0, 1), new(2, second < burstStart ? "java" : "rsync", 9000, 0, 1)],
+                    Processes = [new(second, "postgres", 5000, 0, 1), new(2, IsInBurst(second) ? "rsync" : "java", 9000, 0, 1)],
                 });
             aggregate.Tell(NodeTestData.CreateBlock(7, minute + 1, [.. samples]), Harness.Agent.Ref);
             Harness.WaitForAck(minute + 1);
         }
 
         return new ChangesQuery { Node = "n1", AtMs = NodeTestData.T0 + (minutes * 60_000) - 1 };
+
+        bool IsInBurst(int second) => second >= burstStart && second < burstStart + burstSeconds;
+
+        long GetReceivedBytes(int second) => (second * 1000L) + (Math.Clamp(second - burstStart, 0, burstSeconds) * 4_999_000L);
     }
 
-    private Task<NodeChanges> ReadAsync(ChangesQuery query)
+    private Task<NodeChanges> ReadAsync(ChangesQuery query) => CreateReader().ReadAsync(query, CancellationToken.None);
+
+    private ChangesReader CreateReader()
     {
-        var seed = Harness.Agent.Sys.ActorOf(Props.Create(() => new FakeSeed()));
+        var seed = Harness.Agent.Sys.ActorOf(Props.Create(() => new FakeSeed(_alerts)));
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NextDayMs));
         var history = new IdenticalNodesHistory(new NodeHistory(Harness.Registry, History, Warnings.Add), clock);
-        return new ChangesReader(history, seed, Harness.Registry, seed, seed, clock).ReadAsync(query, CancellationToken.None);
+        return new ChangesReader(history, seed, Harness.Registry, seed, seed, clock);
     }
 
     private sealed class FakeSeed : ReceiveActor
     {
-        public FakeSeed()
+        public FakeSeed(AlertsAnswer alerts)
         {
             Receive<FleetNodeQuery>(query => Sender.Tell(new FleetNode { NodeId = query.NameOrId }));
             Receive<ScopeMatchQuery>(_ => Sender.Tell(new ScopeMatches(Enumerable.Range(1, 10_000).ToDictionary(i => $"n{i}", _ => ""))));
             Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
-            Receive<AlertsQuery>(_ => Sender.Tell(new AlertsAnswer()));
+            Receive<AlertsQuery>(_ => Sender.Tell(alerts));
         }
     }
 

@@ -115,6 +115,7 @@ export function renderSummary(alert) {
     ' ',
     isKubernetesAlert(alert) ? '' : renderLogsLink(alert),
     ...notes.filter(Boolean).map(note => h('span', { class: 'sub' }, renderMessage(String(note)))),
+    ...alert.evidence.map((line, index) => h('span', { class: 'sub evidence' }, index === 0 ? `When it fired: ${line}` : line)),
   ];
 }
 

@@ -8,17 +8,15 @@ const MAX_ROWS = 10;
 /**
  * Renders the active alerts of one node or check.
  * @param {import('./model.js').Alert[]} alerts
- * @param {Map<string, string[]>} [consumers] The top consumers by alert ID.
  * @param {import('./model.js').OmittedAlerts[]} [omitted]
  */
-export function renderTargetAlerts(alerts, consumers, omitted = []) {
+export function renderTargetAlerts(alerts, omitted = []) {
   const total = omitted.filter(isOpen).reduce((sum, group) => sum + group.count, alerts.length);
   const isCritical = alerts.some(alert => alert.severity === 'critical');
   return h('section', { class: isCritical ? 'card firing' : 'card firing minor', 'aria-label': 'Active alerts' },
     h('table', {}, h('tbody', {}, alerts.toSorted(compareAlerts).slice(0, MAX_ROWS).map(alert => h('tr', {},
       h('td', { class: 'fit' }, renderSeverity(alert)),
-      h('td', { class: 'wrap' }, renderSummary(alert),
-        consumers?.get(alert.id)?.map(line => h('p', { class: 'consumers' }, line)), renderCompactDetails(alert)),
+      h('td', { class: 'wrap' }, renderSummary(alert), renderCompactDetails(alert)),
       h('td', { class: 'p3' }, renderRule(alert)),
       h('td', { class: 'deliveries p3' }, renderDeliveries(alert)),
       h('td', { class: 'num p2' }, renderDuration(alert)),

@@ -1,6 +1,6 @@
 import { compareAlerts, isOpen, withoutSymptoms } from '../alerts/model.js';
 import { renderTargetAlerts } from '../alerts/target-alerts.js';
-import { get, getErrorMessage } from '../lib/api.js';
+import { get } from '../lib/api.js';
 import { liveEvents } from '../lib/live.js';
 import { poll } from '../lib/poll.js';
 import { SECOND } from '../lib/time.js';
@@ -14,44 +14,12 @@ const POLL_INTERVAL_MS = 15 * SECOND;
 /** Throttles reloads, because in a large fleet the number of firing alerts can change every second. */
 const MIN_RELOAD_INTERVAL_MS = 3 * SECOND;
 
-/** Limits the load on the seed, because each request reads hours of history. */
-const MAX_CONSUMER_REQUESTS = 5;
-
-/**
- * Loads the top consumers once per alert. A failed request is retried by the next poll.
- * @param {import('../alerts/model.js').Alert[]} alerts
- * @param {Map<string, string[]>} consumers
- * @param {AbortSignal} signal
- * @returns {Promise<Map<string, string[]>>} The lines to show for each alert.
- */
-async function loadConsumers(alerts, consumers, signal) {
-  const errors = new Map();
-  for (const id of consumers.keys()) {
-    if (!alerts.some(alert => alert.id === id)) {
-      consumers.delete(id);
-    }
-  }
-  const missing = alerts.filter(alert => alert.metric.startsWith('system.') && !consumers.has(alert.id));
-  for (const alert of missing.slice(0, MAX_CONSUMER_REQUESTS)) {
-    const { createAlertQuery, loadChanges } = await import('../changes/query.js');
-    try {
-      const changes = await loadChanges(createAlertQuery(alert), signal);
-      consumers.set(alert.id, changes.consumers.map((/** @type {string} */ line) => `when it fired, ${line}`));
-    } catch (error) {
-      signal.throwIfAborted();
-      errors.set(alert.id, [`Failed to load the top consumers: ${getErrorMessage(error)}`]);
-    }
-  }
-  return new Map([...consumers, ...errors]);
-}
-
 /**
  * Shows the open alerts of a node. Always shows current alerts, even when the page is pinned to a time.
  * @param {HTMLElement} parent
  * @param {string} nodeId
  */
 export function initAlerts(parent, nodeId) {
-  const consumers = new Map();
   let requestedAt = 0;
   /** @type {number | undefined} */
   let fleetCount;
@@ -62,10 +30,7 @@ export function initAlerts(parent, nodeId) {
     fleetCount = response.firing;
     parent.hidden = alerts.length === 0;
     parent.classList.toggle('explains-state', alerts.some(alert => STATE_RULES.includes(alert.rule)));
-    updateChildren(parent, alerts.length ? [renderTargetAlerts(alerts, consumers, response.omitted_groups)] : []);
-    if (alerts.length) {
-      updateChildren(parent, [renderTargetAlerts(alerts, await loadConsumers(alerts, consumers, signal), response.omitted_groups)]);
-    }
+    updateChildren(parent, alerts.length ? [renderTargetAlerts(alerts, response.omitted_groups)] : []);
   });
   liveEvents.addEventListener('message', event => {
     const { firing } = /** @type {CustomEvent} */ (event).detail;
