@@ -19,8 +19,10 @@ internal static class HardwareStates
         ["gpu"] = "a GPU",
         ["link"] = "a network link",
         ["memory"] = "memory",
+        ["multipath"] = "a multipath device",
         ["pool"] = "a storage pool",
         ["raid"] = "a RAID array",
+        ["snapshot"] = "a snapshot",
         ["temperature"] = "a sensor",
         ["ups"] = "a UPS",
     };

@@ -252,6 +252,10 @@ internal static class HostMetricCatalog
             WhenPositive = "{type=a hardware component} {state}",
             States = HardwareStates.Phrases,
         },
+        CreateFlag("hw.member.faulty", "a disk of a RAID array or a path of a multipath device is faulty", "device", "member", "type") with
+        {
+            Label = "member {member} of {device}",
+        },
         new("hw.errors", "Hardware errors", "{error}/s", "device", "serial", "type") { WhenPositive = "hardware reports new errors" },
         CreateRatio("hw.physical_disk.endurance_utilization", "Wear of a solid-state disk", "device", "serial", "state") with
         {

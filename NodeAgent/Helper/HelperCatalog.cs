@@ -25,7 +25,7 @@ internal static class HelperCatalog
         new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),
         new("pools", ReadZfsPoolsTask.RunAsync),
         new(ListSocketsTask.Name, ListSocketsTask.RunAsync),
-        new(ReadThinPoolsTask.Name, ReadThinPoolsTask.RunAsync),
+        new(ReadDeviceMapperTask.Name, ReadDeviceMapperTask.RunAsync),
         new("updates", CountPendingUpdatesTask.RunAsync),
     ];
 

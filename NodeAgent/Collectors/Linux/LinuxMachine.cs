@@ -106,7 +106,7 @@ internal sealed class LinuxMachine(
         new NvidiaCollector(_procPath, _sysPath, hardware),
         new RaidCollector(_sysPath, hardware),
         new StoragePoolCollector(_procPath, _sysPath, helper, hardware, filesystems),
-        new ThinPoolCollector(_sysPath, helper, hardware),
+        new DeviceMapperCollector(_sysPath, helper, hardware),
         new DiskHealthCollector(root, helper, hardware),
     ];
 

@@ -26,7 +26,7 @@ internal sealed class OverheatingCollector(string procPath, string sysPath, Hard
     {
         foreach (var chip in Sysfs.GetSensorChips(sysPath))
         {
-            var driver = KernelFile.ReadTextOrNull($"{chip}/name") ?? Path.GetFileName(chip);
+            var driver = Sysfs.GetSensorChipName(chip);
             var sensors = ReadSensors(chip, driver).ToList();
             if (sensors.Count == 0)
             {

@@ -71,6 +71,11 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             {
                 readings.AddStatus("raid", array.Name, "recovering", true);
             }
+
+            foreach (var member in array.State.FaultyMembers)
+            {
+                readings.AddFaultyMember("raid", array.Name, member);
+            }
         }
     }
 
@@ -88,9 +93,8 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             return null;
         }
 
-        var memberFlags = Sysfs.GetDirectories(array, "dev-*")
-            .SelectMany(member => KernelFile.ReadTextOrNull($"{member}/state")?.Split(',') ?? [])
-            .ToList();
+        var members = Sysfs.GetDirectories(array, "dev-*").Select(ReadMember).ToList();
+        var memberFlags = members.SelectMany(member => member.Flags).ToList();
         var hasFaulty = memberFlags.Contains("faulty");
         var syncAction = KernelFile.ReadTextOrNull($"{array}/sync_action");
 
@@ -119,9 +123,19 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
         }
 
         var isRecovering = state == HardwareState.Degraded && syncAction == "recover";
-        return new ArrayState(state, IsRebuilding: isBeingBuilt && missingDisks > 0, isRecovering);
+        var faulty = members.Where(member => member.Flags.Contains("faulty") || member.Flags.Contains("write_error"));
+        return new ArrayState(state, IsRebuilding: isBeingBuilt && missingDisks > 0, isRecovering)
+        {
+            FaultyMembers = state == HardwareState.Good ? [] : [.. faulty.Select(member => member.Name)],
+        };
     }
 
+    private static (string Name, string[] Flags) ReadMember(string directory) =>
+        (Path.GetFileName(directory)["dev-".Length..], KernelFile.ReadTextOrNull($"{directory}/state")?.Split(',') ?? []);
+
     /// <param name="IsRecovering">Whether a degraded array is copying data to a replacement disk.</param>
-    private readonly record struct ArrayState(HardwareState Health, bool IsRebuilding, bool IsRecovering);
+    private readonly record struct ArrayState(HardwareState Health, bool IsRebuilding, bool IsRecovering)
+    {
+        public required IReadOnlyList<string> FaultyMembers { get; init; }
+    }
 }

@@ -66,6 +66,10 @@ internal sealed class ReadingsBuilder
         AddGauge("hw.status", "1", 0, value, [("type", type), ("device", device), ("state", state), .. extraAttributes]);
     }
 
+    /// <summary>Names a disk or path that has failed. The series exists only while the member is faulty.</summary>
+    public void AddFaultyMember(string type, string device, string member) =>
+        AddGauge("hw.member.faulty", "1", 0, 1, ("type", type), ("device", device), ("member", member));
+
     /// <summary>Returns a name that is unique among the devices of the given type.</summary>
     public string GetUniqueDeviceName(string type, string device) => NameSanitizer.MakeUnique(
         device, [.. _metrics.Where(m => m.Attribute("type") == type).Select(m => m.Attribute("device")).OfType<string>()]);

@@ -15,6 +15,23 @@ internal static class Sysfs
     public static IEnumerable<string> GetSensorChips(string sysPath) => GetDirectories($"{sysPath}/class/hwmon", "hwmon*")
         .Select(chip => !File.Exists($"{chip}/name") && File.Exists($"{chip}/device/name") ? $"{chip}/device" : chip);
 
+    /// <summary>
+    /// Returns the name of a sensor chip's driver. For an NVMe disk, returns the name of its controller, such as nvme0, because the order
+    /// of the chips changes at each boot.
+    /// </summary>
+    public static string GetSensorChipName(string chip)
+    {
+        var driver = KernelFile.ReadTextOrNull($"{chip}/name") ?? Path.GetFileName(chip);
+        if (driver != "nvme")
+        {
+            return driver;
+        }
+
+        // In early versions of the driver, the chip's device is the PCI function instead of the controller.
+        var controller = GetDirectories($"{chip}/device/nvme", "nvme*").FirstOrDefault() ?? new FileInfo($"{chip}/device").LinkTarget;
+        return Path.GetFileName(controller) is { } name && name.StartsWith(driver, StringComparison.Ordinal) ? name : driver;
+    }
+
     public static int ParseIndex(string path) =>
         int.TryParse(
             new string([.. Path.GetFileName(path).Where(char.IsAsciiDigit)]), NumberStyles.None, CultureInfo.InvariantCulture, out var n)

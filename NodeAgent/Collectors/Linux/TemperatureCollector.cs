@@ -111,7 +111,7 @@ internal sealed class TemperatureCollector(string sysPath) : ICollector
     {
         foreach (var chip in Sysfs.GetSensorChips(sysPath))
         {
-            var name = KernelFile.ReadTextOrNull(Path.Combine(chip, "name")) ?? Path.GetFileName(chip);
+            var name = Sysfs.GetSensorChipName(chip);
             foreach (var input in Directory.GetFiles(chip, "temp*_input").OrderBy(Sysfs.ParseIndex))
             {
                 var sensor = Path.GetFileName(input)[..^"_input".Length];

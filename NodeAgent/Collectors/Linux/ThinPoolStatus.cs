@@ -1,10 +1,8 @@
-using ClusterMonitor.NodeAgent.Helper;
-
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>The state of a thin pool. See admin-guide/device-mapper/thin-provisioning in the kernel documentation.</summary>
 /// <param name="State">The health of the pool, or null if it is unknown. A full pool does not count as failed.</param>
-internal sealed record ThinPoolStatus(string Name, HardwareState? State)
+internal sealed record ThinPoolStatus(string Name, HardwareState? State) : DeviceMapperStatus(ComponentType, Name, State)
 {
     public const string ComponentType = "thin pool";
 
@@ -14,23 +12,19 @@ internal sealed record ThinPoolStatus(string Name, HardwareState? State)
     /// <summary>Gets the share of the metadata blocks in use, in permyriad.</summary>
     public long MetadataUtilization { get; init; } = MetricValue.Missing;
 
-    /// <summary>Gets the reason why the state is unknown.</summary>
-    public string? Error { get; init; }
-
-    /// <summary>Parses "NAME: START LENGTH thin-pool TRANSACTION USED/TOTAL USED/TOTAL FLAGS", where metadata precedes data.</summary>
-    /// <exception cref="FormatException">The line has a different format.</exception>
-    public static ThinPoolStatus Parse(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
+    /// <summary>
+    /// Parses "TRANSACTION USED/TOTAL USED/TOTAL FLAGS", where metadata precedes data. Returns null if the status has a different format.
+    /// </summary>
+    public static ThinPoolStatus? Parse(string name, string[] fields) => fields switch
     {
-        [var name, ReadThinPoolsTask.UnknownStatus, .. var reason] =>
-            new ThinPoolStatus(ParseName(name), State: null) { Error = string.Join(' ', reason) },
-        [var name, _, _, "thin-pool", "Fail" or "Error"] => new ThinPoolStatus(ParseName(name), HardwareState.Failed),
-        [var name, _, _, "thin-pool", _, var metadata, var data, .. var flags] =>
-            new ThinPoolStatus(ParseName(name), flags.Contains("needs_check") ? HardwareState.Failed : HardwareState.Good)
+        ["Fail" or "Error"] => new ThinPoolStatus(name, HardwareState.Failed),
+        [_, var metadata, var data, .. var flags] =>
+            new ThinPoolStatus(name, flags.Contains("needs_check") ? HardwareState.Failed : HardwareState.Good)
             {
                 DataUtilization = ParseUtilization(data),
                 MetadataUtilization = ParseUtilization(metadata),
             },
-        _ => throw new FormatException($"unexpected output from dmsetup: {line}"),
+        _ => null,
     };
 
     public void AddTo(ReadingsBuilder readings)
@@ -45,8 +39,6 @@ internal sealed record ThinPoolStatus(string Name, HardwareState? State)
                 "hw.thin_pool.utilization", "1", -4, value, ("type", ComponentType), ("device", Name), ("resource", resource));
         }
     }
-
-    private static string ParseName(string field) => NameSanitizer.Sanitize(field.TrimEnd(':'));
 
     private static long ParseUtilization(string field) =>
         field.Split('/') is [var used, var total]

@@ -49,7 +49,7 @@ internal sealed record Fault(FaultKind Kind, string? Device, string? Mountpoint)
     {
         ["system", "filesystem", "missing" or "error" or "hung" or "denied" or "read_only" or "forced_read_only" or "recorded_errors"] =>
             FaultKind.Storage,
-        ["hw", "physical_disk", ..] => FaultKind.Storage,
+        ["hw", "physical_disk" or "member", ..] => FaultKind.Storage,
         ["system", "filesystem", "metadata", ..] or ["hw", "pool" or "thin_pool", ..] => FaultKind.PoolSpace,
         ["hw", "network", "up"] or ["system", "network", "errors"] => FaultKind.Link,
         ["hw", "status" or "errors"] => GetComponentKind(type),
@@ -61,7 +61,7 @@ internal sealed record Fault(FaultKind Kind, string? Device, string? Mountpoint)
 
     private static FaultKind? GetComponentKind(string? type) => type switch
     {
-        "disk" or "raid" or "pool" or "thin pool" => FaultKind.Storage,
+        "disk" or "raid" or "pool" or "thin pool" or "multipath" or "snapshot" => FaultKind.Storage,
         "link" => FaultKind.Link,
 
         // Load can cause overheating.

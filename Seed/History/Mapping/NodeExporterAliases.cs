@@ -177,8 +177,9 @@ internal static class NodeExporterAliases
     private static IEnumerable<MappedSeries> CreateChipNames(string name, MetricSchema schema) =>
         from sensor in CreateSeries("node_hwmon_temp_celsius", schema).Concat(CreateSeries("node_hwmon_fan_rpm", schema))
         let chip = sensor.Labels["chip"]
+        let driver = chip.StartsWith("nvme", StringComparison.Ordinal) ? "nvme" : chip
         select new MappedSeries(
-            SeriesNames.CreateLabels(name, [new("chip", chip), new("chip_name", chip)]), new ColumnFormula([]) { Constant = 1 });
+            SeriesNames.CreateLabels(name, [new("chip", chip), new("chip_name", driver)]), new ColumnFormula([]) { Constant = 1 });
 
     /// <summary>CPU time is not stored, but its rate is the utilization.</summary>
     private static IEnumerable<MappedSeries> CreateCpuSeconds(string name, MetricSchema schema) =>

@@ -173,6 +173,8 @@ public sealed class MetricsReferenceTests : IDisposable
         foreach (var (source, add) in new (string, Action<ReadingsBuilder>)[]
         {
             ("thin-pool", new ThinPoolStatus("x", HardwareState.Good).AddTo),
+            ("raid", readings => readings.AddFaultyMember("raid", "x", "x")),
+            ("thin-pool", readings => readings.AddFaultyMember("multipath", "x", "x")),
             ("ups", new UpsReading("x", new Dictionary<string, string> { ["ups.status"] = "OL" }).AddTo),
             ("nvidia", new GpuReading("x") { TemperatureCelsius = 50, MemoryErrorCount = 0, State = HardwareState.Good }.AddTo),
         })

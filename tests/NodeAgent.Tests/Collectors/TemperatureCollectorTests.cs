@@ -37,6 +37,22 @@ public sealed class TemperatureCollectorTests
             .WithFile($"sys/class/hwmon/{chip}/temp{number}_input", value + "\n");
     }
 
+    [Theory]
+    [InlineData("nvme2", "nvme2")]
+    [InlineData("0000:01:00.0", "0000:01:00.0/nvme/nvme2")]
+    public void Names_an_NVMe_sensor_after_its_controller(string device, string controller)
+    {
+        using var tree = new KernelTree().WithFile($"sys/devices/{controller}/serial", "N2\n")
+            .WithFile("sys/class/hwmon/hwmon0/name", "nvme\n").WithFile("sys/class/hwmon/hwmon0/temp1_label", "Composite\n")
+            .WithFile("sys/class/hwmon/hwmon0/temp1_input", "49850\n").WithFile("sys/class/hwmon/hwmon0/temp1_crit", "99850\n");
+        Directory.CreateSymbolicLink($"{tree.Sys}/class/hwmon/hwmon0/device", $"../../../devices/{device}");
+
+        Assert.Equal(["hw.temperature{sensor=nvme2 Composite}"], ProcFixture.Collect(new TemperatureCollector(tree.Sys)).Keys);
+        Assert.Equal(
+            ["hw.status{device=nvme2,state=overheated,type=temperature}"],
+            ProcFixture.Collect(new OverheatingCollector(tree.Proc, tree.Sys, new HardwareInventory())).Keys);
+    }
+
     [Fact]
     public void Value_is_missing_when_the_driver_reports_a_sensor_fault()
     {

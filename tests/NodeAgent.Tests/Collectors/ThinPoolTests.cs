@@ -18,7 +18,7 @@ public sealed class ThinPoolTests : IDisposable
 
     public ThinPoolTests() => FakeTool.Install(_tree, "sbin/dmsetup", $"""
         case "$*" in
-          "table --target thin-pool") cat {_tree.Root}/status 2>/dev/null ;;
+          table) cat {_tree.Root}/status 2>/dev/null ;;
           "status --noflush -- vg-hung") echo started; read line ;;
           "status --noflush -- vg-removed") sed -i /vg-removed/d {_tree.Root}/status; exit 1 ;;
           "status --noflush -- vg-broken"*) exit 1 ;;
@@ -34,7 +34,7 @@ public sealed class ThinPoolTests : IDisposable
     [InlineData("a-b/c: 0 8 thin-pool 1 9/9 0/5 - ro discard_passdown queue_if_no_space needs_check 2", "a-b/c Failed 0 10000")]
     public void Parses_the_name_and_usage_of_a_pool(string line, string expected)
     {
-        var pool = ThinPoolStatus.Parse(line);
+        var pool = Assert.IsType<ThinPoolStatus>(DeviceMapperStatus.Parse(line));
 
         Assert.Equal(expected, $"{pool.Name} {pool.State} {pool.DataUtilization} {pool.MetadataUtilization}");
     }
@@ -43,7 +43,7 @@ public sealed class ThinPoolTests : IDisposable
     [InlineData("Fail")]
     [InlineData("Error")]
     public void A_pool_without_readable_metadata_has_failed(string status) =>
-        Assert.Equal(new ThinPoolStatus("vg/pool", HardwareState.Failed), ThinPoolStatus.Parse($"vg/pool: 0 8 thin-pool {status}"));
+        Assert.Equal(new ThinPoolStatus("vg/pool", HardwareState.Failed), DeviceMapperStatus.Parse($"vg/pool: 0 8 thin-pool {status}"));
 
     [Theory]
     [InlineData("pve-data-tpool", "LVM-x-tpool", "pve/data")]
@@ -160,5 +160,5 @@ public sealed class ThinPoolTests : IDisposable
     }
 
     private CollectorDriver CreateDriver() =>
-        new(new ThinPoolCollector(_tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), _inventory));
+        new(new DeviceMapperCollector(_tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), _inventory));
 }

@@ -4,6 +4,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 internal static class FaultReason
 {
     private const string StatusMetric = "hw.status";
+    private const string ForgetCommand = "sudo clustermonitor agent hardware forget";
 
     /// <summary>Returns null if the metric does not describe such a fault.</summary>
     public static string? Describe(RuleTarget target, NodeSampleEvaluator evaluator) => target.Rule.Metric switch
@@ -20,7 +21,7 @@ internal static class FaultReason
     private static string DescribeOverheating(RuleTarget target, NodeSampleEvaluator evaluator)
     {
         const string Text = "has reached its critical temperature";
-        return evaluator.FindSeries("hw.temperature.overheated", "device", GetAttribute(target, "device")) is { } sensor
+        return evaluator.FindSeries("hw.temperature.overheated", "device", GetAttribute(target, "device")).FirstOrDefault() is { } sensor
             ? $"{Text}: {sensor.Attribute("sensor")} is at {Quantity.Say(evaluator.GetLatestValue(sensor.Name, sensor.Attributes), "Cel")}"
             : Text;
     }
@@ -47,12 +48,17 @@ internal static class FaultReason
     {
         if (!HasState(target, evaluator, "missing"))
         {
-            return "failed";
+            return GetAttribute(target, "type") switch
+            {
+                "multipath" => "failed: it has no working path",
+                "snapshot" => "failed: it ran out of space or had an I/O error",
+                _ => DescribeFaultyMembers(target, evaluator, "disk") is { } members ? $"failed: {members}" : "failed",
+            };
         }
 
         // If another component has taken the name, the device is "ID (was NAME)".
         var id = ShellQuoting.QuoteIfNeeded((GetAttribute(target, "device") ?? "").Split(" (was ")[0]);
-        return $"is missing; if this is intended, accept it on the node with `sudo clustermonitor agent hardware forget {id}`";
+        return $"is missing; if this is intended, accept it on the node with `{ForgetCommand} {id}`";
     }
 
     private static string DescribeDegradation(RuleTarget target, NodeSampleEvaluator evaluator)
@@ -64,12 +70,30 @@ internal static class FaultReason
 
         return GetAttribute(target, "type") switch
         {
-            "raid" or "pool" when HasState(target, evaluator, "recovering") => "it is being rebuilt",
-            "raid" or "pool" => "a disk is missing or faulty",
+            "raid" or "pool" when HasState(target, evaluator, "recovering") =>
+                DescribeFaultyMembers(target, evaluator, "disk") is { } members ? $"it is being rebuilt; {members}" : "it is being rebuilt",
+            "raid" or "pool" => DescribeFaultyMembers(target, evaluator, "disk") ?? "a disk is missing or faulty",
+            "multipath" => DescribeFaultyMembers(target, evaluator, "path")
+                ?? $"a path is missing; if this is intended, accept it on the node with `{ForgetCommand} {QuoteDevice(target)}`",
             "ups" => "it needs a new battery, is overloaded, or is off or in bypass",
             "fan" => "its speed is outside the configured range",
             "battery" => "it needs to be replaced",
             _ => "it reports a fault",
+        };
+    }
+
+    /// <summary>Returns null if no member is known, because it has been removed or the agent is older than version 0.6.0.</summary>
+    private static string? DescribeFaultyMembers(RuleTarget target, NodeSampleEvaluator evaluator, string noun)
+    {
+        var members = evaluator.FindSeries("hw.member.faulty", "device", GetAttribute(target, "device"))
+            .Where(series => series.Attribute("type") == GetAttribute(target, "type"))
+            .Select(series => series.Attribute("member"))
+            .ToList();
+        return members switch
+        {
+            [] => null,
+            [var member] => $"{noun} {member} is faulty",
+            _ => $"{noun}s {string.Join(", ", members)} are faulty",
         };
     }
 

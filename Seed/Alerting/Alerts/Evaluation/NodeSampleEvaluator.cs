@@ -183,9 +183,9 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         return double.NaN;
     }
 
-    /// <summary>Returns the first series of a metric with the given attribute, or null if there is none.</summary>
-    public MetricDescriptor? FindSeries(string name, string key, string? value) =>
-        CompiledSchema?.Schema.Descriptors.FirstOrDefault(metric => metric.Name == name && metric.Attribute(key) == value);
+    /// <summary>Returns the series of a metric that have the given attribute.</summary>
+    public IEnumerable<MetricDescriptor> FindSeries(string name, string key, string? value) =>
+        (CompiledSchema?.Schema.Descriptors ?? []).Where(metric => metric.Name == name && metric.Attribute(key) == value);
 
     public static long GetTrendWindowMs(Rule rule) => rule.TrendWindowMs ?? 3_600_000;
 

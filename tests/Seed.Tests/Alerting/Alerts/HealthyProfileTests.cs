@@ -126,6 +126,44 @@ public sealed class HealthyProfileTests : IDisposable
         AssertQuietUntil("kernel-limit-reached", () => _host.Write("proc/sys/net/netfilter/nf_conntrack_count", "65536"));
     }
 
+    /// <summary>See rs_get_progress in dm-raid.c, and lvmraid(7).</summary>
+    [Fact]
+    public void A_server_with_LVM_RAID()
+    {
+        // The initial sync, a scrub, the conversion to a three-way mirror and back, and the resync after a power failure.
+        _host.SetLvmRaid("raid1", "aa", "resync").Run(3).SetLvmRaid("raid1", "AA").Run(1).SetLvmRaid("raid1", "AA", "check").Run(3);
+        _host.SetLvmRaid("raid1", "AAa", "recover").Run(3).SetLvmRaid("raid1", "AAA").Run(1).SetLvmRaid("raid1", "AA").Run(3);
+        _host.RestartAgent().SetLvmRaid("raid1", "aa", "resync").Run(3);
+
+        // pvmove copies a volume with a temporary mirror.
+        _host.SetMappedVolume("vg/pvmove0", "mirror 2 8:16 8:32 12/400 1 AA 1 core").Run(3).SetMappedVolume("vg/pvmove0", null).Run(3);
+
+        AssertQuietUntil("hardware-degraded", () => _host.SetLvmRaid("raid1", "AD"));
+    }
+
+    /// <summary>See multipath_status in dm-mpath.c. The second path group is on standby.</summary>
+    [Fact]
+    public void A_SAN_host()
+    {
+        // The paths appear one at a time, and one of them fails briefly while a controller restarts.
+        _host.SetMultipath("A").Run(1).SetMultipath("AA").Run(3).SetMultipath("AF").RunSeconds(30).SetMultipath("AA").Run(3);
+
+        // The volume is detached, and its name is reused for a volume with one path.
+        _host.SetMappedVolume("mpatha", null).Run(3).SetMultipath("A").Run(3).SetMultipath("AA").Run(1);
+
+        AssertQuietUntil("hardware-degraded", () => _host.SetMultipath("AF"));
+    }
+
+    /// <summary>See snapshot_status in dm-snap.c.</summary>
+    [Fact]
+    public void A_server_that_is_backed_up_from_LVM_snapshots()
+    {
+        _host.SetMappedVolume("vg/backup", "snapshot 16/16384 16").Run(2).SetMappedVolume("vg/backup", "snapshot 16000/16384 80").Run(3);
+        _host.SetMappedVolume("vg/backup", null).Run(12).SetMappedVolume("vg/root", "snapshot-merge 800/16384 16").Run(3);
+
+        AssertQuietUntil("hardware-failed", () => _host.SetMappedVolume("vg/backup", "snapshot Invalid"));
+    }
+
     /// <summary>See systemd-fstab-generator, which does not mount an entry with x-systemd.wanted-by at boot.</summary>
     [Fact]
     public void A_small_VPS_with_a_nightly_backup()

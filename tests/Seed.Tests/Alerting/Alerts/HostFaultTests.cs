@@ -189,6 +189,44 @@ public sealed class HostFaultTests : IDisposable
             h => h.SetRaidArray("raid5", 3, 0, "idle").Run(1)
                 .SetRaidArray("raid6", 4, 1, "recover", "in_sync", "in_sync", "in_sync", "spare"),
             h => h.SetRaidArray("raid6", 4, 0, "idle", "in_sync", "in_sync", "in_sync", "in_sync")),
+        ["faulty array member"] = new(
+            "hardware-degraded",
+            "raid md0 is degraded: disk sd1 is faulty",
+            h => h.SetRaidArray("raid1", 2, 1, "idle", "in_sync", "faulty"),
+            h => h.SetRaidArray("raid1", 2, 0, "idle", "in_sync", "in_sync")),
+        ["array with too many faulty members"] = new(
+            "hardware-failed",
+            "raid md0 failed: disks sd1, sd2 are faulty",
+            h => h.SetRaidArray("raid5", 3, 2, "idle", "in_sync", "faulty", "faulty"),
+            h => h.SetRaidArray("raid5", 3, 0, "idle", "in_sync", "in_sync", "in_sync")),
+        ["dead leg of an LVM mirror"] = new(
+            "hardware-degraded",
+            "raid vg/data is degraded: disk sdb is faulty",
+            h => h.Link("sys/dev/block/252:3/slaves/sdb", "sys/block/sdb").SetLvmRaid("raid1", "AD"),
+            h => h.SetLvmRaid("raid1", "AA")),
+        ["rebuild of an LVM mirror"] = new(
+            "hardware-degraded",
+            "raid vg/data is degraded",
+            h => h.SetLvmRaid("raid1", "A-").Run(3).SetLvmRaid("raid1", "Aa", "recover"),
+            h => h.SetLvmRaid("raid1", "AA")),
+        ["LVM mirror that starts to rebuild at once"] = new(
+            "hardware-degraded",
+            "raid vg/data is degraded: it is being rebuilt",
+            h => h.SetLvmRaid("raid1", "AA").Run(1).RestartAgent().SetLvmRaid("raid1", "Aa", "recover"),
+            h => h.SetLvmRaid("raid1", "AA")),
+        ["failed path"] = new(
+            "hardware-degraded",
+            "multipath mpatha is degraded: path sdb is faulty",
+            h => h.Link("sys/dev/block/8:16", "sys/block/sdb").SetMultipath("FA"),
+            h => h.SetMultipath("AA")),
+        ["removed path, accepted"] = new(
+            "hardware-degraded", "a path is missing", h => h.SetMultipath("AA").Run(1).SetMultipath("A"), h => h.Forget("mpatha")),
+        ["no paths"] = new("hardware-failed", "it has no working path", h => h.SetMultipath("FF"), h => h.SetMultipath("AA")),
+        ["invalid snapshot"] = new(
+            "hardware-failed",
+            "snapshot vg/backup failed: it ran out of space",
+            h => h.SetMappedVolume("vg/backup", "snapshot Invalid"),
+            h => h.SetMappedVolume("vg/backup", null)),
         ["full btrfs metadata"] = new(
             "filesystem-metadata-full",
             "metadata on /pool is 100% full",

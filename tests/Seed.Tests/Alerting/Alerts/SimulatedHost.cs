@@ -20,6 +20,7 @@ internal sealed class SimulatedHost : IDisposable
     private readonly Dictionary<string, string> _mounts = [];
     private readonly Dictionary<string, string> _written = [];
     private readonly Dictionary<string, long> _counters = [];
+    private readonly Dictionary<string, string> _mappedVolumes = [];
     private readonly AlertScenario _scenario;
     private CollectorSet? _collectors;
     private int _cores = 1;
@@ -174,6 +175,36 @@ internal sealed class SimulatedHost : IDisposable
         Write($"sys/block/{device}/dm/name", $"vg-{name}").Write($"sys/block/{device}/dm/uuid", "LVM-1")
             .Link($"sys/block/{device}/slaves/{Path.GetFileName(lowerDirectory)}", lowerDirectory);
 
+    /// <summary>Sets the target type and status that the helper reports for a device-mapper device. Null removes the device.</summary>
+    public SimulatedHost SetMappedVolume(string name, string? status)
+    {
+        if (status is null)
+        {
+            _mappedVolumes.Remove(name);
+        }
+        else
+        {
+            _mappedVolumes[name] = status;
+        }
+
+        return this;
+    }
+
+    /// <summary>Sets the status of the LVM volume vg/data, whose legs are the devices 252:1, 252:3 and so on.</summary>
+    public SimulatedHost SetLvmRaid(string level, string legs, string syncAction = "idle")
+    {
+        var devices = string.Join(' ', Enumerable.Range(0, 2 * legs.Length).Select(minor => $"252:{minor}"));
+        var table = $"0 8192 raid {level} 3 0 region_size 4096 {legs.Length} {devices}";
+        return SetMappedVolume("vg/data", $"raid {level} {legs.Length} {legs} 4096/8192 {syncAction} 0 0 - table {table}");
+    }
+
+    /// <summary>Sets the state of each path of mpatha. The paths are 8:16, 8:32 and so on, each in its own group.</summary>
+    public SimulatedHost SetMultipath(string paths)
+    {
+        var groups = paths.Select((state, index) => $"{(index == 0 ? 'A' : 'E')} 0 1 2 8:{16 * (index + 1)} {state} 0 0 1");
+        return SetMappedVolume("mpatha", $"multipath 2 0 0 0 {paths.Length} 1 {string.Join(' ', groups)}");
+    }
+
     public SimulatedHost SetRequests(string device, int inFlight, int completedPerSecond)
     {
         RequestsInFlight[device] = inFlight;
@@ -265,7 +296,8 @@ internal sealed class SimulatedHost : IDisposable
 
     private CollectorSet CreateCollectors()
     {
-        var machine = new LinuxMachine(_root.Path, _time, inventory: new HardwareInventory(InventoryPath));
+        var inventory = new HardwareInventory(InventoryPath);
+        var machine = new LinuxMachine(_root.Path, _time, inventory: inventory);
         var collectors = machine.CreateCollectors(new WatchList()).ToLookup(collector => CollectorNames.Contains(collector.Name));
         foreach (var unused in collectors[false])
         {
@@ -273,7 +305,7 @@ internal sealed class SimulatedHost : IDisposable
         }
 
         var used = collectors[true].Select(c => c is FilesystemCollector filesystems ? new SizedFilesystems(filesystems, Sizes) : c);
-        return new CollectorSet(used.Append(new HelperReadings(this)), _time, _ => { });
+        return new CollectorSet(used.Append(new HelperReadings(this, inventory)), _time, _ => { });
     }
 
     private void WriteCounters()
@@ -300,7 +332,7 @@ internal sealed class SimulatedHost : IDisposable
         long Get(string name) => _counters.GetValueOrDefault(name);
     }
 
-    private sealed class HelperReadings(SimulatedHost host) : LowFrequencyCollector("helper", 30)
+    private sealed class HelperReadings(SimulatedHost host, HardwareInventory inventory) : LowFrequencyCollector("helper", 30)
     {
         protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
         {
@@ -316,8 +348,11 @@ internal sealed class SimulatedHost : IDisposable
 
             if (host.ThinPool is { } status)
             {
-                ThinPoolStatus.Parse($"pve/data: 0 8192 thin-pool {status}").AddTo(readings);
+                ((ThinPoolStatus)DeviceMapperStatus.Parse($"pve/data: 0 8192 thin-pool {status}")).AddTo(readings);
             }
+
+            var volumes = host._mappedVolumes.Select(volume => DeviceMapperStatus.Parse($"{volume.Key}: 0 8192 {volume.Value}"));
+            MappedVolumeStatus.AddAll([.. volumes.Cast<MappedVolumeStatus>()], readings, inventory, host._root.File("sys"));
         }
     }
 

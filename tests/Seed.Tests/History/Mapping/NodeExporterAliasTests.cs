@@ -18,6 +18,17 @@ public sealed partial class NodeExporterAliasTests
             .Where(line => line.StartsWith("| `node_", StringComparison.Ordinal))
             .SelectMany(line => AliasRegex().Matches(line.Split('|')[1])).Select(m => m.Value).Order(StringComparer.Ordinal));
 
+    [Fact]
+    public void The_chip_of_an_NVMe_disk_has_the_name_of_its_driver()
+    {
+        var sensor = MetricDescriptor.Of("hw.temperature", "Cel", MetricKind.Gauge, -3, ("sensor", "nvme1 Composite"));
+        var map = SeriesMap.ForSchema(new MetricSchema([sensor]));
+
+        var labels = Assert.Single(map.Find("node_hwmon_chip_names")).Labels;
+
+        Assert.Equal(("nvme1", "nvme"), (labels["chip"], labels["chip_name"]));
+    }
+
     [Theory]
     [InlineData("node_memory_SwapTotal_bytes", "", 0)]
     [InlineData("node_time_seconds", "", 1_700_000_000)]

@@ -8,6 +8,7 @@ export const FLAG_METRICS = new Set([
   'container.unhealthy',
   'exporter.target.up',
   'haproxy.backend.up',
+  'hw.member.faulty',
   'hw.network.up',
   'hw.printer.status',
   'hw.status',

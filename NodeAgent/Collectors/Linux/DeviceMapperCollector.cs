@@ -3,10 +3,10 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Collects the usage of LVM thin pools through the helper. When a pool is full, writes to its volumes fail although their file systems
-/// report free space.
+/// Collects the usage of thin pools and the health of RAID volumes, multipath devices and snapshots through the helper. When a pool is
+/// full, writes to its volumes fail although their file systems report free space.
 /// </summary>
-internal sealed class ThinPoolCollector(string sysPath, HelperClient helper, HardwareInventory inventory)
+internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper, HardwareInventory inventory)
     : LowFrequencyCollector("thin-pool", 30)
 {
     private const string PartType = "thin-pool";
@@ -16,22 +16,24 @@ internal sealed class ThinPoolCollector(string sysPath, HelperClient helper, Har
     private const int HelperPollIntervalTicks = 60;
     private const int UnreadableThresholdTicks = 180;
 
-    private readonly CachedHelperQuery<ThinPoolStatus> _query =
-        new(helper, ReadThinPoolsTask.Name, ThinPoolStatus.Parse, HelperPollIntervalTicks);
+    private static readonly string[] TargetModules = ["dm_thin_pool", "dm_raid", "dm_mirror", "dm_multipath", "dm_snapshot"];
+
+    private readonly CachedHelperQuery<DeviceMapperStatus> _query =
+        new(helper, ReadDeviceMapperTask.Name, DeviceMapperStatus.Parse, HelperPollIntervalTicks);
 
     private List<string> _healthyPools = [];
     private Dictionary<string, long> _unreadableSinceTicks = [];
+    private long _lastTickWithoutTargets = -1;
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
-        var canHavePools = Directory.Exists($"{sysPath}/module/dm_thin_pool") && Sysfs.GetDirectories($"{sysPath}/block", "dm-*").Any();
-        var response = canHavePools ? _query.GetLatest(tick) : ([], null);
-        IsResponsePending = response is null;
-        if (response?.Items is { } pools)
+        var response = GetResponse(tick);
+        if (response?.Items is { } devices)
         {
-            AddPools(readings, pools, tick);
-            var failedPools = pools.Where(pool => pool.Error is not null);
-            SetErrors([.. failedPools.Select(pool => new CollectorError($"thin pool {pool.Name}", pool.Error))]);
+            AddPools(readings, [.. devices.OfType<ThinPoolStatus>()], tick);
+            MappedVolumeStatus.AddAll([.. devices.OfType<MappedVolumeStatus>()], readings, inventory, sysPath);
+            var unreadable = devices.Where(device => device.Error is not null);
+            SetErrors([.. unreadable.Select(device => new CollectorError($"{device.Type} {device.Name}", device.Error))]);
             return;
         }
 
@@ -43,8 +45,38 @@ internal sealed class ThinPoolCollector(string sysPath, HelperClient helper, Har
             {
                 new ThinPoolStatus(pool.Name, State: null).AddTo(readings);
             }
+
+            foreach (var volume in MappedVolumeStatus.GetKnown(inventory))
+            {
+                readings.AddHealth(volume.Type, volume.Name, volume.State);
+            }
         }
     }
+
+    private (IReadOnlyList<DeviceMapperStatus>? Items, CollectorError? Error)? GetResponse(long tick)
+    {
+        if (!TargetModules.Any(IsInUse) || !Sysfs.GetDirectories($"{sysPath}/block", "dm-*").Any())
+        {
+            _lastTickWithoutTargets = tick;
+            return ([], null);
+        }
+
+        var response = _query.GetLatest(tick);
+        IsResponsePending = response is null || _query.IsRefreshing;
+
+        // A path that fails briefly must be seen to recover within the one-minute delay of the alert.
+        if (!IsResponsePending && response?.Items?.Any(device => device.State == HardwareState.Degraded) == true)
+        {
+            _query.Expire();
+        }
+
+        // An older response describes devices that have been removed, such as the snapshot of the previous backup.
+        return response?.Items is not null && _query.MeasuredAtTick < _lastTickWithoutTargets ? null : response;
+    }
+
+    /// <summary>Many hosts load a module without using it. Each target holds a reference. A built-in module has no count.</summary>
+    private bool IsInUse(string module) =>
+        Directory.Exists($"{sysPath}/module/{module}") && Sysfs.ReadNumber($"{sysPath}/module/{module}/refcnt") != 0;
 
     private void AddPools(ReadingsBuilder readings, IReadOnlyList<ThinPoolStatus> pools, long tick)
     {
