@@ -1,7 +1,8 @@
 namespace ClusterMonitor.Client.Dtos;
 
-/// <param name="Warnings">The entries and silences that select only one of the two names.</param>
+/// <param name="Warnings">The entries and silences that gain or lose the node.</param>
 internal sealed record NodeRenamedDto(string Done, IReadOnlyList<string> Warnings);
 
 /// <param name="Name">The new name.</param>
-internal sealed record RenameNodeRequest(string? Name);
+/// <param name="DryRun">Whether to return only the warnings, without renaming the node.</param>
+internal sealed record RenameNodeRequest(string? Name, bool? DryRun = null);

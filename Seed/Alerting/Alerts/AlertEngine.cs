@@ -254,7 +254,6 @@ internal sealed class AlertEngine
         Evaluator.CheckRuleHealth(now);
         Evaluator.RemoveStaleInstances(now);
         _inhibitions.RemoveResolvedAlerts();
-        AlertRenamer.DetectMissedRenames(State, Evaluator);
         foreach (var alert in State.OpenAlerts.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
         {
             var isEvaluated = Evaluator.IsEvaluated(AlertsState.GetKey(alert), alert.Attributes.GetValueOrDefault("mountpoint"));

@@ -255,7 +255,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Receive<TimerKind>(timer => timer == TimerKind.Refresh, _ => RefreshLeader());
         Receive<NodeStatusChanged>(change => change.Identity is not null, change =>
         {
-            ApplyConfigChanges(); // Apply a renamed node's migrated overrides before evaluating it.
+            ApplyConfigChanges(); // Load the rules that a rename changed before evaluating the node.
             _leader.Handle(change, Sender, canWrite: JournalError is null);
         });
         ReceiveAny(message => _leader.Handle(message, Sender, canWrite: JournalError is null));

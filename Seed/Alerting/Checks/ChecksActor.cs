@@ -111,7 +111,16 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             _onDemandChecks.RecordResults(report);
             PublishChanges();
         });
-        Receive<NodeStatusChanged>(_engine.Apply);
+        Receive<NodeStatusChanged>(change =>
+        {
+            // Load the checks that a rename changed before the new name can cancel their assignments.
+            if (change.Identity is not null && HasConfigChanged)
+            {
+                ReloadConfig();
+            }
+
+            _engine.Apply(change);
+        });
         Receive<SeedCondition>(condition => _engine.Apply(condition, Now));
         Receive<SeedPaused>(pause => _engine.Apply(pause, Now));
         Receive<SeedIsolationConfirmed>(_engine.Apply);
@@ -303,6 +312,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             _log.Info("Loaded {Checks}", Quantity.FormatCount(checks.Count, "check"));
         }
 
+        _engine.SetNodeNames(_config.NodeNames);
         var names = _engine.UpdateChecks(checks, _config.PausedNames, Now, _config.IsComplete);
         _pushes?.Configure(_engine.Services.Values, names, _config.PausedNames);
         _configuredChecks = new ChecksConfigured([.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], _config.Paused);

@@ -142,6 +142,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     public void Apply(NodeStatusChanged changed) => Assigner.NeedsReassignment |= _locations.Apply(changed);
 
+    public void SetNodeNames(AssignedNames names) => Assigner.NeedsReassignment |= _locations.SetNames(names);
+
     public void RemoveNode(string nodeId) => Assigner.RemoveNode(nodeId);
 
     public void Apply(ChecksSeen report, ClockReading now)

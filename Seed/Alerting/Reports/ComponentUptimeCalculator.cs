@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 /// <summary>Derives the states of a status page component from the availability history of its nodes or its check.</summary>
 internal static class ComponentUptimeCalculator
 {
-    /// <param name="nodes">The timelines of all nodes, including removed nodes with the names and labels they had at the time.</param>
+    /// <param name="nodes">The timelines of all nodes, including removed nodes with the labels they had at the time.</param>
     public static ServicesPast Calculate(
         ServicesQuery query,
         IReadOnlyList<StateTimeline> nodes,

@@ -7,7 +7,10 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <param name="Membership">The actor that stores node availability history.</param>
 /// <param name="Checks">The actor that stores check history.</param>
-internal sealed record ReportSources(ICanTell Membership, ICanTell Checks, ICanTell Alerts, INodeHistory History, TimeProvider Clock);
+internal sealed record ReportSources(ICanTell Membership, ICanTell Checks, ICanTell Alerts, INodeHistory History, TimeProvider Clock)
+{
+    public Func<AssignedNames> GetNodeNames { get; init; } = () => AssignedNames.Empty;
+}
 
 /// <summary>Collects report data from the availability history, the alert history and the metrics archive.</summary>
 internal sealed class ReportReader(ReportSources sources)
@@ -73,7 +76,8 @@ internal sealed class ReportReader(ReportSources sources)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(0, nowMs, UseHistoricalIdentity: true)).ConfigureAwait(false);
-        return ComponentUptimeCalculator.Calculate(query, nodes.Timelines, checks.Timelines, checks.PausedNames, nowMs);
+        var renamed = sources.GetNodeNames().WithCurrentNames(nodes.Timelines);
+        return ComponentUptimeCalculator.Calculate(query, renamed, checks.Timelines, checks.PausedNames, nowMs);
     }
 
     private async Task<(StateTimelines Nodes, StateTimelines Checks)> GetTimelinesAsync(StateTimelinesQuery query) => (

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.ControlPlane.Audit;
-using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 
@@ -25,7 +24,7 @@ internal static class AuditScopeRules
         var alertsById = alerts.Alerts.ToLookup(a => a.Id, StringComparer.Ordinal);
         var limit = query.Limit == 0 ? AuditStore.MaxPageSize : query.Limit;
         var newestFirst = new List<AuditEntry>();
-        var deviceStartTimes = new Dictionary<string, long>(StringComparer.Ordinal);
+        var startTimes = new Dictionary<string, long>(StringComparer.Ordinal);
         var cursor = query.Cursor;
         do
         {
@@ -37,7 +36,7 @@ internal static class AuditScopeRules
 
             foreach (var entry in page.Entries.Reverse().Where(e => IsVisible(e, alertsById, context)))
             {
-                if (!await PredatesDeviceAsync(entry, deviceStartTimes, context).ConfigureAwait(false)
+                if (!await PredatesNodeAsync(entry, startTimes, context).ConfigureAwait(false)
                     && Filter(entry, context) is { } visible)
                 {
                     newestFirst.Add(visible);
@@ -71,11 +70,11 @@ internal static class AuditScopeRules
             _ => false,
         };
 
-    /// <summary>Entries refer to nodes by name, and a scoped operator can give a device the name of a removed node.</summary>
-    /// <param name="startTimes">Caches the time at which each device was first seen.</param>
-    private static async Task<bool> PredatesDeviceAsync(AuditEntry entry, Dictionary<string, long> startTimes, ScopeContext context)
+    /// <summary>Entries refer to nodes by name, and a new node or device can have the former name of another node.</summary>
+    /// <param name="startTimes">Caches the time at which each node was first seen.</param>
+    private static async Task<bool> PredatesNodeAsync(AuditEntry entry, Dictionary<string, long> startTimes, ScopeContext context)
     {
-        if (entry.Check.Length > 0 || context.FindNodeId(entry.Node) is not { } id || !DeviceNode.IsDeviceId(id))
+        if (entry.Check.Length > 0 || context.FindNodeId(entry.Node) is not { } id)
         {
             return false;
         }

@@ -77,16 +77,18 @@ internal sealed class AuditStore(ControlDatabase database)
         return batch;
     });
 
+    /// <param name="renames">If specified, entries are filtered by and returned with the current name of their node.</param>
     /// <exception cref="UsageError">The limit or the cursor is invalid.</exception>
-    public AuditPage Query(AuditQuery query, bool includeAdminOnly)
+    public AuditPage Query(AuditQuery query, bool includeAdminOnly, RenameHistory? renames = null)
     {
+        renames ??= RenameHistory.Empty;
         if (query.Limit is < 0 or > MaxPageSize)
         {
             throw new UsageError($"\"limit\" must be between 1 and {MaxPageSize}");
         }
 
         var limit = query.Limit == 0 ? MaxPageSize : query.Limit;
-        var (condition, values) = CreateFilter(query, includeAdminOnly);
+        var (condition, values) = CreateFilter(query, includeAdminOnly, renames);
         return database.Read(connection =>
         {
             using var command = ControlDatabase.CreateCommand(
@@ -104,7 +106,9 @@ internal sealed class AuditStore(ControlDatabase database)
                     break;
                 }
 
-                entries.Add(ReadEntry(reader));
+                var entry = ReadEntry(reader);
+                entry.Node = renames.GetCurrentName(entry.Node, entry.TimeMs);
+                entries.Add(entry);
             }
 
             entries.Reverse();
@@ -150,14 +154,14 @@ internal sealed class AuditStore(ControlDatabase database)
         }
     }
 
-    private static (string Condition, object[] Values) CreateFilter(AuditQuery query, bool includeAdminOnly)
+    private static (string Condition, object[] Values) CreateFilter(AuditQuery query, bool includeAdminOnly, RenameHistory renames)
     {
         List<string> conditions = includeAdminOnly ? [] : ["NOT admin_only"];
         List<object> values = [];
         conditions.Add($"time_ms >= {Bind(query.FromMs)} AND time_ms < {Bind(query.ToMs)}");
         AddText(query.User, p => $"lower(user_name) = lower({p})");
         AddText(query.Target, p => $"target = {p}");
-        AddText(query.Node, p => $"(node = {p} OR check_name = {p})");
+        AddText(query.Node, p => $"(check_name = {p} OR {string.Join(" OR ", renames.GetPeriods(query.Node).Select(MatchPeriod))})");
 
         // An action filter such as "token" also matches config.* entries whose target starts with "tokens/".
         AddText(query.Action, p => $"(action = {p} OR substr(action, 1, length({p}) + 1) = {p} || '.' OR (action LIKE 'config.%' AND "
@@ -182,6 +186,9 @@ internal sealed class AuditStore(ControlDatabase database)
             values.Add(value);
             return $"@p{values.Count - 1}";
         }
+
+        string MatchPeriod(NamePeriod period) =>
+            $"(node = {Bind(period.Name.Replace('\0', '\uFFFD'))} AND time_ms BETWEEN {Bind(period.FromMs)} AND {Bind(period.ToMs)})";
 
         void AddText(string value, Func<string, string> createCondition)
         {

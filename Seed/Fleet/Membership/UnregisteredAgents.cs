@@ -20,6 +20,14 @@ internal static class UnregisteredAgents
         var names = agents
             .Where(agent => agent.IssuedMs < startedMs && state.Find(agent.NodeId) is null && !removedIds.Contains(agent.NodeId))
             .Select(agent => agent.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
+        if (names.Find(unknown => state.FindByName(unknown) is not null) is { } taken)
+        {
+            // Revoking by name would also revoke the certificate of the known node.
+            var more = names.Count > 1 ? $" (and {names.Count - 1} more; see `clustermonitor cert list`)" : "";
+            return $"{taken} has a valid certificate but is unknown, and another node has its name{more}; "
+                + $"if a restore has undone a rename, repeat it with `clustermonitor node rename {taken} NEW`";
+        }
+
         if (names is [var name])
         {
             return $"{name} has a valid certificate but is unknown, because it has never connected or is missing from a restored backup; "

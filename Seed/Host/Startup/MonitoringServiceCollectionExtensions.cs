@@ -11,6 +11,7 @@ using ClusterMonitor.Seed.Certificates.Expiry;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Changes;
 using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.Fleet.Nodes;
@@ -254,12 +255,16 @@ internal static class MonitoringServiceCollectionExtensions
     private static IServiceCollection AddReports(this IServiceCollection services) =>
         services.AddActor(SeedPaths.Reports, (provider, options, _) =>
         {
+            var config = provider.GetRequiredService<IConfigSource>();
             var sources = new ReportSources(
                 provider.GetActor(SeedPaths.RetiredNodes),
                 provider.GetActor(SeedPaths.Checks),
                 provider.GetActor(SeedPaths.Alerts),
                 provider.GetRequiredService<INodeHistory>(),
-                options.Time);
+                options.Time)
+            {
+                GetNodeNames = () => AssignedNames.From(config.Current),
+            };
             return Props.Create(() => new ReportGenerator(sources));
         });
 

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Kinds;
+using ClusterMonitor.Seed.Configuration.Renaming;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet;
 using Microsoft.Extensions.DependencyInjection;

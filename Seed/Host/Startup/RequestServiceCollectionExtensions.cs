@@ -9,6 +9,7 @@ using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -91,7 +92,8 @@ internal static class RequestServiceCollectionExtensions
             }
 
             await provider.GetRequiredService<AuditLog>().FlushAsync().ConfigureAwait(false);
-            return provider.GetRequiredService<AuditStore>().Query(query, includeAdminOnly: caller.Has(Permission.Administer));
+            var renames = AssignedNames.From(provider.GetRequiredService<ConfigStore>().Current).History;
+            return provider.GetRequiredService<AuditStore>().Query(query, includeAdminOnly: caller.Has(Permission.Administer), renames);
         });
 
     /// <summary>Starts the actor that receives all client requests.</summary>

@@ -49,9 +49,15 @@ internal static class ActionEndpoints
             "Start a scan of a directory, unless one is running",
             (request, body) => GetDiskUsageAsync(request, new DiskUsageQuery { Path = body.Path ?? "/", Start = true }));
         routes.Post<RenameNodeRequest, NodeRenamedDto>(
-            Permission.Administer, "/nodes/{name}/rename", "Rename a node", async (request, body) =>
+            Permission.Administer, "/nodes/{name}/rename", "Rename a node, or preview the rename", async (request, body) =>
             {
-                var command = new RenameNode { Node = request.Name, Name = body.Name ?? "", Who = request.Caller.Name };
+                var command = new RenameNode
+                {
+                    Node = request.Name,
+                    Name = body.Name ?? "",
+                    DryRun = body.DryRun ?? false,
+                    Who = request.Caller.Name,
+                };
                 var done = await request.AskAsync<OperatorDone>(command).ConfigureAwait(false);
                 return new NodeRenamedDto(done.Text, done.Warnings);
             });

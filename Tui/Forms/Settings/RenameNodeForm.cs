@@ -3,59 +3,95 @@ namespace ClusterMonitor.Tui.Forms.Settings;
 internal sealed class RenameNodeForm : Form
 {
     /// <summary>Keeps the form within 24 lines.</summary>
-    private const int MaxWarnings = 8;
+    private const int MaxWarnings = 6;
 
     private readonly string _nodeId;
     private readonly string _oldName;
     private readonly FormField _name;
 
+    /// <summary>The dry run whose warnings the form shows.</summary>
+    private (string Name, OperatorDone Result)? _preview;
+
     public RenameNodeForm(FleetRow node)
     {
         _nodeId = node.Id;
         _oldName = node.Name;
-        _name = new FormField("New name", "", "The node keeps its history, labels and alerts")
+        _name = new FormField("New name", "", "The node keeps its history, alerts and settings")
         {
             IsRequired = true,
             Validate = OptionValidators.ValidateNodeName,
+            OnEdited = () => (_preview, Message) = (null, new FormMessage("")),
         };
         Fields = [_name];
-        Actions = [new FormAction("Rename", Rename)];
     }
 
     public override string Title => $"Rename {_oldName}";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAction> Actions { get; }
+    public override IReadOnlyList<FormAction> Actions => [new FormAction(_preview is null ? "Rename" : "Rename anyway", Submit)];
 
-    private void Rename(AppState state)
+    private void Submit(AppState state)
     {
         if (!ValidateFields())
         {
             return;
         }
 
-        state.Send(state.WithUser(new RenameNode { Node = _nodeId, Name = _name.Text.Trim() }), response =>
+        var name = _name.Text.Trim();
+        if (_preview is { } preview && preview.Name == name)
         {
-            if (response is not OperatorDone done)
+            Rename(state, name, preview.Result.Warnings);
+            return;
+        }
+
+        Send(state, new RenameNode { Node = _nodeId, Name = name, DryRun = true }, result =>
+        {
+            // The user may have closed the form or changed the name in the meantime.
+            if (state.Form != this || _name.Text.Trim() != name)
             {
-                Message = new FormMessage((response as QueryRefused)?.Text ?? AppState.UnknownOutcomeMessage, false);
-                FieldToFocus = _name;
                 return;
             }
 
-            state.Notice = (done.Text, true);
-            if (state.Form == this || state.Form is null)
+            if (result.Warnings.Count == 0)
             {
-                state.Form = done.Warnings.Count == 0 ? null : new MessageForm(done.Text, FormatWarnings(done.Warnings));
+                Rename(state, name, []);
+                return;
             }
+
+            _preview = (name, result);
+            Message = new FormMessage($"These entries will not follow the node:\n{FormatWarnings(result.Warnings, _oldName, name)}");
         });
     }
 
-    private string FormatWarnings(IList<string> warnings)
+    private void Rename(AppState state, string name, IEnumerable<string> confirmedWarnings) =>
+        Send(state, new RenameNode { Node = _nodeId, Name = name }, done =>
+        {
+            state.Notice = (done.Text, true);
+            if (state.Form == this || state.Form is null)
+            {
+                var warnings = done.Warnings.Except(confirmedWarnings).ToList();
+                state.Form = warnings.Count == 0 ? null : new MessageForm(done.Text, FormatWarnings(warnings, name, _oldName));
+            }
+        });
+
+    private void Send(AppState state, RenameNode request, Action<OperatorDone> onDone) => state.Send(state.WithUser(request), response =>
     {
-        var command = $"{UnifiedCli.Name} node rename {_name.Text.Trim()} {_oldName} --dry-run";
-        var others = warnings.Count > MaxWarnings ? $"; and {warnings.Count - MaxWarnings} more, which `{command}` lists" : "";
-        return $"Check these entries: {string.Join("; ", warnings.Take(MaxWarnings))}{others}.";
+        if (response is OperatorDone done)
+        {
+            onDone(done);
+            return;
+        }
+
+        _preview = null;
+        Message = new FormMessage((response as QueryRefused)?.Text ?? AppState.UnknownOutcomeMessage, false);
+        FieldToFocus = _name;
+    });
+
+    private static string FormatWarnings(IList<string> warnings, string currentName, string otherName)
+    {
+        var command = $"{UnifiedCli.Name} node rename {currentName} {otherName} --dry-run";
+        var others = warnings.Count > MaxWarnings ? $"\nand {warnings.Count - MaxWarnings} more, which `{command}` lists" : "";
+        return string.Join('\n', warnings.Take(MaxWarnings).Select(warning => $"- {warning}")) + others;
     }
 }

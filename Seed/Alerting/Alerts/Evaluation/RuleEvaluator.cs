@@ -92,7 +92,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         (alert.NodeId == AlertKey.SeedNode && QueryRules.Find(alert.Rule) is not null)
         || (_nodes.GetValueOrDefault(alert.NodeId) is { HasIdentity: true, Subject: var subject }
             ? Rules.Find(alert.Rule)?.ResolveFor(subject.Name, subject.Labels)
-            : Rules.Find(alert.Rule)?.ResolveFor(alert.Node, alert.Labels)) is not null;
+            : Rules.Find(alert.Rule)?.ResolveFor(Rules.NodeNames.ApplyPendingRename(alert.NodeId, alert.Node), alert.Labels)) is not null;
 
     /// <summary>All known nodes and checks, including paused checks.</summary>
     public IEnumerable<AlertSubject> Subjects =>
@@ -158,6 +158,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         Revision++;
         Health.SetRules(rules, now);
         QueryRules.SetRules(rules, now);
+        QueryNodes.SetNames(rules.NodeNames);
         foreach (var node in _nodes.Values)
         {
             SetSubject(node, node.Subject with { Name = rules.NodeNames.ApplyPendingRename(node.Subject.Id, node.Subject.Name) });

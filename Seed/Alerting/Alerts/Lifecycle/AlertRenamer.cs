@@ -8,21 +8,10 @@ internal static class AlertRenamer
 {
     private const string NodeLabel = "node";
 
-    /// <summary>Finds the renames that happened while no seed evaluated alerts. Only an open alert records the previous name.</summary>
-    public static void DetectMissedRenames(AlertsState state, RuleEvaluator evaluator)
-    {
-        foreach (var alert in state.OpenAlerts.Values.Where(alert => alert.NodeId != AlertKey.SeedNode))
-        {
-            if (evaluator.GetNodeName(alert.NodeId) is { } name && name != alert.Node)
-            {
-                evaluator.PreviousNames.TryAdd(alert.NodeId, alert.Node);
-            }
-        }
-    }
-
     /// <returns>True if any node has been renamed since the last call.</returns>
     public static bool Apply(AlertsState state, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
     {
+        DetectMissedRenames(state, evaluator);
         if (evaluator.PreviousNames.Count == 0)
         {
             return false;
@@ -33,7 +22,7 @@ internal static class AlertRenamer
         foreach (var (nodeId, previous) in evaluator.PreviousNames)
         {
             // A replaced node gets a suffix that is not valid in a name. Its silences apply to the node that has taken its name.
-            if (evaluator.GetNodeName(nodeId) is { } name && NodeName.IsValid(name))
+            if (GetName(evaluator, nodeId, previous) is var name && NodeName.IsValid(name))
             {
                 namesById[nodeId] = name;
                 namesByPrevious[previous] = name;
@@ -77,6 +66,22 @@ internal static class AlertRenamer
         alert.FiredText = previous.Replace(alert.FiredText, name, count: 1);
         alert.TextParts?.Summary = previous.Replace(alert.TextParts.Summary, name, count: 1);
     }
+
+    /// <summary>Finds the renames that happened while no seed evaluated alerts. Only an open alert records the previous name.</summary>
+    private static void DetectMissedRenames(AlertsState state, RuleEvaluator evaluator)
+    {
+        foreach (var alert in state.OpenAlerts.Values)
+        {
+            if (alert.NodeId != AlertKey.SeedNode && GetName(evaluator, alert.NodeId, alert.Node) != alert.Node)
+            {
+                evaluator.PreviousNames.TryAdd(alert.NodeId, alert.Node);
+            }
+        }
+    }
+
+    /// <summary>After a restart, the routes have the new name before membership has reported the node.</summary>
+    private static string GetName(RuleEvaluator evaluator, string nodeId, string previous) =>
+        evaluator.GetNodeName(nodeId) ?? evaluator.Rules.NodeNames.ApplyPendingRename(nodeId, previous);
 
     private static SilenceInfo WithNewNames(SilenceInfo silence, Dictionary<string, string> namesByPrevious)
     {

@@ -10,6 +10,17 @@ internal sealed class QueryNodeTable
 {
     private readonly Dictionary<string, Entry> _active = new(StringComparer.Ordinal);
     private readonly Dictionary<string, RetiredNode> _retired = new(StringComparer.Ordinal);
+    private AssignedNames _names = AssignedNames.Empty;
+
+    /// <summary>Applies renames together with the queries that they changed, without waiting for membership.</summary>
+    public void SetNames(AssignedNames names)
+    {
+        _names = names;
+        foreach (var entry in _active.Values)
+        {
+            ApplyPendingRename(entry);
+        }
+    }
 
     public void Apply(NodeStatusChanged change)
     {
@@ -22,6 +33,7 @@ internal sealed class QueryNodeTable
         if (change.Identity is not null)
         {
             entry.Node.Identity = change.Identity;
+            ApplyPendingRename(entry);
         }
 
         if (change.Status is not null)
@@ -85,6 +97,16 @@ internal sealed class QueryNodeTable
         {
             IsAbsent = status.Ephemeral ? isReporting is false : status.State == AvailabilityLeft && mayLeave,
         };
+    }
+
+    private void ApplyPendingRename(Entry entry)
+    {
+        if (entry.Node.Identity is { } identity && _names.ApplyPendingRename(entry.Node.NodeId, identity.Name) is var name
+            && name != identity.Name)
+        {
+            entry.Node.Identity = new NodeIdentity(identity) { Name = name };
+            entry.QueryNode = null;
+        }
     }
 
     private sealed record Entry(FleetNode Node)

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Definitions;
 
@@ -23,6 +24,9 @@ internal sealed record LoadedChecks(
 
     public IReadOnlyCollection<string> PausedNames { get; } = Paused.Select(check => check.Name).ToHashSet(StringComparer.Ordinal);
 
+    /// <summary>Gets the names from the same configuration snapshot, because a rename updates checks in the same transaction.</summary>
+    public AssignedNames NodeNames { get; init; } = AssignedNames.Empty;
+
     /// <summary>Gets whether all checks from a valid version of the file are included.</summary>
     public bool IsComplete => File.Fallback?.IsComplete ?? File.HasBeenValid;
 }
@@ -46,7 +50,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public string FilePath => path;
 
     public static bool HasSameEntries(ConfigSnapshot first, ConfigSnapshot second) =>
-        ReferenceEquals(first.GetAll(Kind), second.GetAll(Kind));
+        ReferenceEquals(first.GetAll(Kind), second.GetAll(Kind))
+        && ReferenceEquals(first.GetAll(AssignedNames.Kind), second.GetAll(AssignedNames.Kind));
 
     /// <summary>Returns the entries of a file as blocks, including disabled checks. An address is expanded to a block.</summary>
     public static Dictionary<string, HoconObject> GetEntries(HoconObject file) => LegacyKeyMap.ChecksFile.Upgrade(file).Fields
@@ -149,7 +154,10 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             [.. file.Paused, .. entries.Select(entry => entry.Value.Paused).OfType<PausedCheck>()],
             state,
             warnings,
-            ConfigProblems.Describe(Name, state, [.. _storedChecks.Skipped]));
+            ConfigProblems.Describe(Name, state, [.. _storedChecks.Skipped]))
+        {
+            NodeNames = AssignedNames.From(store),
+        };
     }
 
     private static HoconException Redact(HoconException error) => new(error.Origin, CheckTarget.RedactMessage(error.Problem))

@@ -13,8 +13,10 @@ internal sealed class ProbeLocationRegistry
 
     private readonly Dictionary<string, ProbeLocation> _locations = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ProbeLocation> _byName = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, ProbeLocation> _byOriginalName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, ProbeLocation> _byHost = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Dictionary<string, Rejection>> _rejectionsByCheck = new(StringComparer.Ordinal);
+    private AssignedNames _names = AssignedNames.Empty;
     private bool _areIndexesCurrent;
 
     /// <summary>All nodes that have an agent.</summary>
@@ -37,7 +39,7 @@ internal sealed class ProbeLocationRegistry
         {
             location = location with
             {
-                Name = identity.Name,
+                Name = _names.ApplyPendingRename(changed.NodeId, identity.Name),
                 Labels = identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal),
                 Incarnation = identity.Incarnation,
                 Host = ParseHost(identity.Address),
@@ -59,6 +61,24 @@ internal sealed class ProbeLocationRegistry
         return hasChanged;
     }
 
+    /// <summary>Applies renames without waiting for membership. Returns true if the names have changed.</summary>
+    public bool SetNames(AssignedNames names)
+    {
+        if (names == _names)
+        {
+            return false;
+        }
+
+        _names = names;
+        _areIndexesCurrent = false;
+        foreach (var location in _locations.Values.ToList())
+        {
+            _locations[location.NodeId] = location with { Name = names.ApplyPendingRename(location.NodeId, location.Name) };
+        }
+
+        return true;
+    }
+
     public bool Remove(string nodeId)
     {
         _areIndexesCurrent = false;
@@ -75,10 +95,15 @@ internal sealed class ProbeLocationRegistry
 
         _areIndexesCurrent = true;
         _byName.Clear();
+        _byOriginalName.Clear();
         _byHost.Clear();
         foreach (var location in _locations.Values)
         {
             _byName[location.Name] = location;
+            if (_names.ByNodeId.GetValueOrDefault(location.NodeId) is { Renames: [var first, ..] })
+            {
+                _byOriginalName[first.From] = location;
+            }
         }
 
         // An address shared by several nodes, such as 127.0.0.1, cannot identify a node.
@@ -107,10 +132,10 @@ internal sealed class ProbeLocationRegistry
             return Find(DeviceNode.GetId(check.Name));
         }
 
-        // Node names may omit the domain, so try each prefix of the host name.
+        // Node names may omit the domain, so try each prefix of the host name. A rename does not change the name of the host.
         for (var end = check.Host.Length; end > 0; end = check.Host.LastIndexOf('.', end - 1))
         {
-            if (_byName.TryGetValue(check.Host[..end], out var location)
+            if ((_byName.TryGetValue(check.Host[..end], out var location) || _byOriginalName.TryGetValue(check.Host[..end], out location))
                 && (!location.IsDevice || check.RunsOnDevice(location.Name, location.Host)))
             {
                 return location;

@@ -1,26 +1,56 @@
 // Renames a node. The result is shown on the page of the new name, because the page of the old name can no longer load its data.
 import { post } from '../lib/api.js';
-import { h } from '../lib/dom.js';
+import { find, h } from '../lib/dom.js';
 import { readFields, renderField } from '../lib/fields.js';
-import { openDialog } from '../lib/form.js';
+import { openDialog, showTestResult } from '../lib/form.js';
 import { showToast } from '../lib/notices.js';
 import { getPageUrl } from '../lib/url.js';
 
+/** @typedef {{ done: string, warnings: string[] }} RenameResult */
+
 const RESULT_KEY = 'rename-result';
+const SUBMIT_LABEL = 'Rename node';
+
+/** @param {string[]} warnings */
+function renderWarnings(warnings) {
+  return h('ul', {}, warnings.map(warning => h('li', {}, warning)));
+}
 
 /**
  * Requires the `administer` permission.
  * @param {string} name
  */
 export async function openRenameDialog(name) {
+  const path = `nodes/${encodeURIComponent(name)}/rename`;
   let newName = '';
+  /** @type {string[]} The warnings that the form shows for the current name. */
+  let shown = [];
   const isRenamed = await openDialog({
     title: `Rename ${name}`,
-    content: [renderField({ path: 'name', label: 'New name', hint: 'The node keeps its history, labels and alerts.' })],
-    submitLabel: 'Rename node',
+    content: [renderField({ path: 'name', label: 'New name', hint: 'The node keeps its history, alerts and settings.' })],
+    submitLabel: SUBMIT_LABEL,
     submit: async form => {
       newName = readFields(form).name ?? '';
-      sessionStorage.setItem(RESULT_KEY, JSON.stringify(await post(`nodes/${encodeURIComponent(name)}/rename`, { name: newName })));
+      const button = find('.primary', form);
+      /** @type {RenameResult} */
+      const preview = await post(path, { name: newName, dry_run: true });
+      if (readFields(form).name !== newName) {
+        return false;
+      }
+      if (preview.warnings.some(warning => !shown.includes(warning))) {
+        shown = preview.warnings;
+        showTestResult(form, 'warn', h('div', {}, h('p', {}, 'These entries will not follow the node:'), renderWarnings(shown)));
+        button.textContent = 'Rename anyway';
+        form.addEventListener('input', () => {
+          shown = [];
+          button.textContent = SUBMIT_LABEL;
+        }, { once: true });
+        return false;
+      }
+      /** @type {RenameResult} */
+      const { done, warnings } = await post(path, { name: newName });
+      sessionStorage.setItem(RESULT_KEY, JSON.stringify({ done, warnings: warnings.filter(warning => !shown.includes(warning)) }));
+      return true;
     },
   });
   if (isRenamed) {
@@ -29,13 +59,13 @@ export async function openRenameDialog(name) {
 }
 
 export function showRenameResult() {
-  /** @type {{ done: string, warnings: string[] } | null} */
+  /** @type {RenameResult | null} */
   const result = JSON.parse(sessionStorage.getItem(RESULT_KEY) ?? 'null');
   sessionStorage.removeItem(RESULT_KEY);
   if (result?.warnings.length) {
     void openDialog({
       title: result.done,
-      content: [h('p', {}, 'Check these entries:'), h('ul', {}, result.warnings.map(warning => h('li', {}, warning)))],
+      content: [renderWarnings(result.warnings)],
     });
   } else if (result) {
     showToast(`${result.done}.`);

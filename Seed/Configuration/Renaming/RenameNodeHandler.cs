@@ -1,13 +1,13 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Certificates.Enrollment;
-using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet;
 
-namespace ClusterMonitor.Seed.Configuration;
+namespace ClusterMonitor.Seed.Configuration.Renaming;
 
-/// <summary>Stores the new name of a node, and moves its assigned labels and stored rule overrides in the same transaction.</summary>
+/// <summary>Stores the new name of a node, and updates the stored entries that name it in the same transaction.</summary>
 /// <param name="seeds">Answers <see cref="SeedListQuery"/>.</param>
 internal sealed class RenameNodeHandler(
     ConfigService service,
@@ -37,18 +37,27 @@ internal sealed class RenameNodeHandler(
 
         var fleet = await NodeSelection.ReadAsync(router).ConfigureAwait(false);
         await ValidateAsync(node, request.Name, fleet).ConfigureAwait(false);
-        var warnings = await FindReferencesAsync(node, request.Name, caller).ConfigureAwait(false);
-        var name = new AssignedName(request.Name, PreviousName: node.Identity.Name);
+        var rename = new NodeRename(node.Identity.Name, request.Name, time.GetUtcNow().ToUnixTimeMilliseconds());
+        var updater = new NodeReferenceUpdater(
+            rename,
+            fleet.Rows.Where(row => row.Id != node.NodeId),
+            isCheckName: service.List(ChecksFile.Kind).Items.Any(check => IsSameName(check.Name, rename.From)));
+        var kinds = service.ListKinds(caller).Kinds.Select(kind => kind.Name).ToList();
+        var warnings = await FindReferencesAsync(node, rename.To, updater, kinds).ConfigureAwait(false);
         if (request.DryRun)
         {
-            return new OperatorDone { Text = $"Would rename {name.PreviousName} to {name.Name}", Warnings = { warnings } };
+            return new OperatorDone { Text = $"Would rename {rename.From} to {rename.To}", Warnings = { warnings } };
         }
 
-        store.Update(request.Who, snapshot => GetChanges(snapshot, node.NodeId, name, fleet));
+        store.Update(request.Who, snapshot =>
+        {
+            EnsureNoPendingRename(AssignedNames.From(snapshot), node.NodeId, rename, fleet);
+            return updater.GetChanges(snapshot, node.NodeId, kinds.Union([Invitation.Kind]));
+        });
         await mirror.ApplyAsync().ConfigureAwait(false);
-        var updated = await NodeSelection.WaitAsync(router, time, state => state.Find(node.NodeId)?.Name == name.Name)
+        var updated = await NodeSelection.WaitAsync(router, time, state => state.Find(node.NodeId)?.Name == rename.To)
             .ConfigureAwait(false);
-        if (updated.Find(node.NodeId)?.Name != name.Name)
+        if (updated.Find(node.NodeId)?.Name != rename.To)
         {
             warnings.Add("the new name is stored, but the seed has not applied it yet");
         }
@@ -58,7 +67,8 @@ internal sealed class RenameNodeHandler(
             warnings.Add(store.PeerWarning);
         }
 
-        return new OperatorDone { Text = $"Renamed {name.PreviousName} to {name.Name}", Node = name.Name, Warnings = { warnings } };
+        // The audit entry has the start time of the request, at which the node had its old name.
+        return new OperatorDone { Text = $"Renamed {rename.From} to {rename.To}", Node = rename.From, Warnings = { warnings } };
     }
 
     private static bool IsSameName(string? first, string second) => second.Equals(first, StringComparison.OrdinalIgnoreCase);
@@ -71,45 +81,17 @@ internal sealed class RenameNodeHandler(
         return FleetState.From(new FleetFrame { Full = true, Nodes = { named } }).Rows.Single();
     }
 
-    private static List<ConfigChange> GetChanges(ConfigSnapshot snapshot, string nodeId, AssignedName name, FleetState fleet)
+    /// <summary>Detects a rename that is stored but that membership has not applied yet.</summary>
+    private static void EnsureNoPendingRename(AssignedNames assigned, string nodeId, NodeRename rename, FleetState fleet)
     {
-        var assigned = AssignedNames.From(snapshot);
-        if (fleet.Rows.Any(row => row.Id != nodeId && IsSameName(assigned.Find(row.Id), name.Name)))
+        if (fleet.Rows.Any(row => row.Id != nodeId && IsSameName(assigned.Find(row.Id), rename.To)))
         {
-            throw CreateNameConflict($"another node has been renamed to {name.Name}; choose a different name");
+            throw CreateNameConflict($"another node has been renamed to {rename.To}; choose a different name");
         }
 
-        return [AssignedNames.CreateChange(nodeId, name), .. MoveLabels(snapshot, name), .. MoveOverrides(snapshot, name)];
-    }
-
-    private static IEnumerable<ConfigChange> MoveLabels(ConfigSnapshot snapshot, AssignedName name)
-    {
-        if (snapshot.Find(NodeLabelsKind.Kind, name.PreviousName) is not { } labels)
+        if (assigned.ApplyPendingRename(nodeId, rename.From) is var name && name != rename.From)
         {
-            return [];
-        }
-
-        return snapshot.GetAll(NodeLabelsKind.Kind).Keys
-            .Where(key => key != name.Name && (key == name.PreviousName || IsSameName(key, name.Name)))
-            .Select(key => new ConfigChange(NodeLabelsKind.Kind, key, Body: null))
-            .Append(new ConfigChange(NodeLabelsKind.Kind, name.Name, labels.Body));
-    }
-
-    private static IEnumerable<ConfigChange> MoveOverrides(ConfigSnapshot snapshot, AssignedName name)
-    {
-        foreach (var rule in snapshot.GetAll(RulesDocument.RulesKey).Values)
-        {
-            var body = ConfigService.ReadBody(rule);
-            if (body.Find([NodeReferenceFinder.OverridesKey]) is not HoconObject overrides
-                || overrides.Fields.LastOrDefault(field => IsSameName(field.Key, name.PreviousName)).Value is not { } settings)
-            {
-                continue;
-            }
-
-            var others = overrides.Fields.Where(field => !IsSameName(field.Key, name.PreviousName) && !IsSameName(field.Key, name.Name));
-            var moved = new HoconObject([.. others, new(name.Name, settings)], overrides.Origin);
-            yield return new ConfigChange(
-                rule.Kind, rule.Name, ConfigJson.Serialize(body.WithValue([NodeReferenceFinder.OverridesKey], moved)));
+            throw new ConfigError(QueryRefusal.Conflict, $"cannot rename {rename.From}: it has already been renamed to {name}");
         }
     }
 
@@ -144,15 +126,15 @@ internal sealed class RenameNodeHandler(
         }
     }
 
-    private async Task<List<string>> FindReferencesAsync(FleetNode node, string name, Caller caller)
+    private async Task<List<string>> FindReferencesAsync(FleetNode node, string name, NodeReferenceUpdater updater, List<string> kinds)
     {
-        var finder = new NodeReferenceFinder(CreateRow(node, node.Identity.Name), CreateRow(node, name));
+        var finder = new NodeReferenceFinder(CreateRow(node, node.Identity.Name), CreateRow(node, name), updater);
         var alerts = await AskAsync<AlertsFrame>(router, new AlertsPull { Node = node.NodeId }).ConfigureAwait(false);
         var entryWarnings =
-            from kind in service.ListKinds(caller).Kinds
-            from item in service.List(kind.Name).Items
+            from kind in kinds
+            from item in service.List(kind).Items
             where item.Source != ConfigItemSource.Default
-            from warning in finder.FindIn(kind.Name, item)
+            from warning in finder.FindIn(kind, item)
             select warning;
         List<string> warnings = [.. entryWarnings, .. alerts.Silences.SelectMany(finder.FindIn)];
         return warnings.Count > MaxWarnings
