@@ -3,7 +3,7 @@ namespace ClusterMonitor.EndToEnd;
 public sealed class RenameBrowserTests : WebUiTestBase
 {
     [FactRequires("chromium")]
-    public async Task An_admin_renames_a_node_and_is_shown_what_selects_the_old_name()
+    public async Task An_admin_is_shown_what_selects_the_old_name_before_the_rename()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
         Fleet.StartAgent("web-1");
@@ -22,9 +22,13 @@ public sealed class RenameBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
 
         await FillAsync(("name", "shop"));
-        await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
+        await ClickAsync("dialog .primary");
         await WaitForTextAsync("dialog li", "selects web-1 but not shop");
-        Assert.EndsWith("node?name=shop", Page.Url, StringComparison.Ordinal);
+        await Fleet.WaitForStateAsync("web-1", "up");
+        await AssertAccessibleAsync();
         await AssertNoOverflowAsync(360);
+
+        await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
+        Assert.EndsWith("node?name=shop", Page.Url, StringComparison.Ordinal);
     }
 }

@@ -16,7 +16,7 @@ internal static class NodeCommands
             node.AddCommand("add", "Print the command that installs and enrolls the agent on a host"), _ => AkkaConfig.AgentRole);
 
         NodeRemovalCommands.AddTo(node);
-        ConfigureRename(node.AddCommand("rename", "Rename a node and keep its history, labels, alerts and mutes"));
+        ConfigureRename(node.AddCommand("rename", "Rename a node and keep its history, alerts and settings"));
 
         var label = node.AddCommand("label", "Assign labels to nodes. These labels override those set on the agent");
         var nodeName = new Argument<string>("NAME") { Description = RolloutRunner.NodesDescription };
@@ -35,7 +35,7 @@ internal static class NodeCommands
         var oldName = new Argument<string>("OLD") { Description = "The current name" };
         var newName = new Argument<string>("NEW") { Description = "The new name" };
         newName.Validators.Add(OptionValidators.CreateValidator("NEW", OptionValidators.ValidateNodeName));
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only show the entries that select one of the names" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only show the entries that will not follow the node" };
         command.Add(oldName, newName, dryRun);
         command.SetHandler(async run =>
         {

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Fleet;
@@ -55,11 +56,25 @@ public sealed class AssignedNamesTests
         Assert.Equal("shop", Assert.Single(events.Transitions).Name);
     }
 
+    [Fact]
+    public void The_hint_after_a_restore_suggests_the_rename_that_was_lost() => Assert.EndsWith(
+        "`clustermonitor node rename web-1 NEW`", UnregisteredAgents.Describe([new("n-2", "web-1", IssuedMs: 1)], _state, startedMs: 10));
+
+    [Fact]
+    public void An_entry_of_an_earlier_release_has_its_last_rename()
+    {
+        var entry = new ConfigEntry(AssignedNames.Kind, "n-1", 1, "ann", UpdatedMs: 500, "name = shop, previous = web-1", 0);
+        var history = AssignedNames.From(ConfigSnapshot.Empty.With(entry)).History;
+
+        Assert.Equal(("shop", "web-1"), (history.GetCurrentName("web-1", 500), history.GetCurrentName("web-1", 501)));
+        Assert.Equal("shop~former", history.GetCurrentName("shop", 500));
+    }
+
     private string[] GetNames() => [.. _state.Nodes.OrderBy(node => node.Key, StringComparer.Ordinal).Select(n => n.Value.Hello.Name)];
 
     private void Assign(params (string Id, string Name)[] names)
     {
-        var assigned = new AssignedNames(names.ToDictionary(node => node.Id, node => new AssignedName(node.Name, "")));
+        var assigned = new AssignedNames(names.ToDictionary(node => node.Id, node => new AssignedName(node.Name, [])));
         var noLabels = new Dictionary<string, ImmutableSortedDictionary<string, string>>();
         _tracker.SetAssignedLabels(new AssignedLabels(noLabels) { Names = assigned }, Now);
     }

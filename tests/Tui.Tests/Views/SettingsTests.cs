@@ -354,7 +354,7 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
-    public void Renaming_a_node_shows_an_error_in_the_form_and_then_the_affected_entries()
+    public void Renaming_a_node_shows_an_error_in_the_form_and_the_affected_entries_before_it_renames()
     {
         var node = _state.LiveFleet.Rows.First();
         _state.OpenNode(node.Id);
@@ -366,9 +366,15 @@ public sealed class SettingsTests : ViewTestBase
         Assert.Equal((form, "the name shop is in use"), (_state.Form, form.Message.Text));
 
         form.Actions[0].Run(_state);
-        var request = Respond<RenameNode>(new OperatorDone { Text = "Renamed", Warnings = { "users/ann selects a but not shop" } });
-        Assert.Equal((node.Id, "shop"), (request.Node, request.Name));
-        Assert.Contains("users/ann selects a but not shop", _state.Form!.Message.Text, StringComparison.Ordinal);
+        string[] warnings = ["users/ann selects a but not shop"];
+        Assert.True(Respond<RenameNode>(new OperatorDone { Warnings = { warnings } }).DryRun);
+        Assert.Contains(warnings[0], form.Message.Text, StringComparison.Ordinal);
+        Assert.Empty(_state.PendingCommands);
+
+        form.Actions[0].Run(_state);
+        var request = Respond<RenameNode>(new OperatorDone { Text = "Renamed", Warnings = { warnings } });
+        Assert.Equal((node.Id, "shop", false), (request.Node, request.Name, request.DryRun));
+        Assert.Null(_state.Form);
     }
 
     [Fact]

@@ -72,7 +72,7 @@ public sealed class RenamedNodeAlertTests
         const string Rules = AlertScenario.Receivers + DiskRule + AlertScenario.Routes;
         _scenario.ReloadRules(Rules + "\nrules.disk.overrides.web-1.above = 99%").SetDiskUsage("web-1", 0.95).Advance(3);
 
-        var names = new AssignedNames(new Dictionary<string, AssignedName> { ["web-1"] = new("shop", PreviousName: "web-1") });
+        var names = new AssignedNames(new Dictionary<string, AssignedName> { ["web-1"] = new("shop", [new("web-1", "shop", TimeMs: 1)]) });
         var moved = AlertScenario.ParseRules(Rules + "\nrules.disk.overrides.shop.above = 99%") with { NodeNames = names };
         _scenario.Evaluator.SetRules(moved, _scenario.Now);
         _scenario.Advance(3).RecordBoot("web-1").Advance(3);

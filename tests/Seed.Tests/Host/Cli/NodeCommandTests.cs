@@ -137,7 +137,8 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
         await RunSuccessfullyAsync("rule", "edit", "filesystem-nearly-full", "above=95%", "--node", "web-1");
         await RunSuccessfullyAsync("alert", "silence", "--node", "web-1", "--for", "1h");
         await RunSuccessfullyAsync("config", "set", "rules", "load", "metric = system.cpu.load_average.1m, above = 999, nodes = web-1");
-        const string Warning = "clustermonitor: warning: rules/load selects web-1 but not shop\n";
+        await RunSuccessfullyAsync("config", "set", "rules", "web", "state = down, nodes = \"web-*\"");
+        const string Warning = "clustermonitor: warning: rules/web selects web-1 but not shop\n";
 
         Assert.Equal((0, "Would rename web-1 to shop\n", Warning), await RunAsync("node", "rename", "web-1", "shop", "--dry-run"));
         Assert.Equal((0, "Renamed web-1 to shop\n", Warning), await RunAsync("node", "rename", "web-1", "shop"));
@@ -146,7 +147,9 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
         Assert.Equal(("shop", "up", "web"), ((string?)node["name"], (string?)node["state"], (string?)node["labels"]!["role"]));
         Assert.Matches("(?s)overrides.*shop.*95%", await RunSuccessfullyAsync("config", "export", "rules"));
         Assert.Matches("shop +agent +valid", await RunSuccessfullyAsync("cert", "list"));
-        Assert.Matches("node.rename +web-1", await RunSuccessfullyAsync("audit", "list"));
+        Assert.Matches("nodes.*shop", await RunSuccessfullyAsync("config", "get", "rules", "load"));
+        Assert.Matches("node.rename +web-1", await RunSuccessfullyAsync("audit", "list", "--node", "shop"));
+        Assert.Empty(await RunSuccessfullyAsync("audit", "list", "--node", "web-1", "--json"));
         await NodeRegistryHarness.WaitUntilAsync(
             async () => (await RunSuccessfullyAsync("alert", "list")).Contains("shop", StringComparison.Ordinal));
 

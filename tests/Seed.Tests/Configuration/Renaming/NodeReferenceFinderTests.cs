@@ -1,25 +1,33 @@
-using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Renaming;
 
-namespace ClusterMonitor.Seed.Tests.Configuration;
+namespace ClusterMonitor.Seed.Tests.Configuration.Renaming;
 
 public sealed class NodeReferenceFinderTests
 {
-    private readonly NodeReferenceFinder _finder = new(CreateRow("web-1"), CreateRow("db-1"));
+    private readonly NodeReferenceFinder _finder =
+        new(CreateRow("web-1"), CreateRow("db-1"), new(new NodeRename("web-1", "db-1", TimeMs: 1), [], isCheckName: false));
 
     [Theory]
     [InlineData("rules", "nodes = [WEB-1, web-2]")]
-    [InlineData("rules", "nodes = \"!db-*\"")]
-    [InlineData("rules", "nodes.name = \"web-*\"")]
-    [InlineData("rules", "overrides.\"web-*\".above = 1")]
     [InlineData("rules", "query = \"up{node='web-1'} < 1\"")]
     [InlineData("routes", "match.node = web-1")]
     [InlineData("checks", "from = [web-1]")]
     [InlineData("checks", "runs-on = web-1")]
+    [InlineData("boards", "variables.node.default = web-1")]
+    [InlineData("status-pages", "groups.Shop.Website.node = web-1")]
+    public void Reports_an_exact_name_only_in_a_file(string kind, string body)
+    {
+        Assert.Empty(_finder.FindIn(kind, new ConfigItem { Name = "x", Body = body, Source = ConfigItemSource.Store }));
+        Assert.Single(_finder.FindIn(kind, new ConfigItem { Name = "x", Body = body, Source = ConfigItemSource.File }));
+    }
+
+    [Theory]
+    [InlineData("rules", "nodes = \"!db-*\"")]
+    [InlineData("rules", "nodes.name = \"web-*\"")]
+    [InlineData("rules", "overrides.\"web-*\".above = 1")]
     [InlineData("users", "nodes = [\"web-*\"]")]
     [InlineData("boards", "panels = [{ queries = [{ query = \"up{instance=~'web-.+'}\" }] }]")]
-    [InlineData("boards", "variables.node.default = web-1")]
     [InlineData("status-pages", "groups.Shop.Website = web")]
-    [InlineData("status-pages", "groups.Shop.Website.node = web-1")]
     public void Reports_what_selects_only_the_old_name(string kind, string body) =>
         Assert.Equal([$"{kind}/x selects web-1 but not db-1"], _finder.FindIn(kind, new ConfigItem { Name = "x", Body = body }));
 
@@ -52,7 +60,7 @@ public sealed class NodeReferenceFinderTests
         Assert.Equal(["silence s2 selects web-1 but not db-1"], _finder.FindIn(new SilenceInfo { Id = "s2", Node = "web-*" }));
     }
 
-    private static Client.Fleet.FleetRow CreateRow(string name)
+    internal static Client.Fleet.FleetRow CreateRow(string name)
     {
         var node = new FleetNode { NodeId = "id", Identity = new NodeIdentity { Name = name, Labels = { ["role"] = "web" } } };
         return Client.Fleet.FleetState.From(new FleetFrame { Full = true, Nodes = { node } }).Rows.Single();
