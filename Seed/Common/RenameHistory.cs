@@ -18,10 +18,12 @@ internal sealed class RenameHistory(IEnumerable<NodeRename> renames)
 
     public long LatestTimeMs => _renames.IsEmpty ? 0 : _renames[^1].TimeMs;
 
+    public IEnumerable<NodeRename> GetRenamesSince(long timeMs) => _renames.Where(rename => rename.TimeMs >= timeMs);
+
     /// <summary>Returns the current name of the node that had a name at the specified time.</summary>
     public string GetCurrentName(string name, long timeMs)
     {
-        foreach (var rename in _renames.Where(rename => rename.TimeMs >= timeMs))
+        foreach (var rename in GetRenamesSince(timeMs))
         {
             if (IsSameName(rename.From, name))
             {

@@ -29,6 +29,7 @@ internal sealed class AlertEngine
     private DeliveryScheduler _deliveries = null!;
     private ReceiverFailureMonitor _receiverFailures = null!;
     private InhibitionExtender _inhibitions = null!;
+    private RenameHistory? _appliedRenames;
     private bool _hasChanges;
     private bool _isPlanOutdated;
     private long _nextTextUpdateMs;
@@ -63,6 +64,7 @@ internal sealed class AlertEngine
     {
         var rules = Evaluator?.Rules ?? RuleSet.Empty;
         State = state;
+        _appliedRenames = null;
         Lifecycle = new AlertLifecycle(state);
         _deliveries = new DeliveryScheduler(state, Lifecycle, _random);
         _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle, _deliveries);
@@ -285,6 +287,13 @@ internal sealed class AlertEngine
     {
         Evaluator.Tick(now);
         ApplyResults(now);
+        if (_appliedRenames != Evaluator.Rules.NodeNames.History)
+        {
+            _appliedRenames = Evaluator.Rules.NodeNames.History;
+            AlertRenamer.ApplyStoredRenames(State, _appliedRenames, Lifecycle, now);
+            _hasChanges = true;
+        }
+
         _hasChanges |= AlertRenamer.Apply(State, Evaluator, Lifecycle, now);
         if (now.MonotonicMs >= _nextTextUpdateMs)
         {

@@ -8,6 +8,26 @@ internal static class AlertRenamer
 {
     private const string NodeLabel = "node";
 
+    /// <summary>Applies the stored renames that each silence has not seen, including those from before a crash or failover.</summary>
+    public static void ApplyStoredRenames(AlertsState state, RenameHistory history, AlertLifecycle lifecycle, ClockReading now)
+    {
+        foreach (var silence in state.Silences.Values.Select(silence => silence.Info).ToList())
+        {
+            var renamed = silence;
+            foreach (var rename in history.GetRenamesSince(Math.Max(silence.Set?.TimeMs ?? silence.FromMs, silence.RenamedMs + 1)))
+            {
+                renamed = WithNewNames(renamed, new(StringComparer.OrdinalIgnoreCase) { [rename.From] = rename.To });
+            }
+
+            if (!renamed.Equals(silence))
+            {
+                renamed.RenamedMs = history.LatestTimeMs;
+                lifecycle.Emit(new SilenceChanged { Silence = renamed }, now);
+            }
+        }
+    }
+
+    /// <summary>Renames open alerts, and the silences of nodes whose agents report a new name.</summary>
     /// <returns>True if any node has been renamed since the last call.</returns>
     public static bool Apply(AlertsState state, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
     {
@@ -25,7 +45,10 @@ internal static class AlertRenamer
             if (GetName(evaluator, nodeId, previous) is var name && NodeName.IsValid(name))
             {
                 namesById[nodeId] = name;
-                namesByPrevious[previous] = name;
+                if (evaluator.Rules.NodeNames.Find(nodeId) is null)
+                {
+                    namesByPrevious[previous] = name;
+                }
             }
         }
 

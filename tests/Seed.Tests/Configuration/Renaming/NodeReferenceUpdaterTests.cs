@@ -1,4 +1,5 @@
 using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Configuration.Renaming;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
@@ -19,7 +20,7 @@ public sealed class NodeReferenceUpdaterTests
     [InlineData("tokens", "nodes = [web-1], checks = [web-1]", "nodes = [db.fra], checks = [web-1]")]
     [InlineData("boards", "panels = [{ query = \"up{node=~'a|web-1'}\" }]", "panels = [{ query = \"up{node=~'a|db[.]fra'}\" }]")]
     [InlineData("boards", "variables.node.default = web-1", "variables.node.default = db.fra")]
-    [InlineData("wall-links", "variables = [\"node=web-1\", \"x=web-1\"]", "variables = [\"node=db.fra\", \"x=web-1\"]")]
+    [InlineData(WallLinkDto.Kind, "variables = [\"node=web-1\", \"x=web-1\"]", "variables = [\"node=db.fra\", \"x=web-1\"]")]
     [InlineData("status-pages", "groups.Shop.Website = web-1", "groups.Shop.Website.node = db.fra")]
     [InlineData("status-pages", "groups.Shop.Website { nodes = web-1, min-up = 1 }", "groups.Shop.Website { node = db.fra, min-up = 1 }")]
     public void Replaces_the_exact_name(string kind, string body, string expected)
