@@ -47,7 +47,8 @@ internal sealed class RenameHistory(IEnumerable<NodeRename> renames)
             if (IsSameName(rename.To, name))
             {
                 yield return new NamePeriod(name, rename.TimeMs + 1, toMs);
-                (name, toMs) = (rename.From, rename.TimeMs);
+                name = rename.From;
+                toMs = rename.TimeMs;
             }
             else if (IsSameName(rename.From, name))
             {

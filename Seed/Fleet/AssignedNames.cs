@@ -58,12 +58,14 @@ internal sealed class AssignedNames(IReadOnlyDictionary<string, AssignedName> by
 
     private StateTimeline WithCurrentName(StateTimeline timeline)
     {
-        var (name, timeMs) = (timeline.Name, timeline.Spans is [.., var span] ? span.ToMs : long.MaxValue);
+        var name = timeline.Name;
+        var timeMs = timeline.Spans is [.., var span] ? span.ToMs : long.MaxValue;
 
         // A replaced node keeps its suffix, which is not valid in a name.
         if (NodeName.IsValid(name) && byNodeId.GetValueOrDefault(timeline.Id) is { Renames: [.., var last] })
         {
-            (name, timeMs) = (last.To, last.TimeMs + 1);
+            name = last.To;
+            timeMs = last.TimeMs + 1;
         }
 
         name = History.GetCurrentName(name, timeMs);

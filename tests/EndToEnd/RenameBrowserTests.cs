@@ -29,6 +29,7 @@ public sealed class RenameBrowserTests : WebUiTestBase
         await AssertNoOverflowAsync(360);
 
         await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
-        Assert.EndsWith("node?name=shop", Page.Url, StringComparison.Ordinal);
+        await WaitForExpressionAsync("location.search === '?name=shop' && document.title.includes('shop')");
+        await Fleet.WaitForStateAsync("shop", "up");
     }
 }

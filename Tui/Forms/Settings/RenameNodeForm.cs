@@ -20,7 +20,7 @@ internal sealed class RenameNodeForm : Form
         {
             IsRequired = true,
             Validate = OptionValidators.ValidateNodeName,
-            OnEdited = () => (_preview, Message) = (null, new FormMessage("")),
+            OnEdited = ClearPreview,
         };
         Fields = [_name];
     }
@@ -30,6 +30,12 @@ internal sealed class RenameNodeForm : Form
     public override IReadOnlyList<FormField> Fields { get; }
 
     public override IReadOnlyList<FormAction> Actions => [new FormAction(_preview is null ? "Rename" : "Rename anyway", Submit)];
+
+    private void ClearPreview()
+    {
+        _preview = null;
+        Message = new FormMessage("");
+    }
 
     private void Submit(AppState state)
     {
