@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
@@ -27,7 +28,8 @@ internal static class AlertHistoryQuery
             candidates = candidates.Where(a => GetLastChangeMs(a, query.ToMs) >= query.FromMs);
         }
 
-        var matches = view.Filter(candidates, new AlertFilter(query.Node, query.Filter))
+        var names = suppressions.Rules.NodeNames;
+        var matches = view.Filter(candidates.Select(alert => WithCurrentName(alert, names)), new AlertFilter(query.Node, query.Filter))
             .OrderBy(a => query.ChangedOnly ? GetLastChangeMs(a, query.ToMs) : a.FiredMs)
             .ToList();
         var newestFirst = matches.TakeLast(limit).Reverse().Select(view.ToView).ToList();
@@ -41,11 +43,20 @@ internal static class AlertHistoryQuery
 
         var response = new AlertsAnswer { Omitted = matches.Count - newestFirst.Count, Alerts = { Enumerable.Reverse(newestFirst) } };
         response.Deeds.Add(
-            view.AuditEntries.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
+            view.AuditEntries.Select(d => WithCurrentName(d, names)).Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || d.AlertId == query.Id)
                 && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
         return response;
     }
+
+    /// <summary>The texts keep the name that the notifications had.</summary>
+    private static AlertInfo WithCurrentName(AlertInfo alert, AssignedNames names) =>
+        names.ApplyPendingRename(alert.NodeId, alert.Node) is var name && name != alert.Node ? new AlertInfo(alert) { Node = name } : alert;
+
+    private static AlertDeed WithCurrentName(AlertDeed entry, AssignedNames names) =>
+        entry.Action is { } action && names.ApplyPendingRename(action.NodeId, action.Node) is var name && name != action.Node
+            ? new AlertDeed(entry) { Action = new MachineAction(action) { Node = name } }
+            : entry;
 
     private static long GetLastChangeMs(AlertInfo alert, long toMs) =>
         alert.ResolvedMs > 0 && alert.ResolvedMs < toMs ? alert.ResolvedMs : alert.FiredMs;

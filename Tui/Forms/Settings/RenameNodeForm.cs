@@ -23,13 +23,14 @@ internal sealed class RenameNodeForm : Form
             OnEdited = ClearPreview,
         };
         Fields = [_name];
+        Actions = [new FormAction("Rename", Submit) { GetDescription = () => _preview is null ? null : "rename anyway" }];
     }
 
     public override string Title => $"Rename {_oldName}";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAction> Actions => [new FormAction(_preview is null ? "Rename" : "Rename anyway", Submit)];
+    public override IReadOnlyList<FormAction> Actions { get; }
 
     private void ClearPreview()
     {

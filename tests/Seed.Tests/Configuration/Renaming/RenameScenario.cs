@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Checks.Placement;
@@ -102,6 +103,7 @@ internal sealed class RenameScenario
         .. _config.GetAll("checks").Values.Select(DescribeCheck),
         .. _config.GetAll("status-pages").Values.Select(DescribeStatusPage),
         .. _names.Keys.Select(id => $"{id} {_membership.Find(id)!.History.GetTotals(3_600_000, _alerts.WallMs)}"),
+        .. _names.Keys.Select(DescribeAlertHistory),
         .. _auditEntries.Select(DescribeAuditEntry),
     ];
 
@@ -129,6 +131,13 @@ internal sealed class RenameScenario
         var timelines = _membership.GetTimelines(new StateTimelinesQuery(0, _alerts.WallMs, UseHistoricalIdentity: true)).Timelines;
         var query = new ServicesQuery { Services = { new ServiceParts { Node = node.Text, Needs = 1 } } };
         return $"{page.Name} {ComponentUptimeCalculator.Calculate(query, Assigned.WithCurrentNames(timelines), [], [], _alerts.WallMs)}";
+    }
+
+    private string DescribeAlertHistory(string id)
+    {
+        var query = new AlertsQuery { ToMs = long.MaxValue, Node = _names[id] };
+        var history = (AlertsAnswer)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
+        return $"{id} had {Join(history.Alerts.Select(alert => alert.Id))}";
     }
 
     private string DescribeAuditEntry((string NodeId, string Name, long TimeMs) entry)
