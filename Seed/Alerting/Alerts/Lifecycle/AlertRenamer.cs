@@ -114,6 +114,11 @@ internal static class AlertRenamer
             renamed.Labels[NodeLabel] = namesByPrevious.GetValueOrDefault(node, node);
         }
 
+        if (renamed.Subject is { } subject && !subject.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal))
+        {
+            subject.Node = namesByPrevious.GetValueOrDefault(subject.Node, subject.Node);
+        }
+
         return renamed;
     }
 }
