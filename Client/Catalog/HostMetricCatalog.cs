@@ -57,7 +57,7 @@ internal static class HostMetricCatalog
         new("system.linux.memory.page_cache", "Memory in the page cache", "By"),
         new("system.linux.memory.shared", "Shared memory and tmpfs", "By") { Label = "shared memory" },
         new("system.linux.memory.slab.usage", "Memory in kernel caches", "By", "state"),
-        new("system.linux.memory.oom_kills", "Processes killed for lack of memory", "{process}/s")
+        new("system.linux.memory.oom_kills", "Processes killed for lack of memory", "{process}/s", "cause")
         {
             Label = "OOM kills",
             WhenPositive = "a node is out of memory and kills processes",
@@ -244,6 +244,7 @@ internal static class HostMetricCatalog
         .. CreateWorkloadMetrics("container", "container").Select(m => m with { Attributes = [.. m.Attributes, "namespace"] }),
         new("system.containers.omitted", "Running containers that exceed the limit", "{container}"),
         CreateFlag("container.crashed", "a container has crashed", "container", "namespace"),
+        CreateFlag(ReasonMetrics.ContainerMetric, "a container's fault has the given reason", "container", "fault", "namespace", "reason"),
         CreateFlag("container.unhealthy", "the health check of a container fails", "container", "namespace"),
         .. CreateWorkloadMetrics("systemd.unit", "unit"),
         CreateFlag("hw.status", "a hardware component is in the given state", "device", "serial", "state", "type") with
@@ -289,6 +290,8 @@ internal static class HostMetricCatalog
         new("hw.gpu.memory.limit", "Total GPU memory", "By", "device"),
         new("systemd.units.failed", "Failed units", "{unit}") { WhenPositive = "a node has failed units" },
         CreateFlag("systemd.unit.failed", "a unit has failed", "unit"),
+        CreateFlag("systemd.unit.oom_killed", "a unit has reached its memory limit", "unit"),
+        CreateFlag(ReasonMetrics.UnitMetric, "a unit's fault has the given reason", "fault", "reason", "unit"),
         new("systemd.unit.crashes", "Recent automatic restarts of a unit", "{restart}", "unit")
         {
             Sentence = "the number of recent crashes of a unit is {value}",

@@ -279,7 +279,12 @@ internal static class AgentCommand
         var runFile = new RunFile(directory, log);
         return new AgentState(profile, source, outbox)
         {
-            Runs = new RunRecorder(runFile.Load(), profile.Machine, profile.StartedMs, runFile.Save),
+            Runs = new RunRecorder(
+                runFile.Load(),
+                profile.Machine,
+                profile.StartedMs,
+                runFile.Save,
+                sinceMs => KernelCrashDetector.HasCrashedSince(GetHostRoot(options.Settings), sinceMs)),
             LastSampleTimeMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
             LastSampleTimestamp = timeProvider.GetTimestamp(),
             SeedAddressSource = options.SeedAddressSource,

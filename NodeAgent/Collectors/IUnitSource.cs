@@ -19,6 +19,9 @@ internal interface IUnitSource : IDisposable
     /// <summary>Gets the number of consecutive automatic restarts after a failure. Units without restarts are omitted.</summary>
     IReadOnlyDictionary<string, int> CrashCounts => ImmutableDictionary<string, int>.Empty;
 
+    /// <summary>Gets why each failed unit failed, such as "exit code 1". Units without a known cause are omitted.</summary>
+    IReadOnlyDictionary<string, string> FailureReasons => ImmutableDictionary<string, string>.Empty;
+
     /// <summary>Gets the canonical names of the units that are watched under an alias.</summary>
     IReadOnlyList<string> AliasTargets => [];
 

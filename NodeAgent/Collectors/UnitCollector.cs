@@ -18,6 +18,7 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchList w
     private readonly RecentUnitTracker _crashingUnits = new("crashing");
     private IReadOnlyList<ServiceUnit> _units = [];
     private ImmutableArray<string> _watchedUnits = [];
+    private ImmutableArray<MetricDescriptor> _reasons = [];
     private long[] _values = [];
     private double _elapsedSeconds;
     private long _nextRefreshTick;
@@ -74,10 +75,18 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchList w
         var failed = _units.Where(u => u.ActiveState == "failed").Select(u => u.Name).ToHashSet(StringComparer.Ordinal);
         var hasNamesChanged = _failedUnits.Update(failed, nowSeconds) | _crashingUnits.Update(
             [.. crashes.Keys.Where(unit => crashes[unit] >= CrashLoopThreshold)], nowSeconds);
-        if (hasNamesChanged || _watchedUnits != watchedUnits || (Descriptors.IsEmpty && _units.Count > 0))
+        var reasonsByUnit = source.FailureReasons;
+        ImmutableArray<MetricDescriptor> reasons =
+        [
+            .. _failedUnits.Names.Where(reasonsByUnit.ContainsKey)
+                .Select(unit => ReasonMetrics.ForUnit(unit, ReasonMetrics.FailureFault, reasonsByUnit[unit])),
+        ];
+        if (hasNamesChanged || _watchedUnits != watchedUnits || !reasons.SequenceEqual(_reasons)
+            || (Descriptors.IsEmpty && _units.Count > 0))
         {
+            _reasons = reasons;
             _watchedUnits = watchedUnits;
-            Descriptors = CreateDescriptors(_failedUnits.Names, _watchedUnits, _crashingUnits.Names);
+            Descriptors = CreateDescriptors(_failedUnits.Names, _watchedUnits, _crashingUnits.Names).AddRange(reasons);
         }
 
         _values = Descriptors.IsEmpty ? [] :
@@ -86,6 +95,7 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchList w
             .. _failedUnits.Names.Select(unit => failed.Contains(unit) ? 1L : 0),
             .. _watchedUnits.Select(unit => source.IsRunning(unit) is { } isRunning ? (isRunning ? 1 : 0) : MetricValue.Missing),
             .. _crashingUnits.Names.Select(unit => (long)crashes.GetValueOrDefault(unit)),
+            .. _reasons.Select(_ => 1L),
         ];
         watchedCommands.SetAliasTargets(source.AliasTargets);
         CollectorError[] errors = [.. source.Errors, .. _failedUnits.Errors, .. _crashingUnits.Errors];

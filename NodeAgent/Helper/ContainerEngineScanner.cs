@@ -25,29 +25,43 @@ internal static class ContainerEngineScanner
     private static readonly string[] SocketPaths = ["docker.sock", "podman/podman.sock"];
 
     /// <exception cref="IOException">At least one engine socket exists, but no engine responded.</exception>
-    public static async Task<IReadOnlyCollection<ContainerInfo>> ListAsync(string root, CancellationToken cancellationToken) =>
-        (await QueryAllAsync(FindSockets(root), window: null, cancellationToken).ConfigureAwait(false)).Containers;
+    public static async Task<IReadOnlyCollection<ContainerInfo>> ListAsync(string root, CancellationToken cancellationToken)
+    {
+        var report = await ListAllAsync(FindSockets(root), cancellationToken).ConfigureAwait(false);
+        return report.Engines.Count > 0 && report.Engines.All(engine => engine.Error is not null)
+            ? throw new IOException(report.Engines[0].FormatError())
+            : report.Containers;
+    }
 
     /// <summary>Returns the containers without starting a stopped Docker daemon, which makes it safe for polling.</summary>
     /// <returns>The containers, and an error for each engine that failed to respond.</returns>
     public static async Task<(List<ContainerInfo> Containers, List<string> Errors)> ListActiveAsync(
         string root, CancellationToken cancellationToken)
     {
-        var sockets = FindSockets(root).Where(socket => !IsDockerDaemonStopped(root, socket)).ToList();
-        var results = await Task.WhenAll(sockets.Select(s => TryQueryAsync(s, window: null, cancellationToken))).ConfigureAwait(false);
-        var errors = results.Select(r => r.Error?.Message).OfType<string>().ToList();
-        return ([.. results.SelectMany(r => r.Report?.Containers ?? []).DistinctBy(c => c.Id)], errors);
+        var report = await ListAllAsync(FindActiveSockets(root), cancellationToken).ConfigureAwait(false);
+        return ([.. report.Containers], [.. report.Engines.Where(engine => engine.Error is not null).Select(e => e.FormatError())]);
     }
 
-    /// <summary>Returns the containers with their restart counts, the events in the window, and the Proxmox guest names.</summary>
-    /// <exception cref="IOException">At least one engine socket exists, but no engine responded.</exception>
-    public static async Task<EngineReport> GetReportAsync(string root, EventWindow window, CancellationToken cancellationToken)
+    /// <summary>Returns the status of each engine, the containers with their details, the events, and the Proxmox guest names.</summary>
+    public static async Task<EngineReport> GetReportAsync(string root, EngineQuery query, CancellationToken cancellationToken)
     {
-        var sockets = FindSockets(root).Where(socket => !IsDockerDaemonStopped(root, socket));
-        return await QueryAllAsync(sockets, window, cancellationToken)
-            .ConfigureAwait(false) with
-        { ProxmoxHostnames = ProxmoxGuestReader.ReadHostnames(root) };
+        var engines = FindActiveSockets(root).Select(socket => query.SkippedSockets.Contains(socket)
+            ? Task.FromResult(EngineReport.Empty with { Engines = [new EngineStatus(socket) { IsSkipped = true }] })
+            : TryQueryAsync(socket, token => QueryAsync(root, socket, query.GetWindow(socket), token), cancellationToken));
+        var quadlets = QuadletReader.FindSockets(root)
+            .Select(socket => TryQueryAsync(socket, token => QuadletReader.QueryAsync(root, socket, token), cancellationToken));
+        var reports = await Task.WhenAll(engines.Concat(quadlets)).ConfigureAwait(false);
+        return Merge(reports) with { ProxmoxHostnames = ProxmoxGuestReader.ReadHostnames(root) };
     }
+
+    /// <summary>Returns the engine sockets. With podman-docker, docker.sock is a link to the socket of Podman.</summary>
+    public static IEnumerable<string> FindSockets(string root) => FindUserDirectories(root).Prepend($"{root}/run")
+        .SelectMany(directory => SocketPaths.Select(s => $"{directory}/{s}"))
+        .Where(File.Exists)
+        .DistinctBy(socket => new FileInfo(socket).LinkTarget is { } target ? root + target : socket);
+
+    public static IEnumerable<string> FindUserDirectories(string root) =>
+        Directory.Exists($"{root}/run/user") ? Directory.EnumerateDirectories($"{root}/run/user") : [];
 
     /// <summary>Returns true if a system-wide engine socket exists. Rootless engine sockets are not visible to the agent.</summary>
     public static bool HasSystemSocket(string root) =>
@@ -68,18 +82,19 @@ internal static class ContainerEngineScanner
         && !File.Exists($"{root}/run/docker.pid")
         && !Directory.Exists($"{root}/sys/fs/cgroup/system.slice/docker.service");
 
-    /// <summary>Queries the engines concurrently so that an unresponsive engine does not delay the others.</summary>
-    private static async Task<EngineReport> QueryAllAsync(
-        IEnumerable<string> sockets, EventWindow? window, CancellationToken cancellationToken)
-    {
-        var results = await Task.WhenAll(sockets.Select(s => TryQueryAsync(s, window, cancellationToken))).ConfigureAwait(false);
-        var reports = results.Select(r => r.Report).OfType<EngineReport>().ToList();
-        if (reports.Count == 0 && results.Length > 0)
-        {
-            throw results[0].Error!;
-        }
+    private static IEnumerable<string> FindActiveSockets(string root) =>
+        FindSockets(root).Where(socket => !IsDockerDaemonStopped(root, socket));
 
-        // With podman-docker, both sockets connect to the same engine, so events must be deduplicated.
+    /// <summary>Queries the engines concurrently so that an unresponsive engine does not delay the others.</summary>
+    private static async Task<EngineReport> ListAllAsync(IEnumerable<string> sockets, CancellationToken cancellationToken)
+    {
+        var queries = sockets.Select(s => TryQueryAsync(s, token => QueryAsync(root: "", s, window: null, token), cancellationToken));
+        return Merge(await Task.WhenAll(queries).ConfigureAwait(false));
+    }
+
+    private static EngineReport Merge(EngineReport[] reports)
+    {
+        // Two sockets can connect to the same engine, so events must be deduplicated.
         var events = new List<ContainerEvent>();
         foreach (var report in reports)
         {
@@ -87,27 +102,37 @@ internal static class ContainerEngineScanner
             events.AddRange(report.Events.Where(e => !seenEvents.Contains(e)));
         }
 
-        return new EngineReport([.. reports.SelectMany(r => r.Containers).DistinctBy(c => c.Id)]) { Events = events };
+        return new EngineReport([.. reports.SelectMany(r => r.Containers).DistinctBy(c => c.Id)])
+        {
+            Events = events,
+            Engines = [.. reports.SelectMany(r => r.Engines)],
+        };
     }
 
-    private static async Task<(EngineReport? Report, IOException? Error)> TryQueryAsync(
-        string socket, EventWindow? window, CancellationToken cancellationToken)
+    private static async Task<EngineReport> TryQueryAsync(
+        string socket, Func<CancellationToken, Task<EngineReport>> query, CancellationToken cancellationToken)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutCts.CancelAfter(RequestTimeout);
         try
         {
-            return (await QueryAsync(socket, window, timeoutCts.Token).ConfigureAwait(false), null);
+            var report = await query(timeoutCts.Token).ConfigureAwait(false);
+            return report with { Engines = [new EngineStatus(socket)] };
         }
-        catch (Exception e) when (e is HttpRequestException or JsonException or InvalidOperationException or KeyNotFoundException
-            || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            var reason = e is OperationCanceledException ? $"timed out after {RequestTimeout.TotalSeconds}s" : e.Message;
-            return (null, new IOException($"failed to query the container engine at {socket}: {reason}", e));
+            var status = new EngineStatus(socket, $"timed out after {RequestTimeout.TotalSeconds}s") { IsTimeout = true };
+            return EngineReport.Empty with { Engines = [status] };
+        }
+        catch (Exception e)
+            when (e is HttpRequestException or IOException or JsonException or InvalidOperationException or KeyNotFoundException)
+        {
+            return EngineReport.Empty with { Engines = [new EngineStatus(socket, e.Message)] };
         }
     }
 
-    private static async Task<EngineReport> QueryAsync(string socket, EventWindow? window, CancellationToken cancellationToken)
+    /// <param name="window">The range of events to read, or null to only list the containers.</param>
+    private static async Task<EngineReport> QueryAsync(string root, string socket, EventWindow? window, CancellationToken cancellationToken)
     {
         using var client = EngineClient.Create(socket, RequestTimeout, MaxResponseBytes);
 
@@ -126,6 +151,7 @@ internal static class ContainerEngineScanner
                 .ConfigureAwait(false));
 
         var podmanVersion = !isPodman ? null : ping.Headers.TryGetValues("Libpod-Api-Version", out var versions) ? versions.First() : "";
+        var inspector = new ContainerInspector(client, podmanVersion, cancellationToken);
         var containers = new List<ContainerInfo>();
         foreach (var entry in list.RootElement.EnumerateArray().Where(c => !IsTrue(c, "IsInfra")))
         {
@@ -136,53 +162,32 @@ internal static class ContainerEngineScanner
                 IsLegacyPodman = podmanVersion is [< '4', '.', ..],
             };
             containers.Add(window is { } period && NeedsRestartCount(container, entry, period)
-                ? container with { RestartCount = await ReadRestartCountAsync(client, container, cancellationToken).ConfigureAwait(false) }
+                ? container with { RestartCount = await inspector.ReadRestartCountAsync(container).ConfigureAwait(false) }
                 : container);
         }
 
-        if (window is not { IsEmpty: false } requested)
+        if (window is not { } requested)
         {
             return new EngineReport(containers);
         }
 
-        // Podman rejects this request if events_logger is "none". Restart counts are still available in that case.
-        using var events =
-            await client.GetAsync($"http://engine/{apiPrefix}{EngineEventParser.BuildQuery(requested, isPodman)}", cancellationToken)
-                .ConfigureAwait(false);
-        var lines = events.IsSuccessStatusCode ? await events.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false) : "";
-        var parsedEvents = EngineEventParser.Parse(lines, requested, isPodman);
-        var failedIds = parsedEvents.Where(e => e.Action is ContainerAction.Fail or ContainerAction.Killed).Select(e => e.Id).ToHashSet();
-        for (var i = 0; i < containers.Count; i++)
+        List<ContainerEvent> events = [];
+        if (!requested.IsEmpty)
         {
-            if (!containers[i].IsLive && failedIds.Contains(containers[i].Id)
-                && await IsServiceFailureAsync(client, containers[i], podmanVersion, cancellationToken).ConfigureAwait(false))
+            // Podman rejects this request if events_logger is "none". The state is still available in that case.
+            var url = $"http://engine/{apiPrefix}{EngineEventParser.BuildQuery(requested, isPodman)}";
+            using var response = await client.GetAsync(url, cancellationToken).ConfigureAwait(false);
+            if (response.IsSuccessStatusCode)
             {
-                containers[i] = containers[i] with { IsServiceFailure = true };
+                var lines = await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
+                events = EngineEventParser.Parse(lines, requested, isPodman);
             }
         }
 
-        return new EngineReport(containers) { Events = parsedEvents };
-    }
-
-    /// <param name="podmanVersion">The Podman version, or null for Docker.</param>
-    private static async Task<bool> IsServiceFailureAsync(
-        HttpClient client, ContainerInfo container, string? podmanVersion, CancellationToken cancellationToken)
-    {
-        // Use the native API for Podman, because its Docker-compatible endpoint omits StoppedByUser.
-        var url = podmanVersion is null ? EngineClient.GetContainerUrl(container) : EngineClient.GetPodmanContainerUrl(container);
-        using var details = await InspectAsync(client, url, cancellationToken).ConfigureAwait(false);
-        return details is not null && (podmanVersion is null
-            ? ContainerExitClassifier.IsDockerServiceFailure(details.RootElement)
-            : ContainerExitClassifier.IsPodmanServiceFailure(details.RootElement, podmanVersion));
-    }
-
-    /// <summary>Inspects a container. Returns null if the container was removed after it was listed.</summary>
-    private static async Task<JsonDocument?> InspectAsync(HttpClient client, string containerUrl, CancellationToken cancellationToken)
-    {
-        using var response = await client.GetAsync($"{containerUrl}/json", cancellationToken).ConfigureAwait(false);
-        return response.IsSuccessStatusCode
-            ? JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
-            : null;
+        var uptimeMs = isPodman ? KernelUptime.ReadMs($"{root}/proc") : 0;
+        var bootTime = DateTimeOffset.FromUnixTimeSeconds(requested.Until).AddMilliseconds(-uptimeMs);
+        await inspector.AddDetailsAsync(containers, events, bootTime).ConfigureAwait(false);
+        return new EngineReport(containers) { Events = events };
     }
 
     /// <summary>
@@ -204,14 +209,6 @@ internal static class ContainerEngineScanner
         // Example values: "Up 5 seconds", "Up About a minute", "Restarting (1) Less than a second ago", "Up 3 hours".
         var status = GetString(entry, "Status");
         return status.Contains("second", StringComparison.Ordinal) || status.Contains("minute", StringComparison.Ordinal);
-    }
-
-    /// <summary>Returns null if the container was removed after it was listed.</summary>
-    private static async Task<long?> ReadRestartCountAsync(HttpClient client, ContainerInfo container, CancellationToken cancellationToken)
-    {
-        using var details = await InspectAsync(client, EngineClient.GetContainerUrl(container), cancellationToken).ConfigureAwait(false);
-        return details?.RootElement is { ValueKind: JsonValueKind.Object } fields
-            && fields.TryGetProperty("RestartCount", out var value) && value.TryGetInt64(out var count) ? count : null;
     }
 
     /// <summary>Parses an entry from the Docker or Podman container list.</summary>
@@ -279,13 +276,4 @@ internal static class ContainerEngineScanner
 
     private static bool IsTrue(JsonElement container, string key) =>
         container.TryGetProperty(key, out var value) && value.ValueKind == JsonValueKind.True;
-
-    private static IEnumerable<string> FindSockets(string root)
-    {
-        var userRuntimeDirectory = $"{root}/run/user";
-        return new[] { $"{root}/run" }
-            .Concat(Directory.Exists(userRuntimeDirectory) ? Directory.EnumerateDirectories(userRuntimeDirectory) : [])
-            .SelectMany(directory => SocketPaths.Select(s => $"{directory}/{s}"))
-            .Where(File.Exists);
-    }
 }

@@ -5,14 +5,9 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// <summary>Builds requests for the container engine <c>/events</c> endpoint and parses the responses.</summary>
 internal static class EngineEventParser
 {
-    // A process that is terminated by a signal exits with 128 plus the signal number.
-    private const string SigIntExitCode = "130";
-    private const string SigKillExitCode = "137";
-    private const string SigTermExitCode = "143";
-
     // Podman's event filter uses the name "died" for the event that Docker calls "die".
     private static readonly string Filters =
-        Uri.EscapeDataString("""{"type":["container"],"event":["start","die","died","kill","stop","restart","remove"]}""");
+        Uri.EscapeDataString("""{"type":["container"],"event":["start","die","died","oom","kill","stop","restart","remove"]}""");
 
     /// <summary>
     /// Docker ends the response at <c>until</c>. Podman 4.3 drops events if that parameter is set, so <c>stream=false</c> is used instead.
@@ -38,32 +33,45 @@ internal static class EngineEventParser
 
             var actor = message.GetProperty("Actor");
             var attributes = actor.GetProperty("Attributes");
-            var exitCode = ContainerEngineScanner.GetString(attributes, "exitCode");
-            // Only recent Podman versions set this attribute.
-            var isOomKilled = ContainerEngineScanner.GetString(attributes, "oomKilled") == "true";
-            if (message.GetProperty("time").TryGetInt64(out var time) && time >= window.Since && time < window.Until
-                && MapAction(ContainerEngineScanner.GetString(message, "Action"), exitCode, isPodman, isOomKilled) is { } action)
+            if (!message.GetProperty("time").TryGetInt64(out var time) || time < window.Since || time >= window.Until)
             {
-                events.Add(new ContainerEvent(
-                    time, action, ContainerEngineScanner.GetString(actor, "ID"), ContainerEngineScanner.GetString(attributes, "name")));
+                continue;
+            }
+
+            var action = ContainerEngineScanner.GetString(message, "Action");
+            var id = ContainerEngineScanner.GetString(actor, "ID");
+            var name = ContainerEngineScanner.GetString(attributes, "name");
+            var exitCode = long.TryParse(ContainerEngineScanner.GetString(attributes, "exitCode"), out var code) ? code : -1;
+
+            // Only recent Podman versions set this attribute.
+            var isOomKilled = action == "die" && ContainerEngineScanner.GetString(attributes, "oomKilled") == "true";
+            if (isOomKilled)
+            {
+                events.Add(new ContainerEvent(time, ContainerAction.OomKill, id, name));
+            }
+
+            if (MapAction(action, exitCode, isPodman, isOomKilled) is { } mapped)
+            {
+                events.Add(new ContainerEvent(time, mapped, id, name));
             }
         }
 
         return events;
     }
 
-    private static ContainerAction? MapAction(string action, string exitCode, bool isPodman, bool isOomKilled) => (action, exitCode) switch
+    private static ContainerAction? MapAction(string action, long exitCode, bool isPodman, bool isOomKilled) => (action, exitCode) switch
     {
         ("start", _) => ContainerAction.Start,
+        ("oom", _) => ContainerAction.OomKill,
         ("kill" or "stop", _) => ContainerAction.Stop,
 
         // Podman emits "restart" before stopping the container, whereas Docker emits it after the container has started again.
         ("restart", _) when isPodman => ContainerAction.Stop,
-        ("die", "0" or SigIntExitCode or SigTermExitCode) => null,
+        ("die", _) when !ContainerExitClassifier.IsErrorCode(exitCode) => null,
 
         // Quadlet stops containers with "podman rm --force", which might not emit a "stop" event. Docker emits a "kill" event for every
         // signal.
-        ("die", SigKillExitCode) when isPodman && !isOomKilled => ContainerAction.Killed,
+        ("die", ContainerExitClassifier.SigKillExitCode) when isPodman && !isOomKilled => ContainerAction.Killed,
         ("remove", _) when isPodman => ContainerAction.Remove,
         ("die", _) => ContainerAction.Fail,
         _ => null,

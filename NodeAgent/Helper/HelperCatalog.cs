@@ -19,7 +19,7 @@ internal static class HelperCatalog
     public static ImmutableArray<HelperTask> CollectorTasks { get; } =
     [
         new(ProbeBtrfsTask.Name, ProbeBtrfsTask.RunAsync) { Timeout = MaxActionDuration },
-        new("containers", ListContainersTask.RunAsync),
+        new(ListContainersTask.Name, ListContainersTask.RunAsync) { Timeout = MaxActionDuration },
         new(DiskScan.TaskName, DiskScan.RunHelperTaskAsync) { Timeout = MaxActionDuration },
         new("disks", ReadDiskHealthTask.RunAsync),
         new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),

@@ -4,36 +4,40 @@ namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
 /// Writes the containers of all local engines as JSON lines (see <see cref="ContainerInfo"/>). If the arguments specify an
-/// <see cref="EventWindow"/>, the response is a complete <see cref="EngineReport"/>.
+/// <see cref="EngineQuery"/>, the response is a complete <see cref="EngineReport"/>. With the arguments <c>watch SOCKET...</c>, the task
+/// runs <see cref="PodmanEventWatcher"/> instead.
 /// </summary>
 internal static class ListContainersTask
 {
+    public const string Name = "containers";
+    public const string WatchArgument = "watch";
+
     public static async Task RunAsync(HelperRequest request)
     {
-        var report = request.Arguments switch
+        var cancellationToken = request.CancellationToken;
+        if (request.Arguments is [WatchArgument, .. var sockets])
         {
-            [] => new EngineReport(await ContainerEngineScanner.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)),
-            [var sinceText, var untilText] when TryParseTime(sinceText, out var since) && TryParseTime(untilText, out var until) =>
-                await ContainerEngineScanner.GetReportAsync(request.Root, new EventWindow(since, until), request.CancellationToken)
-                    .ConfigureAwait(false),
-            _ => throw new IOException("invalid arguments: expected a start and an end time in Unix seconds"),
-        };
+            await PodmanEventWatcher.RunAsync(request.Root, sockets, request.WriteLineAsync, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        var report = request.Arguments.IsEmpty
+            ? new EngineReport(await ContainerEngineScanner.ListAsync(request.Root, cancellationToken).ConfigureAwait(false))
+            : await ContainerEngineScanner.GetReportAsync(request.Root, EngineQuery.Parse(request.Arguments), cancellationToken)
+                .ConfigureAwait(false);
         foreach (var line in report.ToLines())
         {
             await request.WriteLineAsync(line).ConfigureAwait(false);
         }
     }
-
-    private static bool TryParseTime(string text, out long seconds) =>
-        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds);
 }
 
 /// <summary>A TCP port of a container that the engine forwards from the host.</summary>
 internal sealed record PublishedPort(int ContainerPort, string Host, int HostPort);
 
 /// <summary>Container information reported by a container engine.</summary>
-/// <param name="Engine">The engine name, either docker or podman.</param>
-/// <param name="Id">The 64-digit hexadecimal container ID.</param>
+/// <param name="Engine">The engine name: docker, podman, or quadlet for a failed unit whose container has been removed.</param>
+/// <param name="Id">The 64-digit hexadecimal container ID, or the invocation ID of a Quadlet unit.</param>
 /// <param name="State">The state reported by the engine, such as running, exited or paused.</param>
 /// <param name="Health">One of healthy, unhealthy or starting, or empty if the container has no health check.</param>
 internal sealed record ContainerInfo(string Engine, string Id, string Name, string Image, string State, string Health)
@@ -53,11 +57,11 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
     /// </summary>
     public long? RestartCount { get; init; }
 
-    /// <summary>
-    /// Gets whether the container exited with an error during the event window and <see cref="ContainerExitClassifier"/> considers that a
-    /// service failure.
-    /// </summary>
-    public bool IsServiceFailure { get; init; }
+    /// <summary>Gets why a service container is not running. Null for other containers and after a normal exit.</summary>
+    public ContainerExit? Exit { get; init; }
+
+    /// <summary>Gets the memory limit, or 0 if there is none. It is read only for stopped and OOM-killed containers.</summary>
+    public long MemoryLimitBytes { get; init; }
 
     /// <summary>Gets the <c>prometheus.io/*</c> labels. Other labels are omitted because they can contain secrets.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = ImmutableDictionary<string, string>.Empty;
@@ -78,7 +82,9 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
         ["state"] = State,
         ["health"] = Health,
         ["restarts"] = RestartCount,
-        ["service_failure"] = IsServiceFailure ? true : null,
+        ["socket"] = Socket,
+        ["exit"] = Exit is null ? null : new JsonArray((int)Exit.Kind, Exit.Reason),
+        ["memory_limit"] = MemoryLimitBytes,
         ["labels"] = Labels.Count == 0 ? null : new JsonObject(Labels.Select(l => KeyValuePair.Create(l.Key, (JsonNode?)l.Value))),
         ["ports"] = PublishedPorts.Count == 0
             ? null
@@ -91,7 +97,9 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
             GetString("engine"), GetString("id"), GetString("name"), GetString("image"), GetString("state"), GetString("health"))
         {
             RestartCount = (long?)fields?["restarts"],
-            IsServiceFailure = (bool?)fields?["service_failure"] ?? false,
+            Socket = GetString("socket"),
+            Exit = fields?["exit"] is { } exit ? new ContainerExit((ExitKind)(int)exit[0]!, (string)exit[1]!) : null,
+            MemoryLimitBytes = (long?)fields?["memory_limit"] ?? 0,
             Labels = fields?["labels"]?.AsObject().ToImmutableDictionary(l => l.Key, l => (string?)l.Value ?? "")
                 ?? ImmutableDictionary<string, string>.Empty,
             PublishedPorts =

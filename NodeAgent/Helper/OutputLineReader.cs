@@ -9,7 +9,11 @@ internal static class OutputLineReader
 {
     private const int MaxLineLength = 2_000;
 
-    public static async IAsyncEnumerable<string> ReadAsync(TextReader output, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static IAsyncEnumerable<string> ReadAsync(TextReader output, CancellationToken cancellationToken) =>
+        ReadAsync(output, MaxLineLength, cancellationToken);
+
+    public static async IAsyncEnumerable<string> ReadAsync(
+        TextReader output, int maxLineLength, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var buffer = new char[MaxLineLength];
         var line = new StringBuilder();
@@ -26,7 +30,7 @@ internal static class OutputLineReader
                     line.Append(ch);
                 }
 
-                if (isLineEnd || line.Length >= MaxLineLength)
+                if (isLineEnd || line.Length >= maxLineLength)
                 {
                     yield return FlushLine(line);
                 }

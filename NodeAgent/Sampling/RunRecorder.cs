@@ -20,7 +20,9 @@ internal sealed class RunRecorder
     private AgentRun _run;
 
     /// <param name="previous">The record of the previous process, or null if there is none.</param>
-    public RunRecorder(AgentRun? previous, MachineInfo machine, long startedMs, Action<AgentRun> save)
+    /// <param name="hasKernelCrashedSince">Determines whether the kernel has left a crash log since a Unix time in milliseconds.</param>
+    public RunRecorder(
+        AgentRun? previous, MachineInfo machine, long startedMs, Action<AgentRun> save, Func<long, bool>? hasKernelCrashedSince = null)
     {
         _save = save;
         if (previous is not null)
@@ -32,6 +34,8 @@ internal sealed class RunRecorder
                 StartedMs = startedMs,
                 IsClean = previous.IsStopped,
             };
+            interruption.IsKernelCrash =
+                interruption is { BootedMs: not 0, IsClean: false } && hasKernelCrashedSince?.Invoke(previous.LastSampleMs) == true;
             Interruptions = [.. previous.Interruptions.Append(interruption).TakeLast(MaxInterruptions)];
         }
 

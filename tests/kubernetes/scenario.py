@@ -153,7 +153,7 @@ def verify_notifications() -> None:
         expected.update(("shop", kind, *failure) for failure in FAILURES)
         expected["reader", kind, "node-left", "test-reader"] = 1
     wait_until("each alert resolves", lambda: notifications >= expected)
-    if unexpected := [key for key in notifications - expected if key[0] != "other" or key[2] == "out-of-memory"]:
+    if unexpected := [key for key in notifications - expected if key[0] != "other"]:
         sys.exit(f"FAIL  unexpected or repeated notifications: {unexpected}")
     log("ok    each failure notified once")
 

@@ -43,11 +43,12 @@ internal sealed class LinuxMachine(
 
         var hardware = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
+        var oomKills = new OomKillTracker(root, _systemd);
         var network = new NetDevCollector(_procPath, _sysPath);
         var filesystems = new FilesystemCollector(root, helper, hardware, time);
         return
         [
-            .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware, filesystems),
+            .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware, filesystems, oomKills),
             filesystems,
             new FilesystemHealthCollector(root, filesystems, hardware),
             new ExpectedMountCollector(root, filesystems, hardware),
@@ -61,7 +62,7 @@ internal sealed class LinuxMachine(
             new ProcessCollector(_procPath, _sysPath),
             new WatchedProcessCollector(_procPath, watched),
             new UpdatesCollector(root, helper, time),
-            new CgroupCollector(root, _containerNameResolver),
+            new CgroupCollector(root, _containerNameResolver) { OomKills = oomKills },
             new CgroupCollector(root, _containerNameResolver, watched),
             new UnitCollector("systemd", _systemd, watched),
             new DiskWriterCollector(root, _containerNameResolver),
@@ -86,12 +87,13 @@ internal sealed class LinuxMachine(
     public ILiveTable CreateUnitTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: true);
 
     /// <summary>Creates the collectors whose sources describe the whole host, even when they are read in an LXC guest.</summary>
-    private List<ICollector> CreateHostCollectors(HelperClient helper, HardwareInventory hardware, FilesystemCollector filesystems) =>
+    private List<ICollector> CreateHostCollectors(
+        HelperClient helper, HardwareInventory hardware, FilesystemCollector filesystems, OomKillTracker oomKills) =>
     [
         new StatCollector(_procPath),
         new LoadavgCollector(_procPath),
         new MeminfoCollector(_procPath),
-        new VmstatCollector(_procPath),
+        new VmstatCollector(_procPath, oomKills),
         new DiskstatsCollector(_procPath, _sysPath),
         new DiskStallCollector(_procPath, _sysPath),
         new PressureCollector(_procPath),

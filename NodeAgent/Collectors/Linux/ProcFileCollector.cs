@@ -12,6 +12,8 @@ internal abstract class ProcFileCollector(string path) : ICollector
 
     public abstract ImmutableArray<MetricDescriptor> Descriptors { get; }
 
+    protected ReadOnlySpan<long> Values => _values;
+
     /// <summary>Parses the file contents and writes one value per descriptor.</summary>
     public abstract void Parse(ReadOnlySpan<byte> text, Span<long> values);
 
@@ -21,7 +23,7 @@ internal abstract class ProcFileCollector(string path) : ICollector
         Parse(_file.Read(), _values);
     }
 
-    public void Write(Span<long> values) => _values.CopyTo(values);
+    public virtual void Write(Span<long> values) => _values.CopyTo(values);
 
     public virtual void Dispose() => _file.Dispose();
 }

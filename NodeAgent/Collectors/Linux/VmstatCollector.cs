@@ -1,7 +1,10 @@
+using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Collects swap, page fault and OOM kill counters from /proc/vmstat. See proc_vmstat(5).</summary>
-internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{procPath}/vmstat")
+/// <param name="oomKills">Splits the OOM kills by cause, or null to report only their total.</param>
+internal sealed class VmstatCollector(string procPath, OomKillTracker? oomKills = null) : ProcFileCollector($"{procPath}/vmstat")
 {
     public static readonly ImmutableArray<MetricDescriptor> Counters =
     [
@@ -12,6 +15,7 @@ internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{pr
         MetricDescriptor.Of("system.linux.memory.oom_kills", "{process}", MetricKind.Counter, 0),
     ];
 
+    private const int OomKillColumn = 4;
     private const int SwapDetectionIntervalTicks = 15;
 
     private static readonly ImmutableArray<MetricDescriptor> ZramCounters =
@@ -22,9 +26,17 @@ internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{pr
     ];
 
     private readonly KernelFile _swapsFile = new($"{procPath}/swaps", initialBufferSize: 512);
+    private readonly OomKillTracker? _oomKills = oomKills is { IsSupported: true } ? oomKills : null;
+    private (ImmutableArray<MetricDescriptor> Counters, ImmutableArray<MetricDescriptor> Units) _sources;
+    private ImmutableArray<MetricDescriptor> _descriptors = Counters;
     private bool _swapsOnlyToZram;
+    private double _elapsedSeconds;
+    private long _totalOomKills = MetricValue.Missing;
 
-    public override ImmutableArray<MetricDescriptor> Descriptors => _swapsOnlyToZram ? ZramCounters : Counters;
+    public override ImmutableArray<MetricDescriptor> Descriptors => _descriptors;
+
+    public static MetricDescriptor CreateOomKillDescriptor(string cause) =>
+        MetricDescriptor.Of(Counters[OomKillColumn].Name, "{process}", MetricKind.Counter, 0, ("cause", cause));
 
     public override void Read(in CollectorTick tick)
     {
@@ -34,6 +46,30 @@ internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{pr
         }
 
         base.Read(tick);
+        _elapsedSeconds += tick.Elapsed.TotalSeconds;
+        _oomKills?.Update(_totalOomKills, (long)_elapsedSeconds);
+
+        var counters = _swapsOnlyToZram ? ZramCounters : Counters;
+        var units = _oomKills?.Units.Descriptors ?? [];
+        if (_sources != (counters, units))
+        {
+            _sources = (counters, units);
+            _descriptors = _oomKills is null
+                ? counters
+                : [.. counters[..OomKillColumn], CreateOomKillDescriptor("host"), CreateOomKillDescriptor("limit"), .. units];
+        }
+    }
+
+    public override void Write(Span<long> values)
+    {
+        Values[..Counters.Length].CopyTo(values);
+        if (_oomKills is not null)
+        {
+            var isCounted = _totalOomKills != MetricValue.Missing;
+            values[OomKillColumn] = isCounted ? _oomKills.HostKills : MetricValue.Missing;
+            values[OomKillColumn + 1] = isCounted ? _oomKills.LimitKills : MetricValue.Missing;
+            _oomKills.Units.Write(values[(OomKillColumn + 2)..]);
+        }
     }
 
     public override void Dispose()
@@ -50,7 +86,8 @@ internal sealed class VmstatCollector(string procPath) : ProcFileCollector($"{pr
         values[1] = KernelTextReader.FindNumber(text, "\npswpout "u8);
         values[2] = KernelTextReader.FindNumber(text, "\npgmajfault "u8);
         values[3] = totalFaults == MetricValue.Missing || values[2] == MetricValue.Missing ? MetricValue.Missing : totalFaults - values[2];
-        values[4] = KernelTextReader.FindNumber(text, "\noom_kill "u8);
+        _totalOomKills = KernelTextReader.FindNumber(text, "\noom_kill "u8);
+        values[OomKillColumn] = _totalOomKills;
     }
 
     /// <summary>After the header, each line is "FILE TYPE SIZE USED PRIORITY". The kernel counts zram like any other swap device.</summary>

@@ -160,6 +160,7 @@ internal static class AvailabilityEvaluator
 
     private static string GetUpReason(NodeObservations node, ClockReading now) => node.EvaluatedState switch
     {
+        _ when node.RebootReason is { } reason => reason,
         _ when node.HasRestarted => "agent restarted",
         AvailabilitySuspect or AvailabilityUnreachable =>
             $"recovered after {Durations.Say(now.MonotonicMs - node.SuspectSinceMonotonicMs)}",

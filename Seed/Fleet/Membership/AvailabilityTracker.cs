@@ -128,7 +128,11 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         var hasLeft = _departures.Contains(address, now.MonotonicMs);
         _members.Bind(address, hello.NodeId);
-        ApplyInput(node, new NodeInput.HandshakeAccepted(hello.Incarnation, hasLeft, _members.GetState(address)), now, effects);
+        var handshake = new NodeInput.HandshakeAccepted(hello.Incarnation, hasLeft, _members.GetState(address))
+        {
+            RebootReason = previousHello is not null && previousHello.StartedMs != hello.StartedMs ? RebootReasons.Find(hello) : null,
+        };
+        ApplyInput(node, handshake, now, effects);
         return effects;
     }
 

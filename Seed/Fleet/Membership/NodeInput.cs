@@ -10,7 +10,11 @@ internal abstract record NodeInput
     /// <summary>Indicates that the agent's handshake was accepted.</summary>
     /// <param name="HasLeft">Whether the agent's goodbye overtook the handshake.</param>
     /// <param name="Member">The state of the member at the agent's address.</param>
-    internal sealed record HandshakeAccepted(ulong Incarnation, bool HasLeft = false, MemberState Member = MemberState.None) : NodeInput;
+    internal sealed record HandshakeAccepted(ulong Incarnation, bool HasLeft = false, MemberState Member = MemberState.None) : NodeInput
+    {
+        /// <inheritdoc cref="NodeObservations.RebootReason"/>
+        public string? RebootReason { get; init; }
+    }
 
     /// <summary>Indicates that this seed received a live sample from the agent.</summary>
     internal sealed record SampleReceived(ulong Incarnation) : NodeInput;

@@ -89,6 +89,9 @@ internal sealed record NodeObservations
     /// <summary>Whether the next transition to <c>Up</c> or <c>Joining</c> should report an agent restart as its reason.</summary>
     public bool HasRestarted { get; init; }
 
+    /// <summary>One of <see cref="RebootReasons"/> from an unclean reboot until the node is up; otherwise, null.</summary>
+    public string? RebootReason { get; init; }
+
     /// <summary>
     /// The monotonic time of a handshake that followed a node or seed outage. The previous state is retained until the first sample
     /// arrives, which resets this value.

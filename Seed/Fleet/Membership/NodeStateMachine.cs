@@ -120,6 +120,8 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
 
     private static NodeObservations ClearObsoleteFlags(NodeObservations current) => current.EvaluatedState switch
     {
+        AvailabilityState.AvailabilityUp when current.RebootReason is not null =>
+            current with { RebootReason = null, HasRestarted = false },
         AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when current.HasRestarted =>
             current with { HasRestarted = false },
 
@@ -218,7 +220,11 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             DisconnectedMonotonicMs = now.MonotonicMs,
             Link = LinkState.LinkBroken,
         },
-        NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, Timing) with { Member = h.Member },
+        NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, Timing) with
+        {
+            Member = h.Member,
+            RebootReason = h.RebootReason ?? current.RebootReason,
+        },
         NodeInput.MemberChanged m => current with { Member = m.State },
         NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
         NodeInput.LinkClosed c => current with

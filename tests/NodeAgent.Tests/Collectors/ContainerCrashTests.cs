@@ -112,19 +112,122 @@ public sealed class ContainerCrashTests : IDisposable
         Assert.Contains(_host.CrashFile, Assert.Single(_host.Collector.Errors).Text, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("5.0.0-dev", "", 0, true)]
-    [InlineData("4.7.0", "\"StoppedByUser\":true", 2, false)]
-    [InlineData("4.3.1", "", 1, false)]
-    [InlineData("4.3.1", "", 2, true)]
-    public void Podman_failure_requires_evidence_that_the_container_was_not_stopped(
-        string version, string state, int restartCount, bool expected)
+    [Fact]
+    public void Container_that_fails_to_start_after_a_reboot_is_down_until_it_starts()
     {
-        using var details = JsonDocument.Parse($$"""
-            { "State": { {{state}} }, "RestartCount": {{restartCount}}, "Config": { "Labels": null },
-              "HostConfig": { "RestartPolicy": { "Name": "on-failure", "MaximumRetryCount": 2 } } }
-            """);
-        Assert.Equal(expected, ContainerExitClassifier.IsPodmanServiceFailure(details.RootElement, version));
+        var shop = Start("always");
+        _docker.Stop(shop, 137);
+        _host.RemoveCgroup(GetCgroupPath(shop));
+        _host.CollectFor(40);
+
+        shop.Error = "driver failed programming external connectivity: address already in use";
+        _docker.ClearEvents();
+        _host.RestartAgent();
+        _host.CollectFor(5);
+        Assert.Equal(1, _host.Values[CrashedSeries]);
+        Assert.EndsWith(shop.Error, _host.GetReason("shop", "failure"), StringComparison.Ordinal);
+
+        _docker.Start(shop);
+        _host.CollectFor(40);
+        Assert.Equal(0, _host.Values[CrashedSeries]);
+        Assert.Null(_host.GetReason("shop", "failure"));
+    }
+
+    [Theory]
+    [InlineData("on-failure", 3, 1, false, "it crashed with exit code 1")]
+    [InlineData("on-failure", 0, 139, false, "it crashed with exit code 139")]
+    [InlineData("on-failure", 0, 137, true, "it was OOM-killed (exit code 137)")]
+    [InlineData("on-failure", 0, 137, false, null)]
+    [InlineData("on-failure", 2, 1, false, null)]
+    [InlineData("always", 0, 139, true, null)]
+    [InlineData("no", 0, 139, false, null)]
+    public void Exit_before_the_agent_started_is_a_crash_if_the_state_proves_it(
+        string policy, int restarts, int exitCode, bool isOomKilled, string? reason)
+    {
+        var shop = _docker.Run("shop");
+        _docker.Exit(shop, exitCode);
+        (shop.RestartPolicy, shop.MaximumRetryCount, shop.RestartCount, shop.IsOomKilled) = (policy, 3, restarts, isOomKilled);
+        _docker.ClearEvents();
+        _host.CollectFor(5);
+        Assert.Equal(reason, _host.GetReason("shop", "failure"));
+        Assert.Equal(reason is null ? 0 : 1, _host.Values.GetValueOrDefault(CrashedSeries));
+    }
+
+    [Fact]
+    public void Crash_during_a_manual_stop_is_ignored_even_after_an_agent_restart()
+    {
+        var shop = Start("on-failure");
+        _docker.Stop(shop, 139);
+        _host.RemoveCgroup(GetCgroupPath(shop));
+        _host.CollectFor(40);
+        _docker.ClearEvents();
+        _host.RestartAgent();
+        _host.CollectFor(40);
+        Assert.DoesNotContain(CrashedSeries, _host.Values.Keys);
+    }
+
+    [Fact]
+    public void Failing_engine_is_reported_and_its_crash_is_unknown_while_another_engine_responds()
+    {
+        using var rootless = new FakeDocker(_host.Files.Root, _host.Clock, "run/user/1000/docker.sock", firstId: 100);
+        _host.AddCgroup(GetCgroupPath(rootless.Run("blog", "healthy")));
+        var shop = Start("on-failure");
+        _docker.Exit(shop, 1);
+        _host.RemoveCgroup(GetCgroupPath(shop));
+        _host.CollectFor(40);
+
+        _docker.ShouldFailRequests = true;
+        AssertUnknown();
+        _host.RestartAgent();
+        AssertUnknown();
+
+        _docker.ShouldFailRequests = false;
+        _host.CollectFor(40);
+        Assert.Equal(1, _host.Values[CrashedSeries]);
+        Assert.Empty(_host.Collector.Errors);
+
+        void AssertUnknown()
+        {
+            _host.CollectFor(100);
+            Assert.Equal(MetricValue.Missing, _host.Values[CrashedSeries]);
+            Assert.Equal(0, _host.Values["container.unhealthy{container=blog}"]);
+            Assert.Equal($"container engine {_host.Files.Root}/run/docker.sock", Assert.Single(_host.Collector.Errors).Source);
+        }
+    }
+
+    [Fact]
+    public void Events_during_an_outage_are_read_when_the_engine_responds_again()
+    {
+        using var rootless = new FakeDocker(_host.Files.Root, _host.Clock, "run/user/1000/docker.sock", firstId: 100);
+        var shop = Start("no", "False");
+        _docker.ShouldFailRequests = true;
+        _docker.Exit(shop, 1);
+        _host.RemoveCgroup(GetCgroupPath(shop));
+        _host.CollectFor(480);
+        _docker.ShouldFailRequests = false;
+        _host.CollectFor(40);
+        Assert.Equal(1, _host.Values[CrashedSeries]);
+    }
+
+    [Theory]
+    [InlineData("5.0.0-dev", "on-failure", 1, 0, false, false, "Failed")]
+    [InlineData("4.7.0", "on-failure", 137, 2, true, false, "Stopped")]
+    [InlineData("4.3.1", "on-failure", 1, 1, false, false, null)]
+    [InlineData("4.3.1", "on-failure", 1, 2, false, false, "Failed")]
+    [InlineData("5.4.2", "on-failure", 137, 0, false, true, "Ambiguous")]
+    [InlineData("5.4.2", "always", 0, 0, false, true, "Failed")]
+    public void Podman_failure_requires_evidence_that_the_container_was_not_stopped(
+        string version, string policy, int exitCode, int restarts, bool isStoppedByUser, bool hasRebooted, string? expected)
+    {
+        var startedAt = DateTimeOffset.FromUnixTimeSeconds(1_700_000_000);
+        var details = JsonSerializer.SerializeToElement(new
+        {
+            State = new { ExitCode = exitCode, StoppedByUser = isStoppedByUser, StartedAt = startedAt },
+            RestartCount = restarts,
+            HostConfig = new { RestartPolicy = new { Name = policy, MaximumRetryCount = 2 } },
+        });
+        var bootTime = startedAt.AddHours(hasRebooted ? 1 : -1);
+        Assert.Equal(expected, ContainerExitClassifier.ClassifyPodman(details, version, bootTime)?.Kind.ToString());
     }
 
     private static string GetCgroupPath(DockerContainer container) => $"system.slice/docker-{container.Id}.scope";

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Tests.Helper;
 
@@ -9,14 +10,16 @@ internal sealed class ContainerHost : IDisposable
     private readonly FakeHelperHost _helper;
     private readonly Dictionary<string, long> _increases = [];
     private ContainerNameResolver _names;
+    private VmstatCollector _vmstat;
     private long _tick;
 
     public ContainerHost()
     {
-        Files.WithFile("sys/fs/cgroup/cgroup.controllers", "cpu\n").WithFile("proc/stat", "cpu 1\nbtime 1000\n");
+        Files.WithFile("sys/fs/cgroup/cgroup.controllers", "cpu\n").WithFile("proc/stat", "cpu 1\nbtime 1000\n")
+            .WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 0\n").WithFile("proc/uptime", "1000.00 900.00\n");
         _helper = new FakeHelperHost(Files.Root, "containers");
         _names = ContainerNameResolver.Create(Files.Root, Clock, CrashFile);
-        Collector = new CgroupCollector(Files.Root, _names);
+        CreateCollectors();
     }
 
     public KernelTree Files { get; } = new();
@@ -42,6 +45,10 @@ internal sealed class ContainerHost : IDisposable
     public long GetRestartCount(string name, string podNamespace) =>
         _increases.GetValueOrDefault($"container.restarts{{container={name},namespace={podNamespace}}}");
 
+    public string? GetReason(string name, string fault) => Collector.Descriptors
+        .SingleOrDefault(d => d.Name == ReasonMetrics.ContainerMetric && d.Attribute("container") == name && d.Attribute("fault") == fault)
+        ?.Attribute("reason");
+
     public void AddCgroup(string path, int? pid = null) => Files
         .WithFile($"sys/fs/cgroup/{path}/cpu.stat", "usage_usec 5\n")
         .WithFile($"sys/fs/cgroup/{path}/cgroup.procs", pid is null ? "" : $"{pid}\n");
@@ -60,8 +67,9 @@ internal sealed class ContainerHost : IDisposable
     public void RestartAgent()
     {
         Collector.Dispose();
+        _vmstat.Dispose();
         _names = ContainerNameResolver.Create(Files.Root, Clock, CrashFile);
-        Collector = new CgroupCollector(Files.Root, _names);
+        CreateCollectors();
         Values = [];
         _tick = 0;
     }
@@ -72,7 +80,9 @@ internal sealed class ContainerHost : IDisposable
         {
             Clock.Advance(TimeSpan.FromSeconds(1));
             var previousDescriptors = Collector.Descriptors;
-            Collector.Read(new CollectorTick(_tick, TimeSpan.FromSeconds(_tick++ == 0 ? 0 : 1)));
+            var tick = new CollectorTick(_tick, TimeSpan.FromSeconds(_tick++ == 0 ? 0 : 1));
+            _vmstat.Read(tick);
+            Collector.Read(tick);
             Assert.True(_names.Poller.PendingPoll.Wait(TimeSpan.FromSeconds(30)));
             var values = new long[Collector.Descriptors.Length];
             Collector.Write(values);
@@ -88,7 +98,16 @@ internal sealed class ContainerHost : IDisposable
     public void Dispose()
     {
         Collector.Dispose();
+        _vmstat.Dispose();
         _helper.Dispose();
         Files.Dispose();
+    }
+
+    [MemberNotNull(nameof(Collector), nameof(_vmstat))]
+    private void CreateCollectors()
+    {
+        var oomKills = new OomKillTracker(Files.Root);
+        _vmstat = new VmstatCollector($"{Files.Root}/proc", oomKills);
+        Collector = new CgroupCollector(Files.Root, _names) { OomKills = oomKills };
     }
 }

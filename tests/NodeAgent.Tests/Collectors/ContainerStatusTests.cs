@@ -180,8 +180,7 @@ public sealed class ContainerStatusTests : IDisposable
         _docker.ShouldFailRequests = true;
         _host.CollectFor(90);
         Assert.Equal(MetricValue.Missing, _host.Values[UnhealthySeries]);
-        Assert.Contains(
-            $"failed to query the container engine at {_host.Files.Root}/run/docker.sock", Assert.Single(_host.Collector.Errors).Text);
+        Assert.Contains($"container engine {_host.Files.Root}/run/docker.sock", Assert.Single(_host.Collector.Errors).Text);
 
         _docker.ShouldFailRequests = false;
         _host.CollectFor(160);

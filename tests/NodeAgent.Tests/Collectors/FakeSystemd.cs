@@ -9,6 +9,8 @@ internal sealed class FakeSystemd : ISystemdClient
 
     public event Action<ServiceChange>? ServiceChanged;
 
+    public Dictionary<string, ServiceExit> Exits { get; } = [];
+
     public bool IsAvailable { get; set; } = true;
 
     public Exception? Fault { get; set; }
@@ -43,6 +45,9 @@ internal sealed class FakeSystemd : ISystemdClient
     public Task<SystemdTimer> GetTimerAsync(SystemdUnit timer) => Task.FromResult(Timers[timer.Path]);
 
     public Task<TriggeredUnit> GetTriggeredUnitAsync(SystemdUnit unit) => Task.FromResult(Services[unit.Path]);
+
+    public Task<ServiceExit> GetServiceExitAsync(SystemdUnit service) =>
+        Task.FromResult(Exits.GetValueOrDefault(service.Name, new ServiceExit("success", 0, false, 0)));
 
     public void Dispose()
     {

@@ -150,6 +150,10 @@ public sealed class MetricsReferenceTests : IDisposable
         {
             ("containers", CgroupCollector.CreateDescriptors("shop/web").Append(CgroupCollector.CreateHealthDescriptor("shop/web"))),
             ("containers", [CgroupCollector.CreateCrashDescriptor("shop/web")]),
+            ("containers", [ReasonMetrics.ForContainer([("container", "shop/web"), ("namespace", "shop")], "x", "x")]),
+            ("vmstat", [VmstatCollector.CreateOomKillDescriptor("host"), OomKilledUnits.CreateDescriptor("x")]),
+            ("vmstat", [ReasonMetrics.ForUnit("x", "x", "x")]),
+            ("systemd", [ReasonMetrics.ForUnit("x", "x", "x")]),
             ("units", CgroupCollector.CreateDescriptors("x", isUnit: true)),
             ("disk-writers", [RecentWrites.Describe(new("unit", "x", "sda")), RecentWrites.Describe(new("container", "x", "sda"))]),
             ("systemd", UnitCollector.CreateDescriptors(["x"], ["x"], ["x"])),

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Threading.Channels;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Helper;
 
@@ -52,6 +53,7 @@ public sealed class PodmanRestartTests : IDisposable
     [FactRequires("root own-mounts podman runc busybox")]
     public async Task Distinguishes_crashes_from_planned_restarts_with_real_Podman()
     {
+        _tree.WithFile("proc/uptime", "1000.00 900.00\n");
         var script = Path.Combine(RepositoryPaths.Root, ".ci/container-engine");
         var engine = (await RunAsync(script, "start", $"{_tree.Root}/engine")).Trim().Split(' ');
         var socket = $"{Directory.CreateDirectory($"{_tree.Root}/run/podman").FullName}/podman.sock";
@@ -62,16 +64,29 @@ public sealed class PodmanRestartTests : IDisposable
             Assert.True(SpinWait.SpinUntil(() => File.Exists(socket), TimeSpan.FromSeconds(20)));
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
             var report = await ContainerEngineScanner.GetReportAsync(
-                _tree.Root, new EventWindow(now - 600, now + 1), CancellationToken.None);
+                _tree.Root, new EngineQuery(new EventWindow(now - 600, now + 1)), CancellationToken.None);
             var tracker = new RestartTracker();
             Assert.Equal(["crashed 1", "policy 1", "replaced 1"], tracker.Update(report, now).Select(r => $"{r.Name} {r.Count}").Order());
-            Assert.Equal(["crashed"], new CrashTracker(path: null).Update(report, tracker.GetFailedIds(), now).Select(c => c.Name));
+            Assert.Equal(["crashed"], new CrashTracker(path: null).Update(report, tracker, now).Select(c => c.Name));
+            await AssertChangeIsReportedAsync();
         }
         finally
         {
             service.Kill();
             await service.WaitForExitAsync();
             await RunAsync(script, "stop", $"{_tree.Root}/engine");
+        }
+
+        async Task AssertChangeIsReportedAsync()
+        {
+            using var cts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            var lines = Channel.CreateUnbounded<string>();
+            var watcher = PodmanEventWatcher.RunAsync(_tree.Root, [socket], line => lines.Writer.WriteAsync(line).AsTask(), cts.Token);
+            Assert.Equal($"+{socket}", await lines.Reader.ReadAsync(cts.Token));
+            await PodmanAsync("rm", "one-off");
+            Assert.Equal($"+{socket}", await lines.Reader.ReadAsync(cts.Token));
+            await cts.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watcher);
         }
 
         async Task ReplaceAfterCrashAsync()

@@ -203,6 +203,24 @@ public sealed class SystemdTests : IDisposable
         Assert.Equal(["0", "0", "0", "0"], CollectFor().Select(c => c.Split('=')[^1]));
     }
 
+    [Theory]
+    [InlineData("exit-code", 3, false, "exit code 3")]
+    [InlineData("core-dump", 11, true, "killed by signal 11")]
+    [InlineData("exit-code", 0, false, "a command other than its main process failed")]
+    [InlineData("timeout", 15, true, "timed out")]
+    [InlineData("start-limit-hit", 1, false, "started too often (exit code 1)")]
+    public void Failed_service_has_a_reason_until_it_recovers(string result, int status, bool isSignal, string reason)
+    {
+        _systemd.SetUnit("app.service", "failed");
+        _systemd.Exits["app.service"] = new ServiceExit(result, status, isSignal, 0);
+        CollectFor();
+        Assert.Contains(ReasonMetrics.ForUnit("app.service", ReasonMetrics.FailureFault, reason), _units.Descriptors);
+
+        _systemd.SetUnit("app.service", "active");
+        CollectFor();
+        Assert.DoesNotContain(_units.Descriptors, series => series.Name == ReasonMetrics.UnitMetric);
+    }
+
     [Fact]
     public void Exceeding_the_failed_unit_limit_reports_an_error()
     {

@@ -18,10 +18,12 @@ internal sealed class FakeDocker : IDisposable
     private readonly List<(long Time, string Json)> _events = [];
     private int _createdCount;
 
-    public FakeDocker(string root, TimeProvider time)
+    /// <param name="firstId">Keeps the container IDs of several engines apart.</param>
+    public FakeDocker(string root, TimeProvider time, string socket = "run/docker.sock", int firstId = 1)
     {
         _time = time;
-        _server = new FakeContainerEngine(HandleRequest, $"{root}/run/docker.sock", "Api-Version: 1.47\r\n");
+        _createdCount = firstId - 1;
+        _server = new FakeContainerEngine(HandleRequest, $"{root}/{socket}", "Api-Version: 1.47\r\n");
     }
 
     public List<string> Requests { get; } = [];
@@ -45,6 +47,7 @@ internal sealed class FakeDocker : IDisposable
             container.RestartCount = 0;
         }
 
+        container.Error = "";
         (container.State, container.StateChangedAt) = ("running", NowSeconds);
         RecordEvent(container, "start");
     }
@@ -64,6 +67,8 @@ internal sealed class FakeDocker : IDisposable
         Exit(container, code);
         RecordEvent(container, "stop");
     }
+
+    public void ClearEvents() => _events.Clear();
 
     public void Remove(DockerContainer container)
     {
@@ -110,7 +115,8 @@ internal sealed class FakeDocker : IDisposable
                     c.Id,
                     c.RestartCount,
                     Config = new { c.Labels },
-                    HostConfig = new { RestartPolicy = new { Name = c.RestartPolicy } },
+                    State = new { c.ExitCode, c.Error, OOMKilled = c.IsOomKilled },
+                    HostConfig = new { RestartPolicy = new { Name = c.RestartPolicy, c.MaximumRetryCount }, c.Memory },
                 }))
                 .FirstOrDefault(),
         };
@@ -145,7 +151,11 @@ internal sealed class DockerContainer(string id, string name)
     public string RestartPolicy { get; set; } = "no";
     public Dictionary<string, string> Labels { get; } = [];
     public int RestartCount { get; set; }
+    public int MaximumRetryCount { get; set; }
     public int ExitCode { get; set; }
+    public string Error { get; set; } = "";
+    public bool IsOomKilled { get; set; }
+    public long Memory { get; set; }
 
     /// <summary>Gets or sets the time of the last start or exit, in Unix seconds.</summary>
     public long StateChangedAt { get; set; }

@@ -168,7 +168,7 @@ public sealed class HelperTests : IDisposable
             await CreateServer(allowed).HandleRequestAsync(helper, CancellationToken.None);
         }
 
-        return [.. EngineReport.Parse(await requestTask).Containers];
+        return [.. EngineReport.Parse(await requestTask).Containers.Select(c => c with { Socket = "" })];
     }
 
     private sealed class ImmediateTimeProvider : TimeProvider

@@ -1,5 +1,6 @@
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Sampling;
+using ClusterMonitor.NodeAgent.Tests.Collectors;
 
 namespace ClusterMonitor.NodeAgent.Tests.Sampling;
 
@@ -50,6 +51,26 @@ public sealed class RunRecorderTests : IDisposable
         Assert.Empty(Run("a", 1, 1_000));
         Assert.Single(Run("a", 1, 9_000));
         Assert.Contains("last-run", Assert.Single(_warnings));
+    }
+
+    [Theory]
+    [InlineData("var/lib/systemd/pstore/1700000100/001/dmesg.txt", 100, true)]
+    [InlineData("var/crash/202311142215/dmesg.202311142215", 100, true)]
+    [InlineData("var/lib/systemd/pstore/dmesg-ramoops-0", -100, false)]
+    [InlineData("var/lib/systemd/pstore/console-ramoops-0", 100, false)]
+    public void Unclean_reboot_is_a_kernel_crash_if_a_new_crash_log_exists(string path, int secondsAfterLastSample, bool expected)
+    {
+        const long LastSampleMs = 1_700_000_000_000;
+        using var host = new KernelTree().WithFile(path, "");
+        var writtenAt = DateTime.UnixEpoch.AddMilliseconds(LastSampleMs).AddSeconds(secondsAfterLastSample);
+        File.SetLastWriteTimeUtc($"{host.Root}/{path}", writtenAt);
+        var recorder = new RunRecorder(
+            new AgentRun { BootId = "a", LastSampleMs = LastSampleMs },
+            new MachineInfo("", "", 1, 1, LastSampleMs + 90_000) { BootId = "b" },
+            LastSampleMs + 120_000,
+            _ => { },
+            sinceMs => KernelCrashDetector.HasCrashedSince(host.Root, sinceMs));
+        Assert.Equal(expected, Assert.Single(recorder.Interruptions).IsKernelCrash);
     }
 
     [Fact]

@@ -42,6 +42,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private ImmutableArray<TrackedContainer> _unreportedPodContainers = [];
     private ImmutableArray<TrackedContainer> _containersWithHealthCheck = [];
     private ImmutableArray<TrackedContainer> _containersWithCrash = [];
+    private ImmutableArray<MetricDescriptor> _reasonDescriptors = [];
     private ImmutableArray<string> _units = [];
     private (long All, long Open, long DetectedAtTick) _oomKills = (MetricValue.Missing, 0, -1);
     private IReadOnlyList<CollectorError> _statusErrors = [];
@@ -59,6 +60,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     public IReadOnlyList<CollectorError> Errors { get; private set; } = [];
+
+    /// <summary>Gets the source of the causes of OOM kills, or null if they are not reported.</summary>
+    public OomKillTracker? OomKills { get; init; }
 
     private long NowSeconds => (long)_elapsedSeconds;
 
@@ -128,6 +132,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             unreportedExits.AddRange(FindExits(_unreportedPodContainers));
             AttributeOomKills(exitedContainers, unreportedExits, tick.Number);
         }
+
+        if (ExplainOomKills())
+        {
+            UpdateDescriptors();
+        }
     }
 
     public void Write(Span<long> values)
@@ -153,9 +162,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
         foreach (var container in _containersWithCrash)
         {
-            values[index++] = container.IsCrashed ? 1 : 0;
+            values[index++] = container.CrashedGaugeValue;
         }
 
+        values.Slice(index, _reasonDescriptors.Length).Fill(1);
+        index += _reasonDescriptors.Length;
         if (_hasOmittedMetric)
         {
             values[index] = _selector.OmittedCount;
@@ -175,6 +186,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         _vmstatFile.Dispose();
+        names.Poller.StopWatching();
     }
 
     /// <summary>Creates the metric descriptors for a container or a systemd unit.</summary>
@@ -203,6 +215,19 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     /// <summary>Creates the additional descriptor for a container that has crashed at least once.</summary>
     internal static MetricDescriptor CreateCrashDescriptor(string name) =>
         MetricDescriptor.Of("container.crashed", "1", MetricKind.Gauge, 0, GetAttributes(name));
+
+    private static IEnumerable<MetricDescriptor> CreateReasonDescriptors(TrackedContainer container)
+    {
+        if (container.CrashReason is { } crashReason)
+        {
+            yield return ReasonMetrics.ForContainer(GetAttributes(container.Name!), ReasonMetrics.FailureFault, crashReason);
+        }
+
+        if (container.OomReason is { } oomReason)
+        {
+            yield return ReasonMetrics.ForContainer(GetAttributes(container.Name!), ReasonMetrics.OomFault, oomReason);
+        }
+    }
 
     private static (string Key, string Value)[] GetAttributes(string name) => ContainerNameResolver.GetNamespace(name) is { } podNamespace
         ? [("container", name), ("namespace", podNamespace)]
@@ -265,6 +290,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         var snapshot = names.Poller.Latest;
         var isChangePending = ResolveNames();
         _statusReader?.Apply(snapshot, _containers, NowSeconds);
+        ExplainOomKills();
         RemoveStaleContainers();
         UpdateDescriptors();
         _unreportedPodContainers =
@@ -281,7 +307,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         var unattributedKills = _oomKills.Open;
         foreach (var container in exitedContainers.Where(c => _oomKills.Open > 0 && ReadPodOomKills(c) != 0))
         {
-            container.RecordOomKill();
+            container.RecordOomKill(NowSeconds);
             _oomKills.Open--;
         }
 
@@ -297,6 +323,18 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         {
             _oomKills.Open = 0;
         }
+    }
+
+    /// <summary>Returns true if the cause of a container's last OOM kill changed.</summary>
+    private bool ExplainOomKills()
+    {
+        var hasChanged = false;
+        foreach (var container in _containers)
+        {
+            hasChanged |= container.ExplainOomKill(OomKills);
+        }
+
+        return hasChanged;
     }
 
     /// <summary>Returns the OOM kills of the container's pod, or <see cref="MetricValue.Missing"/> if they are unknown.</summary>
@@ -372,7 +410,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         if (!hasChanged && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length
-            && _reportedContainers.Count(c => c.HasCrashed) == _containersWithCrash.Length)
+            && _reportedContainers.Count(c => c.HasCrashed) == _containersWithCrash.Length
+            && _reportedContainers.SelectMany(CreateReasonDescriptors).SequenceEqual(_reasonDescriptors))
         {
             return;
         }
@@ -381,11 +420,13 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         _reportedContainers = [.. _selector.Names.Select(n => _containers.Find(c => c.Name == n)).OfType<TrackedContainer>()];
         _containersWithHealthCheck = [.. _reportedContainers.Where(c => c.HasHealthCheck)];
         _containersWithCrash = [.. _reportedContainers.Where(c => c.HasCrashed)];
+        _reasonDescriptors = [.. _reportedContainers.SelectMany(CreateReasonDescriptors)];
         Descriptors =
         [
             .. _reportedContainers.SelectMany(c => CreateDescriptors(c.Name!, watched is not null)),
             .. _containersWithHealthCheck.Select(c => CreateHealthDescriptor(c.Name!)),
             .. _containersWithCrash.Select(c => CreateCrashDescriptor(c.Name!)),
+            .. _reasonDescriptors,
         ];
         if (_hasOmittedMetric)
         {

@@ -85,6 +85,13 @@ internal sealed class CgroupTree(string sysPath)
         }
     }
 
+    /// <summary>Determines whether memory.events excludes descendant cgroups.</summary>
+    public static bool HasLocalEventsOption(string procPath)
+    {
+        var path = $"{procPath}/self/mountinfo";
+        return File.Exists(path) && KernelFile.ReadAllBytes(path).AsSpan().IndexOf(",memory_localevents"u8) >= 0;
+    }
+
     public static string[] GetSubdirectories(string directory, string pattern, Action<string>? onDenied = null)
     {
         try

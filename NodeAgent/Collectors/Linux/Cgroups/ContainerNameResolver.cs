@@ -134,7 +134,7 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
             }
 
             // A snapshot taken before the container started cannot contain its name.
-            if (engines.GetAge(snapshot) < (snapshot.Error is null ? age : EnginePoller.RetryInterval))
+            if (engines.GetAge(snapshot) < (snapshot.HasFailed ? EnginePoller.RetryInterval : age))
             {
                 return container.FallbackName;
             }

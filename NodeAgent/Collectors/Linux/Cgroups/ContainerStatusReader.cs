@@ -16,9 +16,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
 
     public bool HasPodUpdate => _kubeletRestartReader.HasChanged;
 
-    /// <summary>
-    /// Gets an error message if the container engine is unreachable while its containers are running, or if crashes cannot be saved.
-    /// </summary>
+    /// <inheritdoc cref="EngineSnapshot.Errors"/>
     public IReadOnlyList<CollectorError> Errors { get; private set; } = [];
 
     /// <summary>Returns the UIDs of the pods that have started a container. Must be called before <see cref="Apply"/>.</summary>
@@ -29,7 +27,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
         if (tick >= _nextPollTick)
         {
             _nextPollTick = tick + EnginePoller.IntervalSeconds;
-            engines.Poll(HasEngineContainers(containers));
+            engines.Poll([.. containers.Where(c => c.ExitedAt is null && c.Cgroup.Name.HasEngine).Select(c => c.Cgroup.Name.Id)]);
         }
     }
 
@@ -50,7 +48,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             restarts.Add(restart);
         }
 
-        foreach (var restart in restarts.Where(r => r.Name.Length > 0))
+        foreach (var restart in restarts)
         {
             FindOrAdd(restart.Id, restart.Name, containers, now)?.AddRestarts(restart.Count, now);
         }
@@ -60,21 +58,25 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             TrackDeadContainer(dead.Id, ContainerNameResolver.Normalize(dead.Name), containers, now);
         }
 
+        while (engines.TryDequeueOomKill(out var kill))
+        {
+            FindOrAdd(kill.Id, kill.Name, containers, now)?.AddEngineOomKill(kill, now);
+        }
+
         // Match by name as well as by ID, because a replacement can crash before its cgroup is discovered.
-        var crashed = (snapshot?.CrashedContainers ?? [])
-            .Where(c => c.Name.Length > 0)
-            .Select(c => FindOrAdd(c.Id, ContainerNameResolver.Normalize(c.Name), containers, now))
-            .ToHashSet();
+        var crashes = (snapshot?.CrashedContainers ?? [])
+            .ToLookup(c => FindOrAdd(c.Id, ContainerNameResolver.Normalize(c.Name), containers, now));
         foreach (var container in containers)
         {
-            // Keep the last known state while the engine is unreachable.
-            container.UpdateCrashState(snapshot is { Error: null } ? crashed.Contains(container) : container.IsCrashed, now);
+            container.UpdateCrashState(crashes[container].FirstOrDefault(), now);
             var name = container.Cgroup.Name;
-            if (container.ExitedAt is null)
+            if (container.ExitedAt is null && !name.HasEngine)
             {
-                container.HasExternalRestartCount = name.HasEngine
-                    ? snapshot is { Error: null } ? snapshot.IdsWithRestartCount.Contains(name.Id) : container.HasExternalRestartCount
-                    : _kubeletRestartReader.HasRestartCount(name.Id);
+                container.HasExternalRestartCount = _kubeletRestartReader.HasRestartCount(name.Id);
+            }
+            else if (container.ExitedAt is null && snapshot is not null)
+            {
+                container.HasExternalRestartCount = snapshot.IdsWithRestartCount.Contains(name.Id);
             }
 
             if (name.HasEngine && snapshot is not null)
@@ -83,9 +85,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             }
         }
 
-        Errors = engines.OutageReason is { } outage && HasEngineContainers(containers) ? [new("container engine", outage)]
-            : snapshot?.CrashFileError is { } error ? [new("crashed containers", error)]
-            : [];
+        Errors = snapshot?.Errors ?? [];
     }
 
     public bool IsPodContainer(TrackedContainer container) => _kubeletRestartReader.HasRestartCount(container.Cgroup.Name.Id);
@@ -98,9 +98,6 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             FindOrAdd(id, name, containers, now)?.AddOomKill(now);
         }
     }
-
-    private static bool HasEngineContainers(List<TrackedContainer> containers) =>
-        containers.Exists(c => c.ExitedAt is null && c.Cgroup.Name.HasEngine);
 
     /// <summary>Tracks a dead container, which usually has no cgroup and might have died before it was discovered or named.</summary>
     private void TrackDeadContainer(string id, string name, List<TrackedContainer> containers, long now)
@@ -121,6 +118,11 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
 
     private TrackedContainer? FindOrAdd(string id, string name, List<TrackedContainer> containers, long now)
     {
+        if (name.Length == 0)
+        {
+            return null;
+        }
+
         var container = containers.Find(c => c.Cgroup.Name.Id == id && c.MatchesName(name))
             ?? containers.Find(c => c.ExitedAt is not null && c.MatchesName(name))
             ?? containers.Find(c => c.Name == name);

@@ -2,91 +2,140 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
+/// <summary>A service container that should be running but is not.</summary>
+/// <param name="Reason">Why the container is down, or null if its engine does not respond, so that its state is unknown.</param>
+internal sealed record CrashedContainer(string Id, string Name, string Socket, string? Reason);
+
 /// <summary>
-/// Tracks service containers that crashed and have not been restarted. Container IDs are persisted because a crash can be distinguished
-/// from <c>docker stop</c> only by the events at exit time, and Docker keeps a limited event history.
+/// Determines which service containers are down. The engine's state decides, and events supply what it omits: whether a user stopped the
+/// container. The results are persisted, because Docker keeps few events and Podman forgets a manual stop at the next boot.
 /// </summary>
-/// <param name="path">The file that stores one container ID per line, or null to disable persistence.</param>
+/// <param name="path">The file that stores one container per line, or null to disable persistence.</param>
 internal sealed class CrashTracker(string? path)
 {
     public const string FileName = "crashed-containers";
 
-    /// <summary>
-    /// How long to track a container that is no longer listed. On a host with multiple engines, one engine can be temporarily unavailable.
-    /// </summary>
+    /// <summary>How long to remember the containers of an engine whose socket is gone, as during a reboot or an upgrade.</summary>
     private const int RetentionSeconds = 60 * 60;
 
-    private readonly Dictionary<string, long> _lastListedAt = new(StringComparer.Ordinal);
-    private HashSet<string>? _savedIds;
+    private const string CrashedState = "crashed";
+    private const string StoppedState = "stopped";
 
-    /// <summary>Gets whether this or an earlier agent process has saved a crash.</summary>
-    public bool HasSavedCrashes => PathProbe.GetKind(path) != PathKind.Missing;
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private HashSet<string>? _savedLines;
+
+    /// <summary>Gets whether this or an earlier agent process has saved a container.</summary>
+    public bool HasSavedEntries => PathProbe.GetKind(path) != PathKind.Missing;
 
     /// <summary>Gets the error message if the last update could not read or write the file; otherwise, null.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>Updates the tracked containers and returns those that crashed and are still in the exited state.</summary>
-    /// <param name="failedIds">The IDs of containers that exited with an error without a stop request and have not restarted.</param>
+    public IEnumerable<string> GetSockets() => _entries.Values.Select(entry => entry.Socket).Where(socket => socket.Length > 0);
+
+    /// <param name="report">The containers of the engines that respond, and the status of all engines.</param>
+    /// <param name="recent">The recent failures and stop requests.</param>
     /// <param name="now">Unix time in seconds.</param>
-    public List<ContainerInfo> Update(EngineReport report, IReadOnlySet<string> failedIds, long now)
+    public List<CrashedContainer> Update(EngineReport report, RestartTracker recent, long now)
     {
         Error = null;
         AccessFile(file => Load(file, now));
-        foreach (var e in report.Events.Where(e => e.Action is ContainerAction.Start or ContainerAction.Stop))
+        foreach (var e in report.Events.Where(e => e.Action == ContainerAction.Start))
         {
-            _lastListedAt.Remove(e.Id);
+            _entries.Remove(e.Id);
         }
 
+        var crashed = new List<CrashedContainer>();
         foreach (var container in report.Containers)
         {
-            if (container.IsLive)
+            if (GetState(container, report.Events, recent) is not { } state)
             {
-                _lastListedAt.Remove(container.Id);
+                _entries.Remove(container.Id);
+                continue;
             }
-            else if (_lastListedAt.ContainsKey(container.Id) || (container.IsServiceFailure && failedIds.Contains(container.Id)))
+
+            _entries[container.Id] = new Entry(state, container.Socket, NameSanitizer.Sanitize(container.Name), now);
+            if (state == CrashedState)
             {
-                _lastListedAt[container.Id] = now;
+                crashed.Add(new CrashedContainer(container.Id, container.Name, container.Socket, container.Exit!.Reason));
             }
         }
 
-        foreach (var (id, _) in _lastListedAt.Where(entry => now - entry.Value > RetentionSeconds))
+        var listedIds = report.Containers.Select(c => c.Id).ToHashSet(StringComparer.Ordinal);
+        foreach (var (id, entry) in _entries.Where(entry => !listedIds.Contains(entry.Key)).ToList())
         {
-            _lastListedAt.Remove(id);
+            var engine = report.Engines.FirstOrDefault(e => e.Socket == entry.Socket);
+            var isRemoved = engine is null ? now - entry.ListedAt > RetentionSeconds : engine.Error is null;
+            if (isRemoved)
+            {
+                _entries.Remove(id);
+            }
+            else if (entry.State == CrashedState)
+            {
+                crashed.Add(new CrashedContainer(id, entry.Name, entry.Socket, Reason: null));
+            }
         }
 
         AccessFile(Save);
-        return [.. report.Containers.Where(c => c.IsExited && _lastListedAt.ContainsKey(c.Id))];
+        return crashed;
+    }
+
+    /// <summary>The events of a Quadlet carry the ID of its removed container, so they are matched by name.</summary>
+    private static bool IsStoppedQuadlet(ContainerInfo container, IReadOnlyList<ContainerEvent> events) =>
+        container.Engine == QuadletReader.EngineName
+        && events.LastOrDefault(e => e.Name == container.Name && e.Action is ContainerAction.Start or ContainerAction.Stop)
+            is { Action: ContainerAction.Stop };
+
+    private string? GetState(ContainerInfo container, IReadOnlyList<ContainerEvent> events, RestartTracker recent)
+    {
+        var previous = _entries.GetValueOrDefault(container.Id)?.State;
+        var isStopped = previous == StoppedState || recent.HasStopRequest(container.Id) || IsStoppedQuadlet(container, events);
+        return container.Exit?.Kind switch
+        {
+            null => null,
+            ExitKind.StartFailed => CrashedState,
+            ExitKind.Stopped => StoppedState,
+            ExitKind.Failed => isStopped ? StoppedState : CrashedState,
+            _ when previous == StoppedState => StoppedState,
+            _ when isStopped => null,
+            _ => previous == CrashedState || recent.HasFailed(container.Id) ? CrashedState : null,
+        };
     }
 
     private void Load(string file, long now)
     {
-        if (_savedIds is null)
+        if (_savedLines is not null)
         {
-            _savedIds = PathProbe.FileExists(file) ? [.. File.ReadAllLines(file)] : [];
-            foreach (var id in _savedIds)
-            {
-                _lastListedAt[id] = now;
-            }
+            return;
+        }
+
+        _savedLines = PathProbe.FileExists(file) ? [.. File.ReadAllLines(file)] : [];
+        foreach (var fields in _savedLines.Select(line => line.Split('\t')))
+        {
+            // Agents before version 0.6.0 saved only the IDs of crashed containers.
+            _entries[fields[0]] = fields is [_, var state, var socket, var name]
+                ? new Entry(state, socket, name, now)
+                : new Entry(CrashedState, "", "", now);
         }
     }
 
     private void Save(string file)
     {
-        if (_savedIds is null || _savedIds.SetEquals(_lastListedAt.Keys))
+        var lines = _entries.Select(entry => $"{entry.Key}\t{entry.Value.State}\t{entry.Value.Socket}\t{entry.Value.Name}").ToHashSet();
+        if (_savedLines is null || _savedLines.SetEquals(lines))
         {
             return;
         }
 
-        if (_lastListedAt.Count == 0)
+        if (lines.Count == 0)
         {
             File.Delete(file);
         }
         else
         {
-            FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes(string.Join('\n', _lastListedAt.Keys)), FileModes.OwnerFile);
+            FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes(string.Join('\n', lines)), FileModes.OwnerFile);
         }
 
-        _savedIds = [.. _lastListedAt.Keys];
+        _savedLines = lines;
     }
 
     private void AccessFile(Action<string> action)
@@ -103,4 +152,6 @@ internal sealed class CrashTracker(string? path)
             Error = $"cannot access {path}: {e.Message}";
         }
     }
+
+    private sealed record Entry(string State, string Socket, string Name, long ListedAt);
 }

@@ -56,7 +56,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
 
         foreach (var row in rows)
         {
-            row.InTrouble = row is { Health: "unhealthy", State: "running" } || row.State is "failed" or "restarting" or "dead";
+            row.InTrouble |= row is { Health: "unhealthy", State: "running" } || row.State is "failed" or "restarting" or "dead";
         }
 
         _previousCountersByPath = countersByPath;
@@ -156,7 +156,8 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
     {
         names.Poller.Refresh(EngineRefreshInterval);
         var byId = rows.Where(l => l.Id.Length > 0).ToDictionary(l => l.Id, StringComparer.Ordinal);
-        foreach (var container in names.Poller.Latest?.Containers.Values ?? [])
+        var snapshot = names.Poller.Latest;
+        foreach (var container in snapshot?.Containers.Values ?? [])
         {
             var row = byId.GetValueOrDefault(container.Id[..Math.Min(ShortIdLength, container.Id.Length)]);
             var hasCgroup = row is not null;
@@ -178,6 +179,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
                 var (_, state) => state,
             };
             row.Health = container.Health;
+            row.InTrouble = row.State != "running" && snapshot!.CrashedContainers.Any(c => c.Id == container.Id);
         }
     }
 

@@ -36,11 +36,17 @@ internal sealed class RestartTracker
     private readonly Dictionary<string, (long Count, long Time)> _restartCounts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _stopRequests = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ContainerEvent> _failures = new(StringComparer.Ordinal);
+    private long _previousTime;
 
     /// <summary>Returns the restarts that occurred since the previous report.</summary>
     /// <param name="now">Unix time in seconds.</param>
     public List<ContainerRestart> Update(EngineReport report, long now)
     {
+        // Entries expire by the time of the previous report, because an engine that was unresponsive delivers its events late.
+        RemoveWhere(_stopRequests, time => _previousTime - time > MaxStopDurationSeconds);
+        RemoveWhere(_failures, failure => _previousTime - failure.Time > MaxRestartDelaySeconds);
+        _previousTime = now;
+
         var restarts = new List<ContainerRestart>();
         var startedIds = report.Events.Where(e => e.Action == ContainerAction.Start).Select(e => e.Id).ToHashSet(StringComparer.Ordinal);
         foreach (var container in report.Containers)
@@ -78,16 +84,17 @@ internal sealed class RestartTracker
         }
 
         RemoveWhere(_restartCounts, c => now - c.Time > CountRetentionSeconds);
-        RemoveWhere(_stopRequests, time => now - time > MaxStopDurationSeconds);
-        RemoveWhere(_failures, failure => now - failure.Time > MaxRestartDelaySeconds);
         return restarts;
     }
 
     /// <summary>Returns the IDs of the containers for which the engine has reported a restart count.</summary>
     public ImmutableHashSet<string> GetTrackedIds() => [.. _restartCounts.Keys];
 
-    /// <summary>Returns the IDs of the containers that recently failed without a stop request and have not been replaced.</summary>
-    public HashSet<string> GetFailedIds() => [.. _failures.Values.Select(failure => failure.Id)];
+    /// <summary>Determines whether the container recently failed without a stop request and has not been replaced.</summary>
+    public bool HasFailed(string id) => _failures.Values.Any(failure => failure.Id == id);
+
+    /// <summary>Determines whether the container was recently stopped or signaled, and has not been started since.</summary>
+    public bool HasStopRequest(string id) => _stopRequests.ContainsKey(id);
 
     private static void RemoveWhere<T>(Dictionary<string, T> entries, Func<T, bool> isExpired)
     {
@@ -131,6 +138,9 @@ internal sealed class RestartTracker
                     _failures[name] = e;
                 }
 
+                return false;
+
+            case ContainerAction.OomKill:
                 return false;
 
             default:

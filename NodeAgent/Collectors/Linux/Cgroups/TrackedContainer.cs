@@ -7,12 +7,20 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     /// <summary>How long, in seconds, a container continues to be reported after a restart, crash or failed health check.</summary>
     private const int UnhealthyRetentionSeconds = 60 * 60;
 
+    /// <summary>An engine event within this many seconds of a kill that was seen in the cgroup describes the same kill.</summary>
+    private const int OomEventDelaySeconds = 90;
+
+    private const int MaxReasonLength = 250;
+
     private CgroupFiles? _files = cgroup.Path.Length > 0 ? new(tree, cgroup.Path) : null;
     private long _pendingRestarts;
     private long _pendingOomKills;
     private long? _lastUnhealthyAt;
     private long _previousOomKills;
     private long _previousCpuMicroseconds;
+    private long _memoryLimitBytes;
+    private long? _lastOomKillAt;
+    private string? _unexplainedOomKillId;
 
     public Cgroup Cgroup { get; private set; } = cgroup;
 
@@ -58,11 +66,20 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     /// </summary>
     public long UnhealthyGaugeValue { get; private set; } = MetricValue.Missing;
 
-    /// <summary>Gets whether this is a service container that crashed and has not been restarted.</summary>
-    public bool IsCrashed { get; private set; }
+    /// <summary>
+    /// Gets the crash metric value: 1 if this is a service container that should be running but is not, 0 if it is not, or
+    /// <see cref="MetricValue.Missing"/> if it was down when its engine became unreachable.
+    /// </summary>
+    public long CrashedGaugeValue { get; private set; }
 
-    /// <summary>Gets whether <see cref="IsCrashed"/> has ever been true.</summary>
+    /// <summary>Gets whether the container has ever been down.</summary>
     public bool HasCrashed { get; private set; }
+
+    /// <summary>Gets why the container is down, or null.</summary>
+    public string? CrashReason { get; private set; }
+
+    /// <summary>Gets the cause of the last OOM kill, or null if it is unknown.</summary>
+    public string? OomReason { get; private set; }
 
     /// <summary>Creates an entry for a restarting, crashed or dead container whose cgroup was not discovered.</summary>
     public static TrackedContainer CreateWithoutCgroup(CgroupTree tree, string name, long now, string id = "") =>
@@ -87,6 +104,35 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     {
         _pendingOomKills++;
         _lastUnhealthyAt = now;
+        NoteOomKill(now);
+    }
+
+    /// <summary>Records an OOM kill that the engine reported, unless it has already been counted.</summary>
+    public void AddEngineOomKill(ContainerOomKill kill, long now)
+    {
+        if (now - _lastOomKillAt < OomEventDelaySeconds)
+        {
+            return;
+        }
+
+        _memoryLimitBytes = kill.LimitBytes > 0 || kill.Id != Cgroup.Name.Id ? kill.LimitBytes : _memoryLimitBytes;
+        AddOomKill(now);
+        _unexplainedOomKillId = kill.Id;
+    }
+
+    /// <summary>Determines the cause of a new OOM kill. Returns true if <see cref="OomReason"/> changed.</summary>
+    public bool ExplainOomKill(OomKillTracker? tracker)
+    {
+        if (_unexplainedOomKillId is not { } id)
+        {
+            return false;
+        }
+
+        var previous = OomReason;
+        var cgroup = id == Cgroup.Name.Id ? Cgroup : new Cgroup(Cgroup.Name with { Id = id }, "");
+        OomReason = tracker?.ExplainContainerKill(cgroup, _memoryLimitBytes);
+        _unexplainedOomKillId = null;
+        return OomReason != previous;
     }
 
     public void PublishEvents()
@@ -97,14 +143,20 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         _pendingRestarts = 0;
     }
 
-    public void UpdateCrashState(bool isCrashed, long now)
+    /// <param name="crash">The crash, or null if the container is not down.</param>
+    public void UpdateCrashState(CrashedContainer? crash, long now)
     {
-        IsCrashed = isCrashed;
-        HasCrashed |= isCrashed;
-        if (isCrashed)
+        if (crash is null)
         {
-            _lastUnhealthyAt = now;
+            CrashedGaugeValue = 0;
+            CrashReason = null;
+            return;
         }
+
+        CrashedGaugeValue = crash.Reason is null ? MetricValue.Missing : 1;
+        CrashReason = crash.Reason is null ? CrashReason : NameSanitizer.SanitizeMessage(crash.Reason, MaxReasonLength);
+        HasCrashed = true;
+        _lastUnhealthyAt = now;
     }
 
     public void UpdateHealth(EngineSnapshot snapshot, long now)
@@ -114,7 +166,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
 
         // A stopped container retains its last health status, and Docker reports paused containers as unhealthy.
         UnhealthyGaugeValue = info is { State: "running", Health: "unhealthy" } or { State: "dead" } ? 1
-            : info is not null || (snapshot.Error is null && ExitedAt is not null) ? 0
+            : info is not null || (!snapshot.UnknownIds.Contains(Cgroup.Name.Id) && ExitedAt is not null) ? 0
             : MetricValue.Missing;
         if (UnhealthyGaugeValue == 1)
         {
@@ -168,13 +220,26 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         UsageReadAtMs = nowMs;
         var previousKills = Usage.OomKills;
         Usage = _files?.Read(buffer, disks) ?? CgroupUsage.None;
-        return previousKills == MetricValue.Missing || Usage.OomKills == MetricValue.Missing
-            ? 0
-            : Math.Max(0, Usage.OomKills - previousKills);
+        if (Usage.WorkingSetBytes != MetricValue.Missing)
+        {
+            _memoryLimitBytes = Usage.MemoryLimitBytes;
+        }
+
+        if (previousKills == MetricValue.Missing || Usage.OomKills <= previousKills)
+        {
+            return 0;
+        }
+
+        NoteOomKill(nowMs / 1000);
+        return Usage.OomKills - previousKills;
     }
 
     /// <summary>Records an OOM kill that is missing from the cgroup counter because the cgroup was removed.</summary>
-    public void RecordOomKill() => _previousOomKills++;
+    public void RecordOomKill(long now)
+    {
+        _previousOomKills++;
+        NoteOomKill(now);
+    }
 
     /// <summary>Continues tracking with the cgroup of a new container that has the same name.</summary>
     /// <param name="replacement">The new cgroup. The replacement counts as a restart only within the same Kubernetes pod.</param>
@@ -193,6 +258,12 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     }
 
     public void Dispose() => _files?.Dispose();
+
+    private void NoteOomKill(long now)
+    {
+        _lastOomKillAt = now;
+        _unexplainedOomKillId = Cgroup.Name.Id;
+    }
 
     private void MarkStarted(long exitedAt, long now)
     {

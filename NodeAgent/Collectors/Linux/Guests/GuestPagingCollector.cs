@@ -14,7 +14,7 @@ internal sealed class GuestPagingCollector(string procPath, CgroupTree cgroups) 
     private readonly KernelFile _statFile = new($"{cgroups.GetDirectory("", "memory")}memory.stat");
     private readonly KernelFile _eventsFile = new($"{cgroups.GetDirectory("", "memory")}memory.events");
     private readonly long[] _values = new long[VmstatCollector.Counters.Length];
-    private readonly bool _hasHierarchicalEvents = cgroups.IsV2 && !HasLocalEventsOption(procPath);
+    private readonly bool _hasHierarchicalEvents = cgroups.IsV2 && !CgroupTree.HasLocalEventsOption(procPath);
     private Dictionary<string, long> _killsByFile = [];
     private long _kills;
     private long _swappedIn;
@@ -54,12 +54,6 @@ internal sealed class GuestPagingCollector(string procPath, CgroupTree cgroups) 
     {
         _statFile.Dispose();
         _eventsFile.Dispose();
-    }
-
-    private static bool HasLocalEventsOption(string procPath)
-    {
-        var path = $"{procPath}/self/mountinfo";
-        return File.Exists(path) && KernelFile.ReadAllBytes(path).AsSpan().IndexOf(",memory_localevents"u8) >= 0;
     }
 
     /// <summary>Older kernels have no swap counters per cgroup, but an anonymous page can only be refaulted from swap or zswap.</summary>

@@ -68,6 +68,12 @@ internal sealed record TriggeredUnit(SystemdTime StartedAt, SystemdTime EndedAt,
     public long SkippedAtMonotonicMs { get; init; }
 }
 
+/// <summary>Describes how the last run of a service ended.</summary>
+/// <param name="Result">The result of all <c>Exec...=</c> commands, such as <c>exit-code</c> or <c>timeout</c>.</param>
+/// <param name="Status">The exit code of the main process, or the number of the signal that killed it.</param>
+/// <param name="MemoryLimitBytes">The <c>MemoryMax=</c> setting, or 0 if there is none.</param>
+internal readonly record struct ServiceExit(string Result, int Status, bool IsSignal, long MemoryLimitBytes);
+
 /// <summary>The <c>Result</c> and <c>NRestarts</c> properties of a service after a state change.</summary>
 internal readonly record struct ServiceChange(string Path, string Result, uint Restarts);
 
@@ -89,4 +95,6 @@ internal interface ISystemdClient : IDisposable
     Task<SystemdTimer> GetTimerAsync(SystemdUnit timer);
 
     Task<TriggeredUnit> GetTriggeredUnitAsync(SystemdUnit unit);
+
+    Task<ServiceExit> GetServiceExitAsync(SystemdUnit service);
 }

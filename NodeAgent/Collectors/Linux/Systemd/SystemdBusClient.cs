@@ -99,6 +99,17 @@ internal sealed class SystemdBusClient(string root, TimeProvider time) : ISystem
         };
     }
 
+    public async Task<ServiceExit> GetServiceExitAsync(SystemdUnit service)
+    {
+        var properties = await GetAllAsync(service.Path, $"{ServiceName}.Service").ConfigureAwait(false);
+        var limit = properties.TryGetValue("MemoryMax", out var max) ? max.GetUInt64() : ulong.MaxValue;
+        return new ServiceExit(
+            GetString(properties, "Result"),
+            properties.TryGetValue("ExecMainStatus", out var status) ? status.GetInt32() : 0,
+            properties.TryGetValue("ExecMainCode", out var code) && code.GetInt32() >= CldKilled,
+            limit > long.MaxValue ? 0 : (long)limit);
+    }
+
     public void Dispose() => Interlocked.Exchange(ref _connection, null)?.Dispose();
 
     private static long GetSkippedAtMs(Properties properties) =>

@@ -17,6 +17,7 @@ internal sealed class SystemdWatcher : IUnitSource
     private readonly TimeProvider _time;
     private readonly TimerReader _timerReader;
     private readonly CrashCounter _crashCounter;
+    private readonly ServiceExitReader _exitReader;
     private readonly Dictionary<string, (string? Path, long Time)> _resolvedPaths = new(StringComparer.Ordinal);
     private Dictionary<string, long> _activatingSinceByUnit = [];
     private Dictionary<string, bool> _isRunningByName = [];
@@ -28,9 +29,11 @@ internal sealed class SystemdWatcher : IUnitSource
         _time = time;
         _timerReader = new TimerReader(systemd, jobs, time);
         _crashCounter = new CrashCounter(time);
+        _exitReader = new ServiceExitReader(systemd);
         systemd.ServiceChanged += change =>
         {
             _crashCounter.Add(change);
+            _exitReader.Add(change);
             _timerReader.Invalidate(change.Path);
         };
     }
@@ -43,6 +46,8 @@ internal sealed class SystemdWatcher : IUnitSource
 
     public IReadOnlyDictionary<string, int> CrashCounts { get; private set; } = ImmutableDictionary<string, int>.Empty;
 
+    public IReadOnlyDictionary<string, string> FailureReasons => _exitReader.FailureReasons;
+
     public IReadOnlyList<string> AliasTargets { get; private set; } = [];
 
     public IReadOnlyList<CollectorError> Errors => _timerReader.Errors;
@@ -52,6 +57,8 @@ internal sealed class SystemdWatcher : IUnitSource
 
     /// <summary>Gets the refresh in progress, or a completed task if there is none.</summary>
     public Task PendingRefresh { get; private set; } = Task.CompletedTask;
+
+    public bool TryDequeueOomKill(out OomKilledService service) => _exitReader.TryDequeueOomKill(out service);
 
     public void Watch(ImmutableArray<string> names) => _watchedUnits = names;
 
@@ -82,6 +89,7 @@ internal sealed class SystemdWatcher : IUnitSource
             var units = await _systemd.ListUnitsAsync().ConfigureAwait(false);
             var crashes = _crashCounter.Update(units);
             await _timerReader.ReadAsync(units).ConfigureAwait(false);
+            await _exitReader.ReadAsync(units).ConfigureAwait(false);
             var unitsByName = await ResolveUnitsAsync(watched, units).ConfigureAwait(false);
             _activatingSinceByUnit = units.Where(u => u.ActiveState == "activating")
                 .ToDictionary(

@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.History.Mapping;
 using ClusterMonitor.Seed.PromQL;
 
@@ -42,6 +43,7 @@ internal static class AlertTemplateValues
         "reason" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             node.SeedProblems?.GetReason(instance.Target),
         "reason" when instance is not null && FaultReason.Describe(instance.Target, node.AgentMetricsEvaluator) is { } reason => reason,
+        "reason" when instance is not null && WorkloadReason.Describe(instance.Target, node.AgentMetricsEvaluator) is { } cause => cause,
         "reason" when state.Rule.Metric == SeedMetrics.LagMetric => state.Value < CaughtUpSeconds ? "it is recovering" : node.Backlog,
         "reason" => ReasonFormatter.FormatCurrent(node.Reason),
         "source" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
@@ -57,6 +59,8 @@ internal static class AlertTemplateValues
         "window" when state.Rule.AverageMs > 0 => Durations.Say(state.Rule.AverageMs),
         "standing" when node is { Subject.IsCheck: true, State: AvailabilityState.AvailabilityLeft } =>
             StateNames.FormatTransition(node.State, node.Reason, isCheck: true),
+        "standing" when node is { State: AvailabilityState.AvailabilityUp, Reason: RebootReasons.KernelCrash or RebootReasons.Unclean } =>
+            $"up: {node.Reason}",
         "standing" => node.State is AvailabilityState.AvailabilityUp || node.Reason.Length == 0
             ? StateNames.Format(node.State, node.Subject.IsCheck)
             : $"{StateNames.Format(node.State, node.Subject.IsCheck)}: {node.Reason}",

@@ -11,6 +11,7 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
     {
         ["systemd.unit.failed"] = "systemd.units.failed",
         ["systemd.unit.crashes"] = "systemd.units.failed",
+        ["systemd.unit.oom_killed"] = "system.linux.memory.oom_kills",
         ["container.crashed"] = "container.cpu.time",
     };
 

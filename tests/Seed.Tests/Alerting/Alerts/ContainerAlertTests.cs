@@ -10,7 +10,7 @@ public sealed class ContainerAlertTests
         var rules = AlertScenario.ParseRules(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf")));
         var inhibitor = new Inhibitor(rules, [CreateAlert("container-out-of-memory", "worker")]);
         Assert.Equal("container-out-of-memory", inhibitor.FindInhibitingAlert(CreateAlert("container-restarts", "worker")));
-        Assert.Equal("container-out-of-memory", inhibitor.FindInhibitingAlert(new AlertInfo { Rule = "out-of-memory", NodeId = "a" }));
+        Assert.Equal("", inhibitor.FindInhibitingAlert(new AlertInfo { Rule = "out-of-memory", NodeId = "a" }));
         Assert.Equal("", inhibitor.FindInhibitingAlert(CreateAlert("container-restarts", "shop")));
     }
 
@@ -31,6 +31,30 @@ public sealed class ContainerAlertTests
 
         scenario.Advance(300);
         Assert.Empty(scenario.EngineState.OpenAlerts);
+    }
+
+    [Theory]
+    [InlineData("container.crashed", "container", "it crashed with exit code 3", "container x is not running: it crashed with exit code 3")]
+    [InlineData("container.crashed", "container", null, "container x is not running: it crashed")]
+    [InlineData("systemd.unit.failed", "unit", "exit code 3", "x failed: exit code 3")]
+    [InlineData("systemd.unit.failed", "unit", null, "x failed")]
+    public void Failure_alert_includes_the_reason_if_the_agent_reports_one(string metric, string attribute, string? reason, string expected)
+    {
+        List<MetricDescriptor> series =
+        [
+            ReasonMetrics.ForUnit("other", ReasonMetrics.FailureFault, "exit code 9"),
+            ReasonMetrics.ForContainer([("container", "x")], ReasonMetrics.OomFault, "a memory limit was reached"),
+            MetricDescriptor.Of(metric, "1", MetricKind.Gauge, 0, (attribute, "x")),
+        ];
+        if (reason is not null)
+        {
+            series.Add(ReasonMetrics.ForUnit("x", ReasonMetrics.FailureFault, reason));
+            series.Add(ReasonMetrics.ForContainer([("container", "x")], ReasonMetrics.FailureFault, reason));
+        }
+
+        var scenario = new AlertScenario(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"))).AddNodes("web-1");
+        scenario.SetSample("web-1", new MetricSchema(series), [.. series.Select(_ => 1L)]).Advance(90);
+        Assert.Equal($"web-1: {expected}", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
@@ -10,6 +12,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 public sealed class HealthyProfileTests : IDisposable
 {
     private const string Temperature = "sys/class/hwmon/hwmon0/temp1_input";
+    private const string DockerSocket = "/run/docker.sock";
     private const string SwapsHeader = "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority";
 
     private readonly SimulatedHost _host = new();
@@ -40,6 +43,62 @@ public sealed class HealthyProfileTests : IDisposable
         _host.Write("proc/spl/kstat/zfs/tank/txgs", "txg birth state ndirty\n124  12003  C  0").SetRequests("sdb", 0, 1).Run(1);
 
         AssertQuietUntil("hardware-degraded", () => _host.Write(State, "DEGRADED"));
+    }
+
+    /// <summary>The <c>max</c> counter increases whenever the kernel reclaims cache at the limit.</summary>
+    [Fact]
+    public void A_service_whose_page_cache_fills_its_memory_limit()
+    {
+        const string Service = "sys/fs/cgroup/system.slice/db.service";
+        _host.Write("sys/fs/cgroup/cgroup.controllers", "memory").Write($"{Service}/memory.max", "20971520");
+        for (var minute = 0; minute < 4; minute++)
+        {
+            SetEvents(reclaims: 5_000 * minute, kills: 0).Run(1);
+        }
+
+        AssertQuietUntil("unit-out-of-memory", () => SetEvents(reclaims: 20_000, kills: 1).SetRate("oom_kill", 1).RunSeconds(1)
+            .SetRate("oom_kill", 0));
+        Assert.Equal(
+            "web-1: a process in db.service was OOM-killed: it reached its memory limit of 20.0 MiB",
+            _host.GetAlert(_host.Notifications[0].Alerts[0]).Text);
+
+        SimulatedHost SetEvents(int reclaims, int kills)
+        {
+            var events = $"low 0\nhigh 0\nmax {reclaims}\noom {kills}\noom_kill {kills}";
+            return _host.Write("sys/fs/cgroup/system.slice/memory.events", events).Write($"{Service}/memory.events", events);
+        }
+    }
+
+    [Fact]
+    public void A_Docker_host_with_stopped_services_and_failed_one_off_runs()
+    {
+        ContainerInfo[] stopped =
+        [
+            CreateExitedContainer("paused-shop", "unless-stopped", 137), CreateExitedContainer("old-worker", "on-failure", 1),
+            CreateExitedContainer("experiment", "no", 139), CreateExitedContainer("typo", "no", 127, "executable file not found"),
+        ];
+
+        // A user's session has left a socket behind.
+        EngineStatus[] engines = [new(DockerSocket), new("/run/user/1000/podman/podman.sock", "Connection refused")];
+        _host.Engines = new EngineReport(stopped) { Engines = engines };
+        _host.Write("run/docker.sock", "").Run(6);
+
+        var blocked = CreateExitedContainer("shop", "always", 255, "address already in use");
+        AssertQuietUntil("container-crashed", () => _host.Engines = new EngineReport([blocked, .. stopped]) { Engines = engines });
+    }
+
+    [Fact]
+    public void A_Docker_host_whose_engine_is_restarted()
+    {
+        var running = new ContainerInfo("docker", "1", "shop", "shop:1", "running", "") { Socket = DockerSocket, RestartCount = 0 };
+        var responding = new EngineReport([running]) { Engines = [new(DockerSocket)] };
+        var hung = EngineReport.Empty with { Engines = [new(DockerSocket, "timed out after 20s") { IsTimeout = true }] };
+        _host.Engines = responding;
+        _host.Write("run/docker.sock", "").Run(2).Engines = hung;
+        _host.RunSeconds(50).Engines = responding;
+        _host.Run(3);
+
+        AssertQuietUntil("collector-failing", () => _host.Engines = hung);
     }
 
     /// <summary>See Fedora's zram-generator-defaults, which has a size of min(RAM, 8 GiB), and swap_show in mm/swapfile.c.</summary>
@@ -204,6 +263,17 @@ public sealed class HealthyProfileTests : IDisposable
                 SetUsage(0.8 + (0.02 * minute / 60)).Run(1);
             }
         });
+    }
+
+    private static ContainerInfo CreateExitedContainer(string name, string policy, int exitCode, string error = "")
+    {
+        var details = JsonSerializer.SerializeToElement(
+            new { State = new { ExitCode = exitCode, Error = error }, HostConfig = new { RestartPolicy = new { Name = policy } } });
+        return new ContainerInfo("docker", name, name, "app:1", $"exited ({exitCode})", "")
+        {
+            Socket = DockerSocket,
+            Exit = ContainerExitClassifier.ClassifyDocker(details),
+        };
     }
 
     private SimulatedHost SetUsage(double ratio)

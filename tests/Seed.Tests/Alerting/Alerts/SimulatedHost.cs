@@ -1,5 +1,7 @@
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+using ClusterMonitor.NodeAgent.Helper;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
@@ -23,6 +25,7 @@ internal sealed class SimulatedHost : IDisposable
     private readonly Dictionary<string, string> _mappedVolumes = [];
     private readonly AlertScenario _scenario;
     private CollectorSet? _collectors;
+    private EnginePoller? _enginePoller;
     private int _cores = 1;
 
     public SimulatedHost()
@@ -65,6 +68,9 @@ internal sealed class SimulatedHost : IDisposable
 
     /// <summary>The status of a thin pool as printed by dmsetup, which the privileged helper runs.</summary>
     public string? ThinPool { get; set; }
+
+    /// <summary>The answer of the container engines, which the privileged helper queries, or null if there is no engine.</summary>
+    public EngineReport? Engines { get; set; }
 
     public IReadOnlyList<PagePlanned> Notifications => _scenario.Notifications;
 
@@ -282,6 +288,7 @@ internal sealed class SimulatedHost : IDisposable
             _time.Advance(TimeSpan.FromSeconds(1));
             _collectors ??= CreateCollectors();
             var sample = _collectors.Collect();
+            Assert.True(_enginePoller?.PendingPoll.Wait(TimeSpan.FromSeconds(30)) ?? true);
             _scenario.SetSample(Name, sample.Schema, sample.Values).SetFailingCollectors([.. CollectorErrors]).Sweep();
         }
 
@@ -305,6 +312,12 @@ internal sealed class SimulatedHost : IDisposable
         }
 
         var used = collectors[true].Select(c => c is FilesystemCollector filesystems ? new SizedFilesystems(filesystems, Sizes) : c);
+        if (Engines is not null)
+        {
+            _enginePoller = new EnginePoller(_root.Path, _time, _ => Task.FromResult(Engines));
+            used = used.Append(new CgroupCollector(_root.Path, new ContainerNameResolver(_root.Path, _enginePoller)));
+        }
+
         return new CollectorSet(used.Append(new HelperReadings(this, inventory)), _time, _ => { });
     }
 

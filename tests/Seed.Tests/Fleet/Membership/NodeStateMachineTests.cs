@@ -117,6 +117,20 @@ public sealed class NodeStateMachineTests
     }
 
     [Fact]
+    public void Only_the_first_recovery_after_a_kernel_crash_mentions_it()
+    {
+        var hello = new NodeHello { Interruptions = { new AgentInterruption { BootedMs = 1, IsKernelCrash = true } } };
+        var node = NodeScenario.CreateUp().Apply(new NodeInput.LinkClosed(LinkClosedReason)).Advance(60_000);
+        node.Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(12) { RebootReason = RebootReasons.Find(hello) });
+        node.Advance(3_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs))).Apply(new NodeInput.SampleReceived(12));
+        Assert.Equal((AvailabilityUp, "rebooted after a kernel crash"), (node.State, node.LastChange.Reason));
+
+        node.Apply(new NodeInput.LinkClosed(LinkClosedReason)).Advance(600);
+        node.Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(13), new NodeInput.SampleReceived(13));
+        Assert.Equal("agent restarted", node.LastChange.Reason);
+    }
+
+    [Fact]
     public void Quick_restart_goes_from_suspect_to_up_without_becoming_unreachable()
     {
         var node = NodeScenario.CreateUp().Apply(new NodeInput.LinkClosed(LinkClosedReason)).Advance(600);

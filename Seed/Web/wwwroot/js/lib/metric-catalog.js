@@ -5,6 +5,7 @@ export const FLAG_METRICS = new Set([
   'application.up',
   'check.good',
   'container.crashed',
+  'container.reason',
   'container.unhealthy',
   'exporter.target.up',
   'haproxy.backend.up',
@@ -41,4 +42,6 @@ export const FLAG_METRICS = new Set([
   'system.reboot.required',
   'systemd.unit.active',
   'systemd.unit.failed',
+  'systemd.unit.oom_killed',
+  'systemd.unit.reason',
 ]);

@@ -1,0 +1,78 @@
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+
+/// <summary>The state of one container engine. All times are Unix seconds.</summary>
+/// <param name="since">The start of the first event window.</param>
+internal sealed class TrackedEngine(string socket, long since)
+{
+    /// <summary>Allows for an engine restart.</summary>
+    private const int OutageDelaySeconds = 60;
+
+    /// <summary>The poll interval of a Podman engine without events. A poll is the only way to detect that it hangs.</summary>
+    private const int QuietIntervalSeconds = 5 * 60;
+
+    /// <summary>The poll interval of a Podman engine without containers. Each poll starts its API service.</summary>
+    private const int EmptyIntervalSeconds = 60 * 60;
+
+    /// <summary>Podman can write an event before it has saved the new state.</summary>
+    private const int SettleSeconds = 5;
+
+    private EngineStatus? _status;
+    private long? _failingSince;
+
+    public string Socket => socket;
+
+    /// <summary>Gets the end of the last event window that the engine answered.</summary>
+    public long Since { get; private set; } = since;
+
+    /// <summary>Gets the containers in the last answer.</summary>
+    public IReadOnlyList<ContainerInfo> Containers { get; private set; } = [];
+
+    public bool IsFailing => _failingSince is not null;
+
+    public bool HasPodmanContainers => Containers is [{ Engine: "podman" }, ..];
+
+    public void Update(EngineStatus status, IEnumerable<ContainerInfo> containers, long now)
+    {
+        if (status.IsSkipped)
+        {
+            return;
+        }
+
+        _status = status;
+        if (status.Error is not null)
+        {
+            _failingSince ??= now;
+            return;
+        }
+
+        _failingSince = null;
+        Containers = [.. containers];
+        Since = now;
+    }
+
+    /// <summary>Determines whether the last answer is still current.</summary>
+    /// <param name="changedAt">The time of the last event, or null if events are not being received.</param>
+    /// <param name="mayHaveNewContainers">Whether a container may have been started on an engine that had none.</param>
+    public bool CanSkip(long? changedAt, bool mayHaveNewContainers, long now)
+    {
+        if (IsFailing || now < Since)
+        {
+            return false;
+        }
+
+        if (Containers.Count == 0 && socket.EndsWith("/podman.sock", StringComparison.Ordinal))
+        {
+            return !mayHaveNewContainers && now - Since < EmptyIntervalSeconds;
+        }
+
+        return changedAt + SettleSeconds < Since && now - Since < QuietIntervalSeconds;
+    }
+
+    /// <summary>Returns the error of an engine that hangs or should have containers. An unused, stale socket is not a fault.</summary>
+    public CollectorError? GetOutage(bool hasCrashedContainers, long now) =>
+        now - _failingSince >= OutageDelaySeconds && (_status!.IsTimeout || hasCrashedContainers || Containers.Any(c => c.IsLive))
+            ? new CollectorError($"container engine {socket}", _status.Error)
+            : null;
+}
