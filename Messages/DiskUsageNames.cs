@@ -18,4 +18,6 @@ public static class DiskEntryKinds
     public const string Files = "files";
     public const string Mount = "mount";
     public const string Deleted = "deleted";
+    public const string Snapshot = "snapshot";
+    public const string Subvolume = "subvolume";
 }

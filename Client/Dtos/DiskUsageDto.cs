@@ -20,6 +20,8 @@ internal readonly struct DiskUsageDto(DiskUsage usage)
     public IEnumerable<DiskEntryDto> Recent => Convert(usage.Recent);
     public IEnumerable<DiskEntryDto> MostFiles => Convert(usage.MostFiles);
     public IEnumerable<DiskEntryDto> Deleted => Convert(usage.Deleted);
+    public IEnumerable<string> Unreadable => usage.Unreadable;
+    public IEnumerable<string> Snapshots => usage.Snapshots;
 
     private static IEnumerable<DiskEntryDto> Convert(IEnumerable<DiskEntry> entries) => entries.Select(entry => new DiskEntryDto(entry));
 }
@@ -34,8 +36,10 @@ internal readonly struct DiskEntryDto(DiskEntry entry)
     public long? Files => IfScanned(entry.Files);
     public string? Process => Json.NullIfEmpty(entry.Process);
     public int? Pid => entry.Pid > 0 ? entry.Pid : null;
+    public bool Partial => entry.IsPartial;
+    public string SizeText => DiskUsageFormatter.FormatValues(entry)[0];
 
-    private long? IfScanned(long value) => entry.Kind == DiskEntryKinds.Mount ? null : value;
+    private long? IfScanned(long value) => DiskUsageFormatter.HasSize(entry) ? value : null;
 }
 
 /// <param name="Path">An absolute directory path. Defaults to the root directory.</param>

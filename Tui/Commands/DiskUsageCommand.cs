@@ -59,7 +59,7 @@ internal static class DiskUsageCommand
         }
 
         output.WriteLine();
-        WriteRow(["SIZE", "LAST HOUR", "FILES"], "NAME");
+        WriteRow(["SIZE", "LAST HOUR", "ITEMS"], "NAME");
         foreach (var entry in usage.Entries)
         {
             WriteRow(DiskUsageFormatter.FormatValues(entry), DiskUsageFormatter.FormatName(entry));

@@ -31,7 +31,7 @@ public sealed class DiskScanTests : WebUiTestBase
             """);
 
         await WaitForNotificationAsync("largest: /srv/log/app/debug.log 7.92 MiB");
-        await WaitForNotificationAsync("most files: /srv/files/app/sessions (1,991)");
+        await WaitForNotificationAsync("most files: /srv/files/app/sessions (1,991 items)");
         await WaitForNotificationAsync("deleted but still open: /srv/deleted/app/old.log 7.92 MiB (sleep, PID");
 
         // A rule without a delay starts the scan when it fires, and the notification does not wait for it.

@@ -77,7 +77,6 @@ internal static class MountTable
             line.Skip(2);
             var deviceNumber = NameSanitizer.Sanitize(line.ReadToken());
             var mountRoot = line.ReadToken();
-            var depth = mountRoot.Length;
             var path = Unescape(line.ReadToken());
             var hostPath = ToHostPath(root, path);
             var isWritable = line.Remaining.StartsWith(" rw"u8);
@@ -137,7 +136,10 @@ internal static class MountTable
             };
 
             // Among bind mounts, prefer the one with the shortest root because it exposes the largest part of the file system. Break ties
-            // by the shortest mount point.
+            // by the shortest mount point. The subvolumes of a btrfs root are parts of /, whatever their names are.
+            var isRootSubvolume = mount is { Type: "btrfs", Mountpoint: "/" }
+                && mount.SuperblockOptions.Split(',').Contains($"subvol={Encoding.UTF8.GetString(mountRoot)}");
+            var depth = isRootSubvolume ? 0 : mountRoot.Length;
             if (!mountsByDevice.TryGetValue(deviceNumber, out var existing) || depth < existing.Depth
                 || (depth == existing.Depth && path.Length < existing.Mount.Path.Length))
             {

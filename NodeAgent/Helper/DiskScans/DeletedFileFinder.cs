@@ -15,6 +15,9 @@ internal static class DeletedFileFinder
     {
         var largest = new List<(FileStatus Status, DiskEntry Entry)>();
         Span<byte> buffer = stackalloc byte[MaxPathBytes];
+
+        // A service with its own mount namespace can inherit a file that was opened in that of the host.
+        var hostMounts = new Lazy<List<MountEntry>>(() => ReadMounts($"{root}/proc/1"));
         foreach (var process in Directory.EnumerateDirectories($"{root}/proc"))
         {
             if (!int.TryParse(Path.GetFileName(process), NumberStyles.None, CultureInfo.InvariantCulture, out var pid))
@@ -22,6 +25,7 @@ internal static class DeletedFileFinder
                 continue;
             }
 
+            var mounts = new Lazy<List<MountEntry>>(() => ReadMounts(process));
             foreach (var linkPath in ListLinks($"{process}/fd").Concat(ListLinks($"{process}/map_files")))
             {
                 cancellationToken.ThrowIfCancellationRequested();
@@ -30,25 +34,61 @@ internal static class DeletedFileFinder
                 if (!target.EndsWith(DeletedSuffix)
                     || !ScanSyscalls.TryGetStatus(ScanSyscalls.CurrentDirectory, link, followLink: true, out var status)
                     || status is not { Links: 0, Blocks: > 0 }
+                    || (largest.Count == MaxFiles && status.AllocatedBytes <= largest[^1].Entry.Bytes)
                     || largest.Exists(file => (file.Status.Device, file.Status.Inode) == (status.Device, status.Inode)))
                 {
                     continue;
                 }
 
-                // A process in a container has a different path for the file, so a whole file system is matched by its device.
                 var path = PathText.Escape(target[..^DeletedSuffix.Length]);
-                var isInScope = status.Device == device
-                    ? scope.IsMountpoint || scope.Contains(path)
-                    : scope.HasSubvolumes && !path.StartsWith("/memfd:", StringComparison.Ordinal) && scope.Contains(path);
-                if (isInScope)
+                var mount = status.Device == device ? scope.Mount : FindMount(mounts.Value, status) ?? FindMount(hostMounts.Value, status);
+                if (mount is not null && Locate(scope, mount, path) is { } location)
                 {
-                    largest.Add((status, CreateEntry(path, status, process, pid)));
+                    largest.Add((status, CreateEntry(location, status, process, pid)));
                     largest = [.. largest.OrderByDescending(file => file.Entry.Bytes).Take(MaxFiles)];
                 }
             }
         }
 
         return largest.ConvertAll(file => file.Entry);
+    }
+
+    /// <summary>Returns the path to report, or null if the file is outside the scope.</summary>
+    private static string? Locate(ScanScope scope, MountEntry mount, string path)
+    {
+        // A process in a container has a different path for the file, so a whole file system is matched by its device.
+        if (mount.Device == scope.Mount.Device)
+        {
+            return scope.IsWholeFileSystem || scope.Contains(path) ? path : null;
+        }
+
+        // The files that a container writes are stored in the upper directory of its overlay.
+        if (mount.Type != "overlay" || mount.FindOption("upperdir") is not { } upper || !PathText.IsWithin(path, mount.Path))
+        {
+            return null;
+        }
+
+        var hostPath = PathText.Rebase(path, mount.Path, PathText.Rebase(mount.Root, "/", upper));
+        return scope.Contains(hostPath) ? hostPath : null;
+    }
+
+    private static MountEntry? FindMount(List<MountEntry> mounts, FileStatus status)
+    {
+        var id = status.MountId.ToString(CultureInfo.InvariantCulture);
+        return mounts.Find(mount => mount.Id == id);
+    }
+
+    /// <summary>Returns an empty list if the process has exited or is hidden from this user.</summary>
+    private static List<MountEntry> ReadMounts(string process)
+    {
+        try
+        {
+            return [.. MountEntry.Parse(File.ReadAllBytes($"{process}/mountinfo"))];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
     }
 
     private static DiskEntry CreateEntry(string path, FileStatus status, string process, int pid) => new()

@@ -5,20 +5,25 @@ internal enum Measure
     Bytes,
     RecentBytes,
     Files,
+    UnreadablePaths,
 }
 
 /// <summary>The values are fractional, because a file with several hard links is divided among them.</summary>
-internal readonly record struct Usage(double Bytes, double RecentBytes, double Files)
+internal readonly record struct Usage(double Bytes, double RecentBytes, double Files, double UnreadablePaths = 0)
 {
     public double this[Measure measure] => measure switch
     {
         Measure.Bytes => Bytes,
         Measure.RecentBytes => RecentBytes,
-        _ => Files,
+        Measure.Files => Files,
+        _ => UnreadablePaths,
     };
 
-    public static Usage operator +(Usage left, Usage right) =>
-        new(left.Bytes + right.Bytes, left.RecentBytes + right.RecentBytes, left.Files + right.Files);
+    public static Usage operator +(Usage left, Usage right) => new(
+        left.Bytes + right.Bytes,
+        left.RecentBytes + right.RecentBytes,
+        left.Files + right.Files,
+        left.UnreadablePaths + right.UnreadablePaths);
 }
 
 /// <param name="Kind">One of <see cref="DiskEntryKinds"/>.</param>
@@ -31,6 +36,7 @@ internal sealed record ScanEntry(string Path, string Kind, Usage Usage)
         Bytes = (long)Math.Round(Usage.Bytes),
         RecentBytes = (long)Math.Round(Usage.RecentBytes),
         Files = (long)Math.Round(Usage.Files),
+        IsPartial = Usage.UnreadablePaths > 0,
     };
 }
 
@@ -85,6 +91,11 @@ internal sealed class DirectoryTally
 
     public string Path { get; }
 
+    /// <summary>Gets the kind with which the parent lists this directory.</summary>
+    public string Kind { get; init; } = DiskEntryKinds.Directory;
+
+    public void AddUnreadablePath() => _total += new Usage(0, 0, 0, UnreadablePaths: 1);
+
     public void AddFile(ReadOnlySpan<byte> name, Usage usage)
     {
         _total += usage;
@@ -108,7 +119,7 @@ internal sealed class DirectoryTally
     {
         _total += child._total;
         _childCount++;
-        var entry = new ScanEntry(child.Path, DiskEntryKinds.Directory, child._total);
+        var entry = new ScanEntry(child.Path, child.Kind, child._total);
         foreach (var list in _children)
         {
             list.Add(entry);

@@ -14,26 +14,35 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
     public const int MaxDepth = 100;
 
     private const int BufferBytes = 4096;
-    private const int MaxListedMounts = 40;
+    private const int MaxSkippedEntries = 40;
     private const int MaxNotePathLength = 80;
+    private const ulong SubvolumeInode = 256; // BTRFS_FIRST_FREE_OBJECTID
 
     private readonly long _recentSinceSeconds = recentSince.ToUnixTimeSeconds();
     private readonly Lock _lock = new();
     private readonly List<DirectoryTally> _stack = [new(scope.Path, default, listsChildren: true)];
-    private readonly List<string> _mounts = [];
+    private readonly List<DiskEntry> _skippedEntries = [];
+    private readonly PathSample _snapshots = new();
+    private readonly PathSample _unreadable = new();
     private List<DiskEntry> _deletedFiles = [];
-    private (long Count, string FirstReason) _unreadable = (0, "");
+    private string? _firstError;
     private (long UsedBytes, long SizeBytes, double Utilization) _capacity;
     private ulong _device;
 
     /// <exception cref="IOException">The directory cannot be opened.</exception>
     public void Walk(CancellationToken cancellationToken)
     {
-        var directory = OpenScope(out var status);
+        var directory = Open(scope.Path, out var status, out var error);
+        if (directory < 0)
+        {
+            var reason = error == ScanSyscalls.NotDirectory ? "it is a file or leads through a symbolic link" : null;
+            throw new IOException($"cannot scan {scope.Path}: {reason ?? Marshal.GetPInvokeErrorMessage(error)}");
+        }
+
         try
         {
             _device = status.Device;
-            var capacity = scope.IsMountpoint ? ScanSyscalls.GetCapacity(directory) : default;
+            var capacity = scope.IsWholeFileSystem ? ScanSyscalls.GetCapacity(directory) : default;
             var deletedFiles = DeletedFileFinder.Find(scope, _device, root, cancellationToken);
             lock (_lock)
             {
@@ -43,6 +52,10 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
             }
 
             ReadDirectory(directory, _stack[0], cancellationToken);
+            foreach (var subvolume in scope.OtherSubvolumes)
+            {
+                AddSubvolume(subvolume, cancellationToken);
+            }
         }
         finally
         {
@@ -64,24 +77,30 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
             }
 
             var result = tally.ToMessage();
-            result.IsMountpoint = scope.IsMountpoint;
+            result.IsMountpoint = scope.IsWholeFileSystem;
             (result.UsedBytes, result.SizeBytes, result.Utilization) = _capacity;
             result.Deleted.Add(_deletedFiles);
-            result.Entries.Add(_mounts.Order(StringComparer.Ordinal).Select(p => new DiskEntry { Path = p, Kind = DiskEntryKinds.Mount }));
+            result.Entries.Add(_skippedEntries.OrderBy(entry => entry.Path, StringComparer.Ordinal));
+            result.Snapshots.Add(_snapshots.Paths);
+            result.SnapshotCount = _snapshots.Count;
+            result.Unreadable.Add(_unreadable.Paths);
+            result.UnreadableCount = _unreadable.Count;
             if (_unreadable.Count > 0)
             {
-                result.Notes.Add($"{Quantity.FormatCount(_unreadable.Count, "path")} could not be read, such as {_unreadable.FirstReason}");
+                result.Notes.Add($"{Quantity.FormatCount(_unreadable.Count, "path")} could not be read, such as {_firstError}");
             }
 
             return result;
         }
     }
 
-    private int OpenScope(out FileStatus status)
+    /// <summary>Returns -1 if the directory cannot be opened.</summary>
+    private int Open(string path, out FileStatus status, out int error)
     {
+        status = default;
         var directory = ScanSyscalls.OpenDirectory(ScanSyscalls.CurrentDirectory, Encoding.UTF8.GetBytes($"{root}/\0"));
-        var error = ScanSyscalls.LastError;
-        foreach (var name in scope.Path.Split('/', StringSplitOptions.RemoveEmptyEntries).TakeWhile(_ => directory >= 0))
+        error = ScanSyscalls.LastError;
+        foreach (var name in path.Split('/', StringSplitOptions.RemoveEmptyEntries).TakeWhile(_ => directory >= 0))
         {
             var parent = directory;
             directory = ScanSyscalls.OpenDirectory(parent, PathText.Unescape(name));
@@ -100,8 +119,27 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
             ScanSyscalls.Close(directory);
         }
 
-        var reason = error == ScanSyscalls.NotDirectory ? "it is a file or leads through a symbolic link" : null;
-        throw new IOException($"cannot scan {scope.Path}: {reason ?? Marshal.GetPInvokeErrorMessage(error)}");
+        return -1;
+    }
+
+    private void AddSubvolume(string path, CancellationToken cancellationToken)
+    {
+        var directory = Open(path, out var status, out var error);
+        if (directory < 0)
+        {
+            RecordError(path, error);
+            return;
+        }
+
+        try
+        {
+            var tally = new DirectoryTally(path, GetUsage(status), listsChildren: false) { Kind = DiskEntryKinds.Subvolume };
+            AddDirectory(directory, ".\0"u8, status, tally, cancellationToken);
+        }
+        finally
+        {
+            ScanSyscalls.Close(directory);
+        }
     }
 
     private void ReadDirectory(int directory, DirectoryTally tally, CancellationToken cancellationToken)
@@ -131,7 +169,7 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
         var name = record.Name;
         if (record.MayBeDirectory && GetPath(tally, name) is var path && scope.SkippedMounts.Contains(path))
         {
-            RecordMount(path);
+            RecordSkipped(path, DiskEntryKinds.Mount);
             return;
         }
 
@@ -142,12 +180,12 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
         }
         else if (status.IsDirectory && status.Device != _device && !scope.HasSubvolumes)
         {
-            RecordMount(GetPath(tally, name));
+            RecordSkipped(GetPath(tally, name), DiskEntryKinds.Mount);
         }
         else if (status.IsDirectory)
         {
             var child = new DirectoryTally(GetPath(tally, name), GetUsage(status), listsChildren: false);
-            AddDirectory(directory, name, child, cancellationToken);
+            AddDirectory(directory, name, status, child, cancellationToken);
         }
         else
         {
@@ -158,8 +196,16 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
         }
     }
 
-    private void AddDirectory(int parent, ReadOnlySpan<byte> name, DirectoryTally tally, CancellationToken cancellationToken)
+    private void AddDirectory(
+        int parent, ReadOnlySpan<byte> name, in FileStatus status, DirectoryTally tally, CancellationToken cancellationToken)
     {
+        // A snapshot shares most of its data with its source. Writable ones are counted, because they are in use like any directory.
+        if (scope.Mount.Type == "btrfs" && status.Inode == SubvolumeInode && ScanSyscalls.IsReadOnlySubvolume(parent, name))
+        {
+            RecordSkipped(tally.Path, DiskEntryKinds.Snapshot);
+            return;
+        }
+
         lock (_lock)
         {
             _stack.Add(tally);
@@ -205,13 +251,18 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
         return new Usage(status.AllocatedBytes * share, isRecent ? status.AllocatedBytes * share : 0, share);
     }
 
-    private void RecordMount(string path)
+    private void RecordSkipped(string path, string kind)
     {
         lock (_lock)
         {
-            if (_stack.Count == 1 && _mounts.Count < MaxListedMounts)
+            if (kind == DiskEntryKinds.Snapshot)
             {
-                _mounts.Add(path);
+                _snapshots.Add(path);
+            }
+
+            if (_stack.Count == 1 && _skippedEntries.Count < MaxSkippedEntries)
+            {
+                _skippedEntries.Add(new DiskEntry { Path = path, Kind = kind });
             }
         }
     }
@@ -229,7 +280,9 @@ internal sealed class DirectoryWalker(ScanScope scope, string root, DateTimeOffs
     {
         lock (_lock)
         {
-            _unreadable = (_unreadable.Count + 1, _unreadable.Count == 0 ? $"{Shorten(path)} ({reason})" : _unreadable.FirstReason);
+            _stack[^1].AddUnreadablePath();
+            _unreadable.Add(path);
+            _firstError ??= $"{Shorten(path)} ({reason})";
         }
     }
 }

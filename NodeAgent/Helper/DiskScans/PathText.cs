@@ -70,6 +70,10 @@ internal static class PathText
     public static bool IsWithin(string path, string directory) =>
         path == directory || path.StartsWith(Combine(directory, ""), StringComparison.Ordinal);
 
+    /// <summary>Replaces a directory, which must contain the path, with another one.</summary>
+    public static string Rebase(string path, string directory, string newDirectory) =>
+        path == directory ? newDirectory : Combine(newDirectory, path[directory.Length..].TrimStart('/'));
+
     /// <summary>Backticks are escaped because messages use them to mark commands.</summary>
     private static bool IsPrintable(Rune rune) => rune.Value is not ('\\' or '`')
         && Rune.GetUnicodeCategory(rune) is not

@@ -1,27 +1,37 @@
 namespace ClusterMonitor.NodeAgent.Helper.DiskScans;
 
 /// <summary>A directory and the mounts below it that a scan must not enter. All paths are host paths in <see cref="PathText"/>.</summary>
-/// <param name="Type">The type of the file system that contains the directory.</param>
-internal sealed record ScanScope(string Path, string Type, bool IsMountpoint, IReadOnlySet<string> SkippedMounts)
+/// <param name="Mount">The mount that contains the directory.</param>
+/// <param name="IsWholeFileSystem">Whether the total can be compared with the used space of the file system.</param>
+/// <param name="OtherSubvolumes">The mounted subvolumes that belong to the scan, although the directory does not lead to them.</param>
+internal sealed record ScanScope(
+    string Path, MountEntry Mount, bool IsWholeFileSystem, IReadOnlySet<string> SkippedMounts, IReadOnlyList<string> OtherSubvolumes)
 {
     /// <summary>Gets whether directories of the same file system can have different device numbers, as subvolumes do.</summary>
-    public bool HasSubvolumes => Type is "btrfs" or "bcachefs";
+    public bool HasSubvolumes => Mount.Type is "btrfs" or "bcachefs";
 
     /// <summary>Uses only the mount table, because touching the mount point of a share that is not responding would block.</summary>
     /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
     /// <exception cref="IOException">The path is not on a local file system.</exception>
-    public static ScanScope Create(string path, ReadOnlySpan<byte> mountInfo, string root)
+    public static ScanScope Create(string path, byte[] mountInfo, string root)
     {
-        var mounts = ParseMounts(mountInfo, root);
-        var own = mounts.Values.Where(mount => PathText.IsWithin(path, mount.Path)).MaxBy(mount => mount.Path.Length);
+        var mounts = GetTopmostMounts(mountInfo, root);
+        var own = mounts.Where(mount => PathText.IsWithin(path, mount.Path)).MaxBy(mount => mount.Path.Length);
         if (own is not { IsLocal: true })
         {
             throw new IOException($"{path} is not on a local file system; specify a directory, such as a mount point");
         }
 
-        var skipped = mounts.Values
-            .Where(mount => mount != own && PathText.IsWithin(mount.Path, path) && (mount.Device != own.Device || IsDuplicate(mount, own)))
+        var related = mounts.FindAll(mount => mount.Device == own.Device);
+        var subvolumes = related.Where(mount => mount.IsSubvolume && !PathText.IsWithin(mount.Root, own.Root))
+            .OrderBy(mount => mount.Path.Length)
+            .DistinctBy(mount => mount.Root)
+            .ToList();
+        List<MountEntry> sources = [own, .. subvolumes];
+        var skipped = mounts.Where(mount => mount.Device != own.Device || IsDuplicate(mount, sources))
             .Select(mount => mount.Path)
+            .Concat(GetSubvolumeAliases(sources))
+            .Where(mountpoint => !PathText.IsWithin(path, mountpoint))
             .ToHashSet(StringComparer.Ordinal);
         if (own.Type == "zfs")
         {
@@ -29,52 +39,60 @@ internal sealed record ScanScope(string Path, string Type, bool IsMountpoint, IR
             skipped.Add(PathText.Combine(own.Path, ".zfs"));
         }
 
-        return new ScanScope(path, own.Type, path == own.Path, skipped);
-    }
-
-    public bool Contains(string path) => PathText.IsWithin(path, Path) && !SkippedMounts.Any(mount => PathText.IsWithin(path, mount));
-
-    /// <summary>
-    /// Returns whether a mount of the same file system shows files that the scan finds elsewhere. This is not the case for a separate btrfs
-    /// subvolume, or for a directory that is mounted onto itself, as the sandbox of a service does.
-    /// </summary>
-    private static bool IsDuplicate(MountEntry mount, MountEntry own)
-    {
-        if (!PathText.IsWithin(mount.Root, own.Root))
+        var isWhole = path == own.Path && (own.Root == "/" || related.TrueForAll(mount => GetDepth(mount) >= GetDepth(own)));
+        var others = new List<string>();
+        var scope = new ScanScope(path, own, isWhole, skipped, others);
+        if (isWhole)
         {
-            return PathText.IsWithin(own.Root, mount.Root);
-        }
-
-        return mount.Root[own.Root.Length..].TrimStart('/') != mount.Path[own.Path.Length..].TrimStart('/');
-    }
-
-    /// <summary>Returns the topmost mount of each mount point. See proc_pid_mountinfo(5).</summary>
-    private static Dictionary<string, MountEntry> ParseMounts(ReadOnlySpan<byte> mountInfo, string root)
-    {
-        var mounts = new Dictionary<string, MountEntry>(StringComparer.Ordinal);
-        var prefix = PathText.Escape(Encoding.UTF8.GetBytes(root));
-        foreach (var fields in Encoding.Latin1.GetString(mountInfo).Split('\n').Select(line => line.Split(' ')))
-        {
-            if (fields is [_, _, var device, var mountRoot, var mountpoint, .., "-", var type, _, _]
-                && Decode(mountpoint) is var path && PathText.IsWithin(path, prefix))
+            // A local mount below a share is left out, because its path would block.
+            foreach (var subvolume in subvolumes.Where(subvolume => !IsBelowShare(subvolume, mounts)))
             {
-                var hostPath = path == prefix ? "/" : path[prefix.Length..];
-                mounts[hostPath] = new MountEntry(hostPath, device, Decode(mountRoot), type);
+                if (!scope.Contains(subvolume.Path))
+                {
+                    others.Add(subvolume.Path);
+                }
             }
         }
 
-        return mounts;
+        return scope;
     }
 
-    /// <summary>The kernel escapes only these four characters. The field has one character for each byte.</summary>
-    private static string Decode(string field) => PathText.Escape(Encoding.Latin1.GetBytes(new StringBuilder(field)
-        .Replace(@"\040", " ").Replace(@"\011", "\t").Replace(@"\012", "\n").Replace(@"\134", @"\").ToString()));
+    public bool Contains(string path) => OtherSubvolumes.Prepend(Path).Any(start => PathText.IsWithin(path, start)
+        && !SkippedMounts.Any(mount => PathText.IsWithin(mount, start) && PathText.IsWithin(path, mount)));
 
-    /// <param name="Root">The directory of the file system that is mounted.</param>
-    private sealed record MountEntry(string Path, string Device, string Root, string Type)
+    /// <summary>The file system collector names a file system after the mount with the lowest depth.</summary>
+    private static int GetDepth(MountEntry mount) => mount is { Path: "/", IsSubvolume: true } ? 0 : mount.Root.Length;
+
+    private static bool IsBelowShare(MountEntry mount, List<MountEntry> mounts) =>
+        mounts.Exists(parent => !parent.IsLocal && PathText.IsWithin(mount.Path, parent.Path));
+
+    /// <summary>
+    /// Returns whether a mount of the same file system shows files that the scan finds through one of its sources. This is not the case for
+    /// a directory that is mounted onto itself, as the sandbox of a service does.
+    /// </summary>
+    private static bool IsDuplicate(MountEntry mount, List<MountEntry> sources)
     {
-        /// <summary>Gets whether the data is on this host. File systems without a block device have the major number 0.</summary>
-        public bool IsLocal =>
-            !Device.StartsWith("0:", StringComparison.Ordinal) || Type is "btrfs" or "bcachefs" or "zfs" or "ubifs" or "tmpfs" or "overlay";
+        var source = sources.Where(candidate => PathText.IsWithin(mount.Root, candidate.Root)).MaxBy(candidate => candidate.Root.Length);
+        return source is null ? PathText.IsWithin(sources[0].Root, mount.Root) : source.Locate(mount) != mount.Path;
+    }
+
+    /// <summary>Returns the second path of each subvolume whose parent is also mounted, such as /.snapshots/1/snapshot for /.</summary>
+    private static IEnumerable<string> GetSubvolumeAliases(List<MountEntry> sources) =>
+        from parent in sources
+        from child in sources
+        where PathText.IsWithin(child.Root, parent.Root) && parent.Locate(child) != child.Path
+        select parent.Locate(child);
+
+    private static List<MountEntry> GetTopmostMounts(byte[] mountInfo, string root)
+    {
+        var mounts = new Dictionary<string, MountEntry>(StringComparer.Ordinal);
+        var prefix = PathText.Escape(Encoding.UTF8.GetBytes(root));
+        foreach (var mount in MountEntry.Parse(mountInfo).Where(mount => PathText.IsWithin(mount.Path, prefix)))
+        {
+            var hostPath = PathText.Rebase(mount.Path, prefix, "/");
+            mounts[hostPath] = mount with { Path = hostPath };
+        }
+
+        return [.. mounts.Values];
     }
 }

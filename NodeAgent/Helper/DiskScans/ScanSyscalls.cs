@@ -29,6 +29,10 @@ internal readonly struct FileStatus
     [FieldOffset(136)]
     public readonly ulong Device;
 
+    /// <summary>The first field of the mount's line in mountinfo. Linux 5.8 and later always set it, and older versions leave 0.</summary>
+    [FieldOffset(144)]
+    public readonly ulong MountId;
+
     public bool IsDirectory => (Mode & TypeMask) == DirectoryType;
 
     public long AllocatedBytes => Blocks * BlockBytes;
@@ -47,6 +51,8 @@ internal static unsafe partial class ScanSyscalls
     private const int BasicStats = 0x7ff; // STATX_BASIC_STATS
     private const int IdleIOPriority = 3 << 13; // IOPRIO_CLASS_IDLE
     private const int LowestNiceValue = 19;
+    private const uint GetSubvolumeFlags = 0x80089419; // BTRFS_IOC_SUBVOL_GETFLAGS
+    private const ulong ReadOnlySubvolume = 2; // BTRFS_SUBVOL_RDONLY
 
     private static readonly bool IsArm64 = RuntimeInformation.ProcessArchitecture == Architecture.Arm64;
 
@@ -114,6 +120,21 @@ internal static unsafe partial class ScanSyscalls
         return (usedBlocks * blockBytes, fields[2] * blockBytes, utilization);
     }
 
+    /// <summary>The directory must be on btrfs. The call requires no privileges.</summary>
+    public static bool IsReadOnlySubvolume(int parent, ReadOnlySpan<byte> name)
+    {
+        var directory = OpenDirectory(parent, name);
+        if (directory < 0)
+        {
+            return false;
+        }
+
+        ulong flags = 0;
+        var isSubvolume = ioctl(directory, GetSubvolumeFlags, &flags) == 0;
+        Close(directory);
+        return isSubvolume && (flags & ReadOnlySubvolume) != 0;
+    }
+
     /// <summary>Returns an empty span if the link cannot be read.</summary>
     public static ReadOnlySpan<byte> ReadLink(ReadOnlySpan<byte> link, Span<byte> buffer)
     {
@@ -128,6 +149,9 @@ internal static unsafe partial class ScanSyscalls
 
     [LibraryImport("libc")]
     private static partial int fstatvfs(int descriptor, long* fields);
+
+    [LibraryImport("libc")]
+    private static partial int ioctl(int descriptor, nuint request, ulong* result);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int openat(int directory, byte* path, int flags);

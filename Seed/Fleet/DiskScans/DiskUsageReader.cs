@@ -10,6 +10,7 @@ internal static class DiskUsageReader
     private const int MaxEntries = 200;
     private const int MaxLeaders = 3;
     private const int MaxNotes = 5;
+    private const int MaxPaths = 10;
     private const int MaxTextLength = 4096;
 
     /// <summary>Allows for the round trip to a distant agent, which answers from memory without waiting for the scan.</summary>
@@ -68,6 +69,10 @@ internal static class DiskUsageReader
         Recent = { usage.Recent.Take(MaxLeaders).Select(Limit) },
         MostFiles = { usage.MostFiles.Take(MaxLeaders).Select(Limit) },
         Deleted = { usage.Deleted.Take(MaxLeaders).Select(Limit) },
+        Unreadable = { usage.Unreadable.Take(MaxPaths).Select(Sanitize) },
+        UnreadableCount = usage.UnreadableCount,
+        Snapshots = { usage.Snapshots.Take(MaxPaths).Select(Sanitize) },
+        SnapshotCount = usage.SnapshotCount,
     };
 
     private static DiskEntry Limit(DiskEntry entry) => new(entry)

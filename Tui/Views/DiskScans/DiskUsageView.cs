@@ -11,16 +11,16 @@ internal sealed class DiskUsageView : IView
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly (string Name, Func<DiskEntry, long> GetValue)[] Orders =
-        [("size", entry => entry.Bytes), ("last hour", entry => entry.RecentBytes), ("files", entry => entry.Files)];
+        [("size", entry => entry.Bytes), ("last hour", entry => entry.RecentBytes), ("items", entry => entry.Files)];
 
     private readonly RowList<DiskEntry> _list = new(static (a, b) => a.Path == b.Path) { PinsFirstRow = true };
 
     private readonly ViewTable<DiskEntry> _table = new()
     {
         { new("NAME", 14, 24, 400, 0), (cell, entry, _) => cell.DrawText(DiskUsageFormatter.FormatName(entry), cell.NameStyle) },
-        { new("SIZE", 9, 9, 9, 1, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 0), cell.DefaultStyle) },
+        { new("SIZE", 10, 10, 10, 1, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 0), cell.DefaultStyle) },
         { new("LAST HOUR", 9, 9, 9, 2, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 1), cell.DefaultStyle) },
-        { new("FILES", 10, 10, 10, 3, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 2), cell.DefaultStyle) },
+        { new("ITEMS", 10, 10, 10, 3, RightAligned: true), (cell, entry, _) => cell.DrawNumber(GetValue(entry, 2), cell.DefaultStyle) },
     };
 
     private string? _nodeId;
@@ -133,8 +133,8 @@ internal sealed class DiskUsageView : IView
         (string Text, uint Color)[] paragraphs =
         [
             (DiskUsageFormatter.DescribeState(usage), theme.Accent),
-            .. DiskUsageFormatter.GetNotes(usage).Select(line => (line, theme.Muted)),
             .. DiskUsageFormatter.Summarize(usage).Select(line => (line, theme.Text)),
+            .. DiskUsageFormatter.GetNotes(usage).Select(line => (line, theme.Muted)),
         ];
         var lines = paragraphs.SelectMany(p => TextWrapper.Wrap(p.Text, width), (p, line) => (Text: line, p.Color))
             .Take(inner.Height * 3 / 5)

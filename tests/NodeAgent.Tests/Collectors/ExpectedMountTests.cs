@@ -30,6 +30,25 @@ public sealed class ExpectedMountTests : IDisposable
     }
 
     [Fact]
+    [LinuxOnly]
+    public void A_subvolume_after_which_an_earlier_release_named_the_root_is_not_missing()
+    {
+        _machine.WithFile("proc/self/mountinfo", $"""
+            29 1 0:25 /@rootfs {_machine.Root} rw - btrfs /dev/vda rw,subvol=/@rootfs
+            45 29 0:25 /@data {_machine.Root}/data rw - btrfs /dev/vda rw,subvol=/@data
+
+            """);
+        var inventory = new HardwareInventory();
+        inventory.UpdateBestState("mount", "/data", 1);
+        using var filesystems = FilesystemCollectorFactory.Create(_machine.Root);
+        filesystems.Read(default);
+        using var driver = new CollectorDriver(new ExpectedMountCollector(_machine.Root, filesystems, inventory));
+
+        Assert.Equal("/", Assert.Single(filesystems.Mounts).Mountpoint);
+        Assert.Equal(0, driver.Advance(1)[Missing]);
+    }
+
+    [Fact]
     public void Parses_fstab_as_people_write_it()
     {
         var entries = FstabReader.Parse(

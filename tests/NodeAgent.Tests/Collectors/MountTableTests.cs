@@ -34,6 +34,17 @@ public sealed class MountTableTests
     }
 
     [Fact]
+    public void Names_a_btrfs_root_after_the_root_directory()
+    {
+        var mounts = MountTable.Parse("""
+            29 1 0:25 /@rootfs / rw,noatime shared:1 - btrfs /dev/vda rw,discard=async,space_cache=v2,subvolid=257,subvol=/@rootfs
+            45 29 0:25 /@opt /opt rw,noatime shared:103 - btrfs /dev/vda rw,discard=async,space_cache=v2,subvolid=256,subvol=/@opt
+
+            """u8);
+        Assert.Equal(["/"], mounts.Select(m => m.Mountpoint));
+    }
+
+    [Fact]
     public void Lists_only_host_mounts_with_host_paths_when_a_host_root_is_set()
     {
         var mounts = MountTable.Parse("""

@@ -114,6 +114,69 @@ public sealed class DiskScanTests : IDisposable
     }
 
     [Fact]
+    public async Task A_subvolume_that_is_mounted_elsewhere_belongs_only_to_the_scan_of_the_whole_file_system()
+    {
+        Write("pool/file", Mebibyte);
+        Write("backup/file", 2 * Mebibyte);
+        Mount("0:44 /@a /pool btrfs", "0:44 /@backup /backup btrfs");
+
+        var usage = await ScanAsync("/pool");
+
+        Assert.Equal(["/backup/file", "/pool/file"], usage.Largest.Select(entry => entry.Path));
+        Assert.Equal(("/backup", DiskEntryKinds.Subvolume), (usage.Entries[0].Path, usage.Entries[0].Kind));
+        Assert.Equal("/backup/file", Assert.Single((await ScanAsync("/backup")).Largest).Path);
+    }
+
+    [Fact]
+    public async Task A_subvolume_with_two_paths_is_counted_once()
+    {
+        Write("var/log", Mebibyte);
+        Write("top/@/var/log", Mebibyte);
+        Write("top/@/.snapshots/1/snapshot/file", Mebibyte);
+        Write("top/unmounted/file", 2 * Mebibyte);
+        Mount("0:44 /@/.snapshots/1/snapshot / btrfs", "0:44 /@/var /var btrfs", "0:44 / /top btrfs");
+
+        var usage = await ScanAsync("/");
+
+        Assert.True(usage.IsMountpoint);
+        Assert.Equal(["/top/unmounted/file", "/var/log"], usage.Largest.Select(entry => entry.Path));
+    }
+
+    [Fact]
+    public async Task A_directory_that_is_mounted_onto_itself_is_not_a_file_system()
+    {
+        Write("srv/home/file", Mebibyte);
+        Mount("8:17 /home /srv/home ext4");
+
+        var usage = await ScanAsync("/srv/home");
+
+        Assert.Equal((false, 0, "/srv/home/file"), (usage.IsMountpoint, usage.UsedBytes, usage.Largest[0].Path));
+    }
+
+    [Theory]
+    [InlineData("0:44 / / rw - btrfs /dev/vda rw", "")]
+    [InlineData("0:45 / / rw - btrfs /dev/vdb rw", null)]
+    [InlineData("0:90 / / rw - overlay overlay rw,lowerdir=/l,upperdir=/pool/diff,workdir=/pool/work", "/pool/diff")]
+    [InlineData("0:90 / / rw - overlay overlay rw,lowerdir=/l,upperdir=/srv/diff,workdir=/srv/work", null)]
+    public void A_deleted_file_with_another_device_number_is_located_through_its_mount(string mount, string? prefix)
+    {
+        Mount("0:44 /@ / btrfs");
+        var path = Write("deleted.log", Mebibyte);
+        using var file = File.OpenRead(path);
+        File.Delete(path);
+        var descriptor = file.SafeFileHandle.DangerousGetHandle();
+        var mountId = File.ReadLines($"/proc/self/fdinfo/{descriptor}").Select(line => line.Split('\t')).First(f => f[0] == "mnt_id:")[1];
+        Directory.CreateDirectory(_root.File("proc/42"));
+        File.WriteAllText(_root.File("proc/42/mountinfo"), $"{mountId} 1 {mount}\n");
+        Directory.CreateSymbolicLink(_root.File("proc/42/fd"), $"/proc/{Environment.ProcessId}/fd");
+        var scope = ScanScope.Create("/", File.ReadAllBytes(_root.File("proc/self/mountinfo")), _root.Path);
+
+        var deleted = DeletedFileFinder.Find(scope, device: 0, _root.Path, CancellationToken.None);
+
+        Assert.Equal(prefix, deleted.Find(entry => entry.Path.EndsWith(path, StringComparison.Ordinal))?.Path[..^path.Length]);
+    }
+
+    [Fact]
     public async Task An_awkward_name_is_escaped_and_can_be_scanned()
     {
         await RunShellAsync("""d=$(printf 'a\377\n`\033[0m\\é'); mkdir "$d"; echo x >"$d/file" """);
@@ -140,6 +203,8 @@ public sealed class DiskScanTests : IDisposable
 
         Assert.Equal(DiskScanStates.Partial, usage.State);
         Assert.Contains("levels deep", Assert.Single(usage.Notes));
+        Assert.EndsWith("/d/d", Assert.Single(usage.Unreadable), StringComparison.Ordinal);
+        Assert.True(Assert.Single(usage.Entries).IsPartial);
     }
 
     [Theory]
@@ -209,7 +274,8 @@ public sealed class DiskScanTests : IDisposable
     /// <param name="mounts">The device number, root, mount point and type of each mount.</param>
     private void Mount(params string[] mounts) => File.AppendAllLines(
         _root.File("proc/self/mountinfo"),
-        mounts.Select(mount => mount.Split(' ')).Select(f => $"20 1 {f[0]} {f[1]} {_root.Path}{f[2]} rw - {f[3]} /dev/disk rw"));
+        mounts.Select(mount => mount.Split(' '))
+            .Select(f => $"20 1 {f[0]} {f[1]} {_root.Path}{f[2].TrimEnd('/')} rw - {f[3]} /dev/disk rw,subvol={f[1]}"));
 
     private string Write(string path, int length)
     {

@@ -10,6 +10,7 @@ import { currentUser } from '../lib/user.js';
  * @property {string} name
  * @property {string} kind
  * @property {number | null} bytes
+ * @property {string} size_text
  * @property {number | null} recent_bytes
  * @property {number | null} files
  */
@@ -32,17 +33,17 @@ import { currentUser } from '../lib/user.js';
 const POLL_INTERVAL_MS = 700;
 
 /** @type {[Order, string][]} */
-const COLUMNS = [['bytes', 'Size'], ['recent_bytes', 'Last hour'], ['files', 'Files']];
+const COLUMNS = [['bytes', 'Size'], ['recent_bytes', 'Last hour'], ['files', 'Items']];
 
 /**
  * @param {DiskEntry} entry
  * @param {((path: string) => void) | null} scan
  */
-function renderRow({ path, name, kind, bytes, recent_bytes: recentBytes, files }, scan) {
+function renderRow({ path, name, kind, size_text: sizeText, recent_bytes: recentBytes, files }, scan) {
   return h('tr', {},
     h('td', { class: 'wrap' }, kind === 'file' || !scan ? name
       : h('button', { type: 'button', 'data-path': true, onclick: () => scan(path) }, name)),
-    h('td', { class: 'num' }, formatSize(bytes)),
+    h('td', { class: 'num' }, sizeText),
     h('td', { class: 'num' }, recentBytes ? formatSize(recentBytes) : ''),
     h('td', { class: 'num' }, files?.toLocaleString('en') ?? ''));
 }
