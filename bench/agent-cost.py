@@ -1,25 +1,32 @@
 #!/usr/bin/env python3
 """What an agent costs the machine that it watches, beside other builds of it and the agents of others, all in one run.
 
-usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--large 0] [--containers 0] [--beside PROGRAM]… [--no-publish]
+usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--large 0] [--containers 0] [--beside PROGRAM]… [--baseline PROGRAM]
+                           [--no-publish]
 
 --processes N   starts so many idle processes first
 --large N       starts N large processes whose memory changes every second, and five small ones that use more CPU time
 --containers N  measures once more with so many idle containers of Podman; needs root. A second agent sees no control groups: the difference
                 between the two is the cost of the containers without that of their processes
 --beside        another build of NodeAgent, such as that of the commit before a change
+--baseline      like --beside, and prints how much more CPU time and memory the agent uses. The exit code is 1 if either grows by more than
+                5%, or by more than 15% with containers
 """
 import json
 import os
 import sqlite3
+import statistics
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor, wait
+from typing import Any
 
-from cluster import ROOT, Cluster, program, publish, until
+from cluster import ROOT, Cluster, cpu_seconds, private_mib, program, publish, until
 from idle import measure, option, others
 
 SETTLED = 75  # seconds: a container is measured when it has lived for a minute
+MAX_IDLE_GROWTH, MAX_CONTAINER_GROWTH = 0.05, 0.15
 ENGINE = os.path.join(ROOT, ".ci", "container-engine")
 BUSY = """import time
 while True:
@@ -49,6 +56,28 @@ def report_archive(c: Cluster, agents: dict[str, subprocess.Popen[bytes]]) -> No
         print(json.dumps({"program": name, "archive_bytes": size}), flush=True)
 
 
+def measure_growth(measured: dict[str, Any], seconds: int, limit: float) -> bool:
+    """Measures all programs, and returns whether the agent's growth over the baseline, if there is one, is within the limit."""
+    if "baseline" not in measured:
+        measure(measured, seconds)
+        return True
+    pids = measured["agent"][0], measured["baseline"][0]
+    before = [cpu_seconds(pid) for pid in pids]
+    with ThreadPoolExecutor(1) as pool:
+        measurement = pool.submit(measure, measured, seconds)
+        # The heap grows and shrinks with each garbage collection, so a single reading would be arbitrary.
+        samples = [[private_mib(pid) for pid in pids]]
+        while wait([measurement], timeout=1).not_done:
+            samples.append([private_mib(pid) for pid in pids])
+        measurement.result()
+    cpu, baseline_cpu = (cpu_seconds(pid) - start for pid, start in zip(pids, before, strict=True))
+    memory, baseline_memory = (statistics.mean(column) for column in zip(*samples, strict=True))
+    growth = {"cpu_growth": cpu / baseline_cpu - 1, "memory_growth": memory / baseline_memory - 1}
+    passed = max(growth.values()) <= limit
+    print(json.dumps({**{name: round(value, 3) for name, value in growth.items()}, "limit": limit, "passed": passed}), flush=True)
+    return passed
+
+
 def main():
     seconds, containers = option("--seconds", 60), option("--containers", 0)
     publish("Seed", "NodeAgent", "Tui")
@@ -59,8 +88,14 @@ def main():
             for script in [BUSY] * 5 + [LARGE] * large:
                 c.start(sys.executable, "-c", script)
         c.seed("--no-agent")
-        agents = {"agent": (program("NodeAgent"), [])}
-        agents.update({path: (path, []) for flag, path in zip(sys.argv, sys.argv[1:]) if flag == "--beside"})
+        # With containers, each agent gets a private /run, in which it finds the API socket of the engine.
+        run = os.path.join(c.dir, "run")
+        os.makedirs(os.path.join(run, "podman"))
+        with_engine = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /run && exec "$@"', run] if containers else []
+        agents = {"agent": (program("NodeAgent"), with_engine)}
+        agents.update({path: (path, with_engine) for flag, path in zip(sys.argv, sys.argv[1:]) if flag == "--beside"})
+        if "--baseline" in sys.argv:
+            agents["baseline"] = sys.argv[sys.argv.index("--baseline") + 1], with_engine
         if containers:
             agents["agent without control groups"] = program("NodeAgent"), ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /sys/fs/cgroup && exec "$@"', "sh"]
         measured = dict(others(c))
@@ -71,21 +106,22 @@ def main():
             measured[name] = process.pid, path, lambda: 0
         until("the agents to be up", lambda: list(c.states().values()).count("up") == len(agents))
         time.sleep(SETTLED)
-        measure(measured, seconds)
+        passed = measure_growth(measured, seconds, MAX_IDLE_GROWTH)
         if not containers:
             report_archive(c, processes)
-            return
+            return passed
         folder = os.path.join(c.dir, "engine")
         engine = subprocess.run([ENGINE, "start", folder], check=True, capture_output=True, text=True).stdout.split()
         try:
             for number in range(containers):
                 subprocess.run([*engine, "run", "--detach", "--network", "none", "--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000",
                                 "--name", "c%d" % number, "tiny:1", "/bin/sleep", "3600"], check=True, stdout=subprocess.DEVNULL)
+            c.start(*engine, "system", "service", "--time", "0", f"unix://{run}/podman/podman.sock")
             time.sleep(2 * SETTLED)
             print("with %d containers, of which %d have columns:" % (containers, c.tui("top", "container.cpu.time", "--since", "10s", "-k", "1000").stdout.count("a0")))
-            measure(measured, seconds)
+            return measure_growth(measured, seconds, MAX_CONTAINER_GROWTH) and passed
         finally:
             subprocess.run([ENGINE, "stop", folder], check=True)
 
 
-main()
+sys.exit(0 if main() else 1)

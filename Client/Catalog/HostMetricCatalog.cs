@@ -242,6 +242,10 @@ internal static class HostMetricCatalog
             Sentence = "the temperature of a sensor is {value}",
         },
         .. CreateWorkloadMetrics("container", "container").Select(m => m with { Attributes = [.. m.Attributes, "namespace"] }),
+        new("container.network.io", "Network traffic of a container", "By/s", "container", "direction", "namespace")
+        {
+            Label = "container {container} network {direction=traffic}",
+        },
         new("system.containers.omitted", "Running containers that exceed the limit", "{container}"),
         CreateFlag("container.crashed", "a container has crashed", "container", "namespace"),
         CreateFlag(ReasonMetrics.ContainerMetric, "a container's fault has the given reason", "container", "fault", "namespace", "reason"),

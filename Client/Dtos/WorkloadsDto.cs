@@ -40,6 +40,8 @@ internal readonly struct WorkloadDto(WorkloadLine workload)
     public long? MemoryLimitBytes => NullIfNegative(workload.MemoryLimitBytes);
     public long? ReadBytesPerS => NullIfNegative(workload.ReadBytesPerS);
     public long? WriteBytesPerS => NullIfNegative(workload.WriteBytesPerS);
+    public long? RxBytesPerS => workload.HasRxBytesPerS ? workload.RxBytesPerS : null;
+    public long? TxBytesPerS => workload.HasTxBytesPerS ? workload.TxBytesPerS : null;
 
     private static long? NullIfNegative(long value) => value < 0 ? null : value;
 }

@@ -47,7 +47,7 @@ internal static class WorkloadsCommand
                 }
                 else
                 {
-                    WriteWorkloadTable(run.Context, list);
+                    WriteWorkloadTable(run.Context, list, hasTraffic: kind == WorkloadKind.WorkloadContainers);
                 }
             }
 
@@ -84,7 +84,7 @@ internal static class WorkloadsCommand
         return $"{(list.Total == 0 ? "no" : countText)} {noun}{(list.Total == 1 ? "" : "s")}{unresponsiveSuffix}";
     }
 
-    private static void WriteWorkloadTable(ProgramContext context, WorkloadList list)
+    private static void WriteWorkloadTable(ProgramContext context, WorkloadList list, bool hasTraffic)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = list.Workloads.Select(workload => new[]
@@ -100,13 +100,15 @@ internal static class WorkloadsCommand
                 ? ""
                 : Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, list.TimeMs - workload.StartedMs)), buffer).ToString(),
             workload.Image,
+            workload.HasRxBytesPerS ? Quantity.Rate(workload.RxBytesPerS, buffer).ToString() : "",
+            workload.HasTxBytesPerS ? Quantity.Rate(workload.TxBytesPerS, buffer).ToString() : "",
         }).ToList();
+
+        // The traffic comes last, so that the earlier columns keep their positions for scripts.
+        string[] headers = ["NODE", "NAME", "STATE", "HEALTH", "CPU", "MEM", "LIMIT", "AGE", "IMAGE", "RX/s", "TX/s"];
+        var columns = hasTraffic ? .. : ..^2;
         ReportTableWriter.Write(
-            context,
-            ["NODE", "NAME", "STATE", "HEALTH", "CPU", "MEM", "LIMIT", "AGE", "IMAGE"],
-            rows,
-            firstNumericColumn: 4,
-            lastNumericColumn: 7);
+            context, headers[columns], rows.ConvertAll(row => row[columns]), firstNumericColumn: 4, lastNumericColumn: 7);
     }
 
     internal static void WriteJobTable(ProgramContext context, WorkloadList list)

@@ -32,6 +32,7 @@ public sealed class ContainerTests : IAsyncLifetime
         var busy = await Wait.ForAsync(
             "the container reports CPU usage", () => FindContainerAsync(fleet, name), c => c?.GetProperty("cpu").GetDouble() > 0.1);
         Assert.Equal(("seed", "podman", "running"), (GetString(busy, "node"), GetString(busy, "engine"), GetString(busy, "state")));
+        Assert.Equal(0, busy!.Value.GetProperty("rx_bytes_per_s").GetInt64());
         await Wait.ForAsync<double?>("the container is listed by top", () => GetMeanCpuAsync(fleet, name), meanCpu => meanCpu > 0.1);
 
         await RunEngineAsync("restart", "--time", "0", name);

@@ -129,15 +129,22 @@ internal static unsafe partial class NativeMethods
     {
         // struct statx has 256 bytes on all architectures. Older C libraries have no wrapper for stat(2) or statx(2).
         var buffer = stackalloc byte[256];
-        var number = RuntimeInformation.ProcessArchitecture switch
-        {
-            Architecture.X64 => StatxOnX64,
-            Architecture.Arm64 => StatxOnArm64,
-            _ => 0,
-        };
+        var number = GetStatxNumber();
         fixed (byte* p = path)
         {
             return number == 0 || syscall(number, AtCurrentDirectory, p, 0, 0, buffer) == 0 || Marshal.GetLastPInvokeError() != IOError;
+        }
+    }
+
+    /// <summary>Returns null if the file does not exist or is inaccessible.</summary>
+    public static long? GetInode(string path)
+    {
+        // The mask STATX_INO requests stx_ino, which is at offset 32.
+        var fields = stackalloc long[32];
+        var number = GetStatxNumber();
+        fixed (byte* p = Encoding.UTF8.GetBytes(path + '\0'))
+        {
+            return number != 0 && syscall(number, AtCurrentDirectory, p, 0, 0x100, (byte*)fields) == 0 ? fields[4] : null;
         }
     }
 
@@ -154,6 +161,13 @@ internal static unsafe partial class NativeMethods
                 : null;
         }
     }
+
+    private static int GetStatxNumber() => RuntimeInformation.ProcessArchitecture switch
+    {
+        Architecture.X64 => StatxOnX64,
+        Architecture.Arm64 => StatxOnArm64,
+        _ => 0,
+    };
 
     [LibraryImport("libc")]
     private static partial int adjtimex(long* buffer);

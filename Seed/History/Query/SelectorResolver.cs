@@ -18,7 +18,7 @@ internal static class SelectorResolver
     private static readonly string[] AdditiveMetricPrefixes =
     [
         "system.network.", "system.disk.io", "system.disk.operations", "system.disk.merged", "system.paging.operations",
-        "system.paging.faults", "container.disk.io", "systemd.unit.disk.io",
+        "system.paging.faults", "container.disk.io", "container.network.io", "systemd.unit.disk.io",
     ];
 
     /// <summary>

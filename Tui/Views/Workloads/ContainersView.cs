@@ -1,13 +1,13 @@
 namespace ClusterMonitor.Tui.Views.Workloads;
 
 internal sealed class ContainersView()
-    : WorkloadsView("containers", WorkloadKind.WorkloadContainers, WorkloadColumns.CreateContainerTable(), WorkloadColumns.SortOrders)
+    : WorkloadsView("containers", WorkloadKind.WorkloadContainers, WorkloadColumns.CreateContainerTable(), WorkloadColumns.ContainerOrders)
 {
     protected override string EmptyHint => "agents detect Docker, Podman and Kubernetes containers automatically";
 }
 
 internal sealed class UnitsView()
-    : WorkloadsView("units", WorkloadKind.WorkloadUnits, WorkloadColumns.CreateTable(), WorkloadColumns.SortOrders)
+    : WorkloadsView("units", WorkloadKind.WorkloadUnits, WorkloadColumns.CreateUnitTable(), WorkloadColumns.UnitOrders)
 {
     protected override string EmptyHint => "agents list systemd units and Windows services automatically";
 }
@@ -15,35 +15,35 @@ internal sealed class UnitsView()
 /// <summary>Defines the table columns for long-running workloads (containers and systemd units).</summary>
 internal static class WorkloadColumns
 {
-    public static readonly WorkloadOrder?[] SortOrders =
+    public static readonly WorkloadOrder?[] UnitOrders =
     [
         WorkloadOrder.Name, WorkloadOrder.Node, WorkloadOrder.State, WorkloadOrder.Cpu, WorkloadOrder.Memory, null, WorkloadOrder.Read,
-        WorkloadOrder.Write, WorkloadOrder.Age, null,
+        WorkloadOrder.Write, WorkloadOrder.Age,
     ];
 
-    public static ViewTable<WorkloadLine> CreateTable() => new()
+    public static readonly WorkloadOrder?[] ContainerOrders =
+        [.. UnitOrders[..^1], WorkloadOrder.Received, WorkloadOrder.Sent, WorkloadOrder.Age, null];
+
+    public static ViewTable<WorkloadLine> CreateUnitTable()
     {
-        { new("NAME", 10, 36, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle) },
-        { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawText(workload.Node, cell.DefaultStyle) },
-        { new("STATE", 12, 12, 14, 2), (cell, workload, _) => DrawState(cell, workload) },
-        { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload) },
-        { new("MEM", 8, 8, 9, 0, RightAligned: true), (cell, workload, _) => DrawSize(cell, workload.MemoryBytes) },
-        { new("LIMIT", 8, 8, 9, 5, RightAligned: true, MinTableWidth: 96), (cell, workload, _) => DrawLimit(cell, workload) },
-        {
-            new("READ/s", 7, 8, 9, 6, RightAligned: true, MinTableWidth: 126),
-            (cell, workload, _) => DrawRate(cell, workload.ReadBytesPerS, cell.Theme.Accent)
-        },
-        {
-            new("WRITE/s", 7, 8, 9, 6, RightAligned: true, MinTableWidth: 126),
-            (cell, workload, _) => DrawRate(cell, workload.WriteBytesPerS, cell.Theme.SevereWarning)
-        },
-        { new("AGE", 7, 8, 8, 4, RightAligned: true), (cell, workload, state) => DrawAge(cell, workload.StartedMs, state) },
-    };
+        var table = CreateUsageTable(limitMinWidth: 96, diskMinWidth: 126);
+        table.Add(new("AGE", 7, 8, 8, 4, RightAligned: true), (cell, workload, state) => DrawAge(cell, workload.StartedMs, state));
+        return table;
+    }
 
     public static ViewTable<WorkloadLine> CreateContainerTable()
     {
-        var table = CreateTable();
-        table.Add(new("IMAGE", 10, 24, 80, 3, MinTableWidth: 110), (cell, workload, _) => cell.DrawText(workload.Image, cell.MutedStyle));
+        var table = CreateUsageTable(limitMinWidth: 110, diskMinWidth: 146);
+        table.Add(
+            new("RX/s", 7, 7, 9, 3, RightAligned: true),
+            (cell, workload, _) => DrawRate(cell, workload.HasRxBytesPerS ? workload.RxBytesPerS : -1, cell.Theme.Accent));
+        table.Add(
+            new("TX/s", 7, 7, 9, 3, RightAligned: true),
+            (cell, workload, _) => DrawRate(cell, workload.HasTxBytesPerS ? workload.TxBytesPerS : -1, cell.Theme.SevereWarning));
+        table.Add(
+            new("AGE", 7, 8, 8, 4, RightAligned: true, MinTableWidth: 96),
+            (cell, workload, state) => DrawAge(cell, workload.StartedMs, state));
+        table.Add(new("IMAGE", 10, 24, 80, 3, MinTableWidth: 126), (cell, workload, _) => cell.DrawText(workload.Image, cell.MutedStyle));
         return table;
     }
 
@@ -53,11 +53,32 @@ internal static class WorkloadColumns
         {
             { Health: "unhealthy" } => ("unhealthy", cell.Theme.Error),
             { State: "failed" or "restarting" or "dead" } => (workload.State, cell.Theme.Error),
+            { InTrouble: true } => (workload.State, cell.Theme.Error),
             { State: "running" } => (workload.Health.Length > 0 ? workload.Health : workload.State, cell.Theme.Success),
             _ => (workload.State, cell.Theme.Muted),
         };
         cell.DrawText(text, cell.GetStyle(color));
     }
+
+    /// <param name="limitMinWidth">The table width from which the memory limit is shown.</param>
+    /// <param name="diskMinWidth">The table width from which the disk rates are shown.</param>
+    private static ViewTable<WorkloadLine> CreateUsageTable(int limitMinWidth, int diskMinWidth) => new()
+    {
+        { new("NAME", 10, 36, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle) },
+        { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawText(workload.Node, cell.DefaultStyle) },
+        { new("STATE", 12, 12, 14, 2), (cell, workload, _) => DrawState(cell, workload) },
+        { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload) },
+        { new("MEM", 8, 8, 9, 0, RightAligned: true), (cell, workload, _) => DrawSize(cell, workload.MemoryBytes) },
+        { new("LIMIT", 8, 8, 9, 5, RightAligned: true, MinTableWidth: limitMinWidth), (cell, workload, _) => DrawLimit(cell, workload) },
+        {
+            new("READ/s", 7, 8, 9, 6, RightAligned: true, MinTableWidth: diskMinWidth),
+            (cell, workload, _) => DrawRate(cell, workload.ReadBytesPerS, cell.Theme.Accent)
+        },
+        {
+            new("WRITE/s", 7, 8, 9, 6, RightAligned: true, MinTableWidth: diskMinWidth),
+            (cell, workload, _) => DrawRate(cell, workload.WriteBytesPerS, cell.Theme.SevereWarning)
+        },
+    };
 
     private static void DrawCpu(TableCell cell, WorkloadLine workload)
     {

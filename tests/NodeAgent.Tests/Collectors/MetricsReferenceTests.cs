@@ -154,6 +154,7 @@ public sealed class MetricsReferenceTests : IDisposable
             ("vmstat", [VmstatCollector.CreateOomKillDescriptor("host"), OomKilledUnits.CreateDescriptor("x")]),
             ("vmstat", [ReasonMetrics.ForUnit("x", "x", "x")]),
             ("systemd", [ReasonMetrics.ForUnit("x", "x", "x")]),
+            ("containers", CgroupCollector.CreateNetworkDescriptors("shop/web")),
             ("units", CgroupCollector.CreateDescriptors("x", isUnit: true)),
             ("disk-writers", [RecentWrites.Describe(new("unit", "x", "sda")), RecentWrites.Describe(new("container", "x", "sda"))]),
             ("systemd", UnitCollector.CreateDescriptors(["x"], ["x"], ["x"])),

@@ -342,6 +342,8 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                     MemoryLimitBytes = 9_000,
                     ReadBytesPerS = 5,
                     WriteBytesPerS = 6,
+                    RxBytesPerS = 7,
+                    TxBytesPerS = 8,
                     ThrottledPermyriad = 100,
                 },
                 new WorkloadLine

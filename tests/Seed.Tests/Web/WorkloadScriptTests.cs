@@ -5,8 +5,8 @@ namespace ClusterMonitor.Seed.Tests.Web;
 public sealed class WorkloadScriptTests
 {
     private const string LibraryStub = """
-        export let get, renderCopyable, h, formatPercent, formatSize, createList, createOrderLock, renderStatus, SECOND, formatDateTime,
-          formatDuration, getPageUrl;
+        export let get, renderCopyable, h, formatPercent, formatRate, formatSize, createList, createOrderLock, renderStatus, SECOND,
+          formatDateTime, formatDuration, getPageUrl;
         """;
 
     [Theory]

@@ -59,6 +59,11 @@ internal static class SampleViews
                 ReadBytesPerS = i == 5 ? -1 : i * 90_000,
                 WriteBytesPerS = i == 5 ? -1 : 4_000_000 / (i + 1),
             });
+            if (i < 3)
+            {
+                list.Workloads[^1].RxBytesPerS = i * 48_000;
+                list.Workloads[^1].TxBytesPerS = 12_500_000 / (i + 1);
+            }
         }
 
         state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(list);

@@ -40,6 +40,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private readonly byte[] _buffer = new byte[16 * 1024];
     private ImmutableArray<TrackedContainer> _reportedContainers = [];
     private ImmutableArray<TrackedContainer> _unreportedPodContainers = [];
+    private ImmutableArray<TrackedContainer> _containersWithNetwork = [];
     private ImmutableArray<TrackedContainer> _containersWithHealthCheck = [];
     private ImmutableArray<TrackedContainer> _containersWithCrash = [];
     private ImmutableArray<MetricDescriptor> _reasonDescriptors = [];
@@ -155,6 +156,12 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             values[index++] = container.OomKills;
         }
 
+        foreach (var container in _containersWithNetwork)
+        {
+            values[index++] = container.NetworkUsage.BytesReceived;
+            values[index++] = container.NetworkUsage.BytesSent;
+        }
+
         foreach (var container in _containersWithHealthCheck)
         {
             values[index++] = container.UnhealthyGaugeValue;
@@ -176,7 +183,12 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     // Restarts and OOM kills are events, so they are attributed to the second in which they are detected.
     public bool IsSlow(int column) => Descriptors[column].Name.Split('.')[^1] is "throttled_time" or "io";
 
-    public ReadingTime GetReadingTime(int column) => new(_reportedContainers[column / SeriesPerContainer].UsageReadAtMs);
+    public ReadingTime GetReadingTime(int column)
+    {
+        var networkColumn = column - (_reportedContainers.Length * SeriesPerContainer);
+        var container = networkColumn < 0 ? _reportedContainers[column / SeriesPerContainer] : _containersWithNetwork[networkColumn / 2];
+        return new ReadingTime(container.UsageReadAtMs);
+    }
 
     public void Dispose()
     {
@@ -207,6 +219,13 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
                     ? MetricDescriptor.Of($"systemd.unit.{metric}", unit, kind, scale, [("unit", name), .. extraAttributes])
                     : MetricDescriptor.Of($"container.{metric}", unit, kind, scale, [.. GetAttributes(name), .. extraAttributes]);
     }
+
+    /// <summary>Creates the additional descriptors for a container that has its own network.</summary>
+    internal static IEnumerable<MetricDescriptor> CreateNetworkDescriptors(string name) =>
+    [
+        MetricDescriptor.Of("container.network.io", "By", MetricKind.Counter, 0, [.. GetAttributes(name), ("direction", "receive")]),
+        MetricDescriptor.Of("container.network.io", "By", MetricKind.Counter, 0, [.. GetAttributes(name), ("direction", "transmit")]),
+    ];
 
     /// <summary>Creates the additional descriptor for a container that has a health check.</summary>
     internal static MetricDescriptor CreateHealthDescriptor(string name) =>
@@ -409,21 +428,33 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             hasChanged = true;
         }
 
-        if (!hasChanged && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length
+        if (hasChanged)
+        {
+            // A container is reported under its fallback name until the selection changes, even if its real name has been resolved.
+            _reportedContainers = [.. _selector.Names.Select(n => _containers.Find(c => c.Name == n)).OfType<TrackedContainer>()];
+        }
+
+        if (watched is null)
+        {
+            AssignNetworks();
+        }
+
+        if (!hasChanged && _reportedContainers.Count(c => c.HasNetwork) == _containersWithNetwork.Length
+            && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length
             && _reportedContainers.Count(c => c.HasCrashed) == _containersWithCrash.Length
             && _reportedContainers.SelectMany(CreateReasonDescriptors).SequenceEqual(_reasonDescriptors))
         {
             return;
         }
 
-        // A container is reported under its fallback name until the selection changes, even if its real name has been resolved.
-        _reportedContainers = [.. _selector.Names.Select(n => _containers.Find(c => c.Name == n)).OfType<TrackedContainer>()];
+        _containersWithNetwork = [.. _reportedContainers.Where(c => c.HasNetwork)];
         _containersWithHealthCheck = [.. _reportedContainers.Where(c => c.HasHealthCheck)];
         _containersWithCrash = [.. _reportedContainers.Where(c => c.HasCrashed)];
         _reasonDescriptors = [.. _reportedContainers.SelectMany(CreateReasonDescriptors)];
         Descriptors =
         [
             .. _reportedContainers.SelectMany(c => CreateDescriptors(c.Name!, watched is not null)),
+            .. _containersWithNetwork.SelectMany(c => CreateNetworkDescriptors(c.Name!)),
             .. _containersWithHealthCheck.Select(c => CreateHealthDescriptor(c.Name!)),
             .. _containersWithCrash.Select(c => CreateCrashDescriptor(c.Name!)),
             .. _reasonDescriptors,
@@ -434,6 +465,24 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         _lastSeriesChangeSeconds = NowSeconds;
+    }
+
+    private void AssignNetworks()
+    {
+        foreach (var container in _containers.Where(c => c.NetworkId is not null && !_reportedContainers.Contains(c)))
+        {
+            container.SetNetwork(null);
+        }
+
+        var assignments = ContainerNetwork.Assign(
+            $"{root}/proc",
+            _reportedContainers.Where(c => c.ExitedAt is null && c.NetworkId is null),
+            c => _tree.GetDirectory(c.Cgroup.Path),
+            _reportedContainers.Select(c => c.NetworkId).OfType<long>());
+        foreach (var (container, network) in assignments)
+        {
+            container.SetNetwork(network);
+        }
     }
 
     /// <summary>Returns true for all containers, and for units that are referenced by an alert rule.</summary>

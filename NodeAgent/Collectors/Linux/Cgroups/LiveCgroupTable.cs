@@ -23,6 +23,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
     private readonly CgroupProcessReader _processReader = new($"{root}/proc");
     private readonly byte[] _buffer = new byte[16 * 1024];
     private Dictionary<string, CgroupCounters>? _previousCountersByPath;
+    private Dictionary<long, NetworkUsage> _previousTrafficByNetwork = [];
     private long _lastRefreshTimestamp;
 
     public bool HasBaseline => _previousCountersByPath is not null;
@@ -36,21 +37,23 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var bootTimeMs = nowMs - KernelUptime.ReadMs($"{root}/proc");
         var countersByPath = new Dictionary<string, CgroupCounters>(StringComparer.Ordinal);
-        var rows = new List<WorkloadLine>();
+        var running = new List<(WorkloadLine Row, string Directory)>();
         foreach (var cgroup in _tree.Find(listUnits))
         {
             if (CreateRow(cgroup, countersByPath, seconds, bootTimeMs) is { } row)
             {
-                rows.Add(row);
+                running.Add((row, _tree.GetDirectory(cgroup.Path)));
             }
         }
 
+        var rows = running.ConvertAll(workload => workload.Row);
         if (listUnits)
         {
             MergeSystemdState(rows);
         }
         else
         {
+            AddNetworkRates(running, seconds);
             MergeEngineState(rows);
         }
 
@@ -116,6 +119,24 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
             WriteBytesPerS = ComputeRate(usage.BytesWritten, previous.Usage.BytesWritten, seconds),
             ThrottledPermyriad = ComputePermyriad(usage.ThrottledMicroseconds, previous.Usage.ThrottledMicroseconds, seconds),
         };
+    }
+
+    private void AddNetworkRates(List<(WorkloadLine Row, string Directory)> containers, double seconds)
+    {
+        var trafficByNetwork = new Dictionary<long, NetworkUsage>();
+        foreach (var ((row, _), network) in ContainerNetwork.Assign($"{root}/proc", containers, c => c.Directory, assignedIds: []))
+        {
+            using var file = new CgroupFile(network.Path);
+            var current = NetworkUsage.Parse(file.Read(_buffer));
+            trafficByNetwork[network.Id] = current;
+            if (current != NetworkUsage.None && _previousTrafficByNetwork.TryGetValue(network.Id, out var previous))
+            {
+                row.RxBytesPerS = ComputeRate(current.BytesReceived, previous.BytesReceived, seconds);
+                row.TxBytesPerS = ComputeRate(current.BytesSent, previous.BytesSent, seconds);
+            }
+        }
+
+        _previousTrafficByNetwork = trafficByNetwork;
     }
 
     /// <summary>Merges unit states from systemd and adds failed services, which do not have a cgroup.</summary>

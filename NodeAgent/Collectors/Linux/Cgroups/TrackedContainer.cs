@@ -13,6 +13,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     private const int MaxReasonLength = 250;
 
     private CgroupFiles? _files = cgroup.Path.Length > 0 ? new(tree, cgroup.Path) : null;
+    private CgroupFile? _networkFile;
     private long _pendingRestarts;
     private long _pendingOomKills;
     private long? _lastUnhealthyAt;
@@ -38,6 +39,14 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     public long RecentCpuMicroseconds { get; private set; }
 
     public CgroupUsage Usage { get; private set; } = CgroupUsage.None;
+
+    public NetworkUsage NetworkUsage { get; private set; } = NetworkUsage.None;
+
+    /// <summary>Gets the network namespace whose traffic is counted for this container, or null.</summary>
+    public long? NetworkId { get; private set; }
+
+    /// <summary>Gets whether <see cref="NetworkId"/> has ever been set.</summary>
+    public bool HasNetwork { get; private set; }
 
     /// <summary>Gets the time at which <see cref="Usage"/> was read, in milliseconds since the agent started.</summary>
     public long UsageReadAtMs { get; private set; }
@@ -135,6 +144,16 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         return OomReason != previous;
     }
 
+    /// <param name="network">The network namespace to measure, or null to release it.</param>
+    public void SetNetwork(ContainerNetwork? network)
+    {
+        _networkFile?.Dispose();
+        _networkFile = network is null ? null : new CgroupFile(network.Value.Path);
+        NetworkId = network?.Id;
+        NetworkUsage = NetworkUsage.None;
+        HasNetwork |= network is not null;
+    }
+
     public void PublishEvents()
     {
         _previousOomKills += _pendingOomKills;
@@ -189,6 +208,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
             _previousOomKills = Math.Max(OomKills, 0);
             Usage = CgroupUsage.None;
             _files.Dispose();
+            SetNetwork(null);
             ExitedAt = now;
 
             // The cgroup might have been recreated within the same second.
@@ -220,6 +240,13 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         UsageReadAtMs = nowMs;
         var previousKills = Usage.OomKills;
         Usage = _files?.Read(buffer, disks) ?? CgroupUsage.None;
+        NetworkUsage = _networkFile is null ? NetworkUsage.None : NetworkUsage.Parse(_networkFile.Read(buffer));
+        if (_networkFile is { IsOpen: false })
+        {
+            // The process exited before its file was opened.
+            SetNetwork(null);
+        }
+
         if (Usage.WorkingSetBytes != MetricValue.Missing)
         {
             _memoryLimitBytes = Usage.MemoryLimitBytes;
@@ -257,7 +284,11 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         ExitedAt = null;
     }
 
-    public void Dispose() => _files?.Dispose();
+    public void Dispose()
+    {
+        _files?.Dispose();
+        _networkFile?.Dispose();
+    }
 
     private void NoteOomKill(long now)
     {

@@ -34,6 +34,7 @@ internal static class OtlpNameMapper
         ("system.network.", "device", "network.interface.name"),
         ("system.network.", "direction", "network.io.direction"),
         ("system.", "device", "system.device"),
+        ("container.network.", "direction", "network.io.direction"),
         ("container.", "container", "container.name"),
         ("hw.", "sensor", "hw.id"),
         ("hw.", "device", "hw.id"),

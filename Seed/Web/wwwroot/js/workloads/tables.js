@@ -1,7 +1,7 @@
 import { get } from '../lib/api.js';
 import { renderCopyable } from '../lib/copy.js';
 import { h } from '../lib/dom.js';
-import { formatPercent, formatSize } from '../lib/format.js';
+import { formatPercent, formatRate, formatSize } from '../lib/format.js';
 import { createList, createOrderLock } from '../lib/list.js';
 import { renderStatus } from '../lib/states.js';
 import { SECOND, formatDateTime, formatDuration } from '../lib/time.js';
@@ -23,6 +23,8 @@ import { getPageUrl } from '../lib/url.js';
  * @property {number | null} cpu A fraction of one core.
  * @property {number | null} memory_bytes
  * @property {number | null} memory_limit_bytes
+ * @property {number | null} rx_bytes_per_s
+ * @property {number | null} tx_bytes_per_s
  * @property {string | null} started
  * @property {string | null} next
  * @property {number | null} duration Seconds.
@@ -134,8 +136,10 @@ const RESOURCE_COLUMNS = [
   { title: 'CPU', className: 'num', render: ({ cpu, state }) => formatPercent(cpu === null || state === 'stale' ? null : cpu * 100) },
   { title: 'Memory', className: 'num p2', render: workload => formatSize(workload.memory_bytes) },
   { title: 'Limit', className: 'num p3', render: ({ memory_limit_bytes: limit }) => limit !== null && formatSize(limit) },
-  { title: 'Started', className: 'p3', render: workload => formatOptionalTime(workload.started) },
 ];
+
+/** @type {Column} */
+const STARTED_COLUMN = { title: 'Started', className: 'p3', render: workload => formatOptionalTime(workload.started) };
 
 /** @type {Record<WorkloadKind, Column[]>} */
 const COLUMNS = {
@@ -144,8 +148,14 @@ const COLUMNS = {
     { title: 'Address', className: 'wrap p3', render: application => application.address },
     { title: 'Summary', className: 'wrap', render: renderDetails },
   ],
-  containers: [...RESOURCE_COLUMNS, { title: 'Image', className: 'wrap p3', render: workload => workload.image }],
-  units: RESOURCE_COLUMNS,
+  containers: [
+    ...RESOURCE_COLUMNS,
+    { title: 'Received', className: 'num p2', render: workload => formatRate(workload.rx_bytes_per_s) },
+    { title: 'Sent', className: 'num p2', render: workload => formatRate(workload.tx_bytes_per_s) },
+    STARTED_COLUMN,
+    { title: 'Image', className: 'wrap p3', render: workload => workload.image },
+  ],
+  units: [...RESOURCE_COLUMNS, STARTED_COLUMN],
   kubernetes: [
     { title: 'Name', className: 'wrap', render: renderKubernetesName },
     { title: 'Kind', className: 'p2', render: workload => workload.kind },
