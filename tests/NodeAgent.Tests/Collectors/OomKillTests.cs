@@ -113,10 +113,9 @@ public sealed class OomKillTests : IDisposable
     public void Kill_of_a_container_that_was_never_measured_is_counted_with_its_cause(string? atLimitOf, string reason)
     {
         using var docker = new FakeDocker(_host.Files.Root, _host.Clock);
-        docker.Run("db");
         _host.CollectFor(5);
         KillContainer(docker, docker.Run("hungry"), atLimitOf);
-        _host.CollectFor(40);
+        _host.CollectFor(20);
         Assert.Equal(1, _host.Values["container.oom_kills{container=hungry}"]);
         Assert.Equal(reason, _host.GetReason("hungry", "oom"));
     }

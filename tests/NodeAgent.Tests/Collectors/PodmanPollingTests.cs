@@ -55,12 +55,23 @@ public sealed class PodmanPollingTests : IDisposable
     }
 
     [Fact]
-    public async Task Engine_without_containers_is_queried_hourly_and_when_a_container_appears()
+    public async Task Engine_without_containers_is_queried_every_10_minutes_and_when_a_container_appears()
     {
         _containers = [];
-        Assert.Equal(2, await CountQueriesAsync(minutes: 100));
+        Assert.Equal(4, await CountQueriesAsync(minutes: 35));
         Assert.Null(_sendLine);
         Assert.Equal(1, await CountQueriesAsync(minutes: 1, "new"));
+    }
+
+    [Fact]
+    public async Task Events_are_still_followed_after_the_last_container_is_removed()
+    {
+        await CountQueriesAsync(minutes: 1, "a");
+        _containers = [];
+        _sendLine!($"+{Socket}");
+        Assert.Equal(1, await CountQueriesAsync(minutes: 1));
+        _sendLine($"+{Socket}");
+        Assert.Equal(1, await CountQueriesAsync(minutes: 3));
     }
 
     [Fact]

@@ -91,6 +91,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         _statusReader?.PollIfDue(tick.Number, _containers);
+        _statusReader?.PollAfterOomKill(tick.Number, OomKills?.TotalKills ?? 0);
         UpdateErrors();
         var hasUnreportedContainers = !_unreportedPodContainers.IsEmpty || unreportedExits is { Count: > 0 };
         if (_reportedContainers.IsEmpty && !hasUnreportedContainers)

@@ -7,9 +7,14 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
     /// <summary>Bounds memory usage on hosts where uniquely named containers fail continuously.</summary>
     private const int MaxContainersWithoutCgroup = 2 * ContainerSelector.MaxContainers;
 
+    /// <summary>The time that an engine has to record the exit of an OOM-killed container.</summary>
+    private const int OomPollDelayTicks = 10;
+
     private readonly KubeletRestartReader _kubeletRestartReader = new(root);
     private EngineSnapshot? _appliedSnapshot;
     private long _nextPollTick;
+    private long _oomKills;
+    private long? _oomPollTick;
 
     /// <summary>Gets whether a poll has completed since the last call to <see cref="Apply"/>.</summary>
     public bool HasUpdate => !ReferenceEquals(_appliedSnapshot, engines.Latest);
@@ -28,6 +33,23 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
         {
             _nextPollTick = tick + EnginePoller.IntervalSeconds;
             engines.Poll([.. containers.Where(c => c.ExitedAt is null && c.Cgroup.Name.HasEngine).Select(c => c.Cgroup.Name.Id)]);
+        }
+    }
+
+    /// <summary>Queries even idle engines after an OOM kill, because only they can name a short-lived container.</summary>
+    /// <param name="oomKills">The number of OOM kills on the host.</param>
+    public void PollAfterOomKill(long tick, long oomKills)
+    {
+        if (oomKills != _oomKills)
+        {
+            _oomKills = oomKills;
+            _oomPollTick ??= tick + OomPollDelayTicks;
+        }
+
+        if (tick >= _oomPollTick && engines.PendingPoll.IsCompleted)
+        {
+            _oomPollTick = null;
+            engines.Refresh(TimeSpan.Zero);
         }
     }
 

@@ -167,7 +167,7 @@ internal sealed class EnginePoller(
         hasFailed |= report.Engines.Count > 0 && report.Engines.All(engine => engine.Error is not null);
         _consecutiveFailures = hasFailed ? _consecutiveFailures + 1 : 0;
         _latest = CreateSnapshot(UpdateEngines(report, query.Window), hasFailed, query.Window.Until);
-        changes?.Watch([.. _engines.Values.Where(engine => engine.HasPodmanContainers).Select(engine => engine.Socket).Order()]);
+        changes?.Watch([.. _engines.Values.Where(engine => engine.ShouldWatch).Select(engine => engine.Socket).Order()]);
     }
 
     private EngineQuery CreateQuery(long until)

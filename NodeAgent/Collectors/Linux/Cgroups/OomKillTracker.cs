@@ -36,6 +36,8 @@ internal sealed class OomKillTracker(string root, SystemdWatcher? systemd = null
     /// <summary>Gets the number of kills at a memory limit since the agent started.</summary>
     public long LimitKills { get; private set; }
 
+    public long TotalKills => HostKills + LimitKills;
+
     /// <summary>Gets the units in which a process was recently killed at a memory limit.</summary>
     public OomKilledUnits Units { get; } = new();
 

@@ -13,13 +13,17 @@ internal sealed class TrackedEngine(string socket, long since)
     private const int QuietIntervalSeconds = 5 * 60;
 
     /// <summary>The poll interval of a Podman engine without containers. Each poll starts its API service.</summary>
-    private const int EmptyIntervalSeconds = 60 * 60;
+    private const int EmptyIntervalSeconds = 10 * 60;
+
+    /// <summary>How long events are followed after the last container is gone. A Quadlet has none between its restarts.</summary>
+    private const int WatchRetentionSeconds = 60 * 60;
 
     /// <summary>Podman can write an event before it has saved the new state.</summary>
     private const int SettleSeconds = 5;
 
     private EngineStatus? _status;
     private long? _failingSince;
+    private long? _podmanContainersSeenAt;
 
     public string Socket => socket;
 
@@ -31,7 +35,8 @@ internal sealed class TrackedEngine(string socket, long since)
 
     public bool IsFailing => _failingSince is not null;
 
-    public bool HasPodmanContainers => Containers is [{ Engine: "podman" }, ..];
+    /// <summary>Gets whether this is a Podman engine that is in use, so that its events should be followed.</summary>
+    public bool ShouldWatch => Since - _podmanContainersSeenAt < WatchRetentionSeconds;
 
     public void Update(EngineStatus status, IEnumerable<ContainerInfo> containers, long now)
     {
@@ -50,6 +55,10 @@ internal sealed class TrackedEngine(string socket, long since)
         _failingSince = null;
         Containers = [.. containers];
         Since = now;
+        if (Containers is [{ Engine: "podman" }, ..])
+        {
+            _podmanContainersSeenAt = now;
+        }
     }
 
     /// <summary>Determines whether the last answer is still current.</summary>
@@ -62,7 +71,7 @@ internal sealed class TrackedEngine(string socket, long since)
             return false;
         }
 
-        if (Containers.Count == 0 && socket.EndsWith("/podman.sock", StringComparison.Ordinal))
+        if (!ShouldWatch && Containers.Count == 0 && socket.EndsWith("/podman.sock", StringComparison.Ordinal))
         {
             return !mayHaveNewContainers && now - Since < EmptyIntervalSeconds;
         }
