@@ -167,6 +167,7 @@ debian() {
         mkdir -p "$root/usr/lib/systemd/system"
         mv "$root"/etc/systemd/system/* "$root/usr/lib/systemd/system/"
     fi
+    if [[ $part == seed ]]; then mv "$root/etc/systemd/system-generators" "$root/usr/lib/systemd/"; fi
     rm -r "${root:?}/etc"
     install -m 0644 "$here/packaging/debian/copyright" "$root/usr/share/doc/$package/copyright"
     printf '%s (%s) unstable; urgency=medium\n\n  * Built from commit %s.\n\n -- ClusterMonitor <clustermonitor@localhost>  %s\n' \

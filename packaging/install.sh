@@ -53,6 +53,7 @@ fi
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 lib=$prefix/lib/clustermonitor bin=$prefix/bin doc=$prefix/share/doc/clustermonitor units=/etc/systemd/system config=/etc/clustermonitor state=/var/lib/clustermonitor
+generator=/etc/systemd/system-generators/clustermonitor-seed-generator
 # A staged installation can't run as a service here, so only a real one talks to the system.
 real=false; [[ -z $root ]] && real=true
 systemd() { if $real && [[ -d /run/systemd/system ]]; then systemctl "$@"; fi; }
@@ -105,17 +106,45 @@ install_docs() {
     rm -rf -- "$root$doc"
     bash "$here/packaging/copy-docs.sh" "$root$doc" "$images"
 }
-# install_entry_point PROGRAM: SELinux confines a service that starts in a library directory, and denies it network access. Fedora's
-# policy labels an sbin directory below /usr/local/lib or /opt as bin_t, which lets the service run unconfined. It does not do so for bin.
+# install_entry_point FILE: reads the script from stdin.
+# SELinux confines a service that starts in a library directory, and denies it network access. Fedora's policy labels an sbin directory
+# below /usr/local/lib or /opt as bin_t, which lets the service run unconfined. It does not do so for bin.
 install_entry_point() {
-    local file=$root$lib/$1/sbin/$1
+    local file=$root$1
     install -d "${file%/*}"
-    printf '#!/bin/sh\nexec %s "$@"\n' "'$lib/$1/$1'" >"$file"
+    cat >"$file"
     chmod 0755 "$file"
     # A new file inherits the label of its directory instead.
     if $real && [[ -e /sys/fs/selinux/enforce ]] && ! chcon -t bin_t "$file"; then
         echo "install.sh: cannot label $file as bin_t, so SELinux may deny the service network access" >&2
     fi
+}
+# The agent owns the helper's unit files, so the seed provides the same units through a generator. Their directory has the lowest
+# precedence, so the units of an installed agent, overrides and masks all apply. See systemd.generator(7).
+# The generator contains the units, because it can run before the prefix is mounted.
+install_seed_helper() {
+    # The seed includes the agent's executable. A seed host has agent.conf only if someone has added it.
+    install_entry_point "$lib/Seed/sbin/helper" <<HELPER
+#!/bin/sh
+if [ -e '$config/agent.conf' ] || [ -L '$config/agent.conf' ]; then set -- --config '$config/agent.conf'; fi
+exec '$lib/Seed/NodeAgent' helper "\$@"
+HELPER
+    # Only the service can connect, because the members of its group are people who may only watch the dashboard.
+    local socket service
+    socket=$(sed -e 's|^PartOf=.*|PartOf=clustermonitor-seed.service|' \
+        -e 's|^SocketMode=.*|SocketUser=clustermonitor\nSocketMode=0600\nRemoveOnStop=yes|' "$here/packaging/clustermonitor-helper.socket")
+    service=$(sed "s|^ExecStart=.*|ExecStart=$lib/Seed/sbin/helper|" "$here/packaging/clustermonitor-helper@.service")
+    install_entry_point "$generator" <<GENERATOR
+#!/bin/sh
+# Provides the privileged helper for the ClusterMonitor seed, unless the agent is installed.
+set -e
+cat >"\${3:-\$1}/clustermonitor-helper.socket" <<'UNIT'
+$socket
+UNIT
+cat >"\${3:-\$1}/clustermonitor-helper@.service" <<'UNIT'
+$service
+UNIT
+GENERATOR
 }
 # `clustermonitor agent uninstall` runs this copy of the script, which needs the names of the units.
 install_uninstaller() {
@@ -177,6 +206,7 @@ if $uninstall; then
         if [[ -e $root$units/clustermonitor-$part.service ]]; then systemd disable --now "clustermonitor-$part" 2>/dev/null || true; fi
         # A seed also starts the helper's socket.
         if [[ $part == agent && -e $root$units/clustermonitor-helper.socket ]]; then systemd stop clustermonitor-helper.socket || true; fi
+        if [[ $part == seed ]]; then rm -f "$root$generator"; fi
         rm -f "$root$bin/$name" "$root$bin/clustermonitor-$part"
         for unit in $(units_of "$part"); do rm -f "$root$units/$unit"; done
         while read -r file _; do rm -f "$root$file"; done < <(help_files "$part" "$name")
@@ -238,7 +268,10 @@ for c in "${commands[@]}"; do
     find "$root$lib/$name" \( -name '*.xml' -o -name '*.dbg' \) -delete
     # Libraries and data have a suffix, programs none.
     find "$root$lib/$name" -type f -name '*.*' -exec chmod 0644 {} + -o -type f -exec chmod 0755 {} +
-    if [[ $part != tui ]]; then install_entry_point "$name"; fi
+    if [[ $part != tui ]]; then
+        printf '#!/bin/sh\nexec %s "$@"\n' "'$lib/$name/$name'" | install_entry_point "$lib/$name/sbin/$name"
+    fi
+    if [[ $part == seed ]]; then install_seed_helper; fi
     if $real && [[ $part == agent ]]; then install_uninstaller; fi
     ln -sfn "$lib/$name/$name" "$root$bin/$name"
     fill command.sh "$part" "$name" >"$root$bin/clustermonitor-$part"

@@ -195,6 +195,13 @@ watches_without_root() {
     prints sudo not on seed runuser -u bob -- env -C / clustermonitor seed stop
 }
 
+# Only the helper can read the directory. The group is for people who watch the dashboard, so it has no access to the socket.
+scans_as_root() {
+    on seed sh -c 'mkdir -m 700 /root/private; head -c 1M /dev/urandom >/root/private/dump'
+    prints 'largest: /root/private/dump' cli node disk seed /root/private
+    [[ $(on seed stat --format '%U %a' /run/clustermonitor-helper) == 'clustermonitor 600' ]]
+}
+
 stops_service() {
     prints 'Stopped the seed' cli seed stop
     [[ $(on seed systemctl is-active clustermonitor-seed) == inactive ]]
@@ -318,6 +325,7 @@ else
     boot seed
     check 'the service starts at boot without .NET' until_true 120 is_up web-1
 fi
+check 'the seed host has the helper' scans_as_root
 check 'a member of the group can watch, but needs sudo to stop the seed' watches_without_root
 check 'a reverse proxy starts' start_reverse_proxy
 machine web-5 10.99.0.15

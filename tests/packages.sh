@@ -283,11 +283,18 @@ command_on_an_agent() {
     not on agent test -e /usr/share/doc/clustermonitor-agent/images
 }
 
-seed_host_logs() {
-    on seed dpkg -i "/packages/$(package agent)"
+finds_seed_log() {
     on seed sh -c 'echo "monitor.agent.actions.log = [clustermonitor-seed.service]" >>/etc/clustermonitor/agent.conf'
     on seed clustermonitor log search 'Web UI at' --nodes seed | grep 'Web UI at http'
+}
+
+seed_host_logs() {
+    finds_seed_log
+    on seed dpkg -i "/packages/$(package agent)"
+    finds_seed_log
     on seed dpkg --purge clustermonitor-agent
+    finds_seed_log
+    on seed rm /etc/clustermonitor/agent.conf
 }
 
 job_listed() { on seed clustermonitor job list | grep nightly; }
@@ -479,7 +486,7 @@ check "the dashboard shows both" shown
 check "the command finds the seed's service" command_finds_the_service
 check "the agent's package provides the clustermonitor command" has_command agent NodeAgent
 check "the command samples and runs jobs on an agent" command_on_an_agent
-check "the agent package enables log search on the seed host" seed_host_logs
+check "the seed host has the helper, with and without the agent package" seed_host_logs
 check "a login takes precedence over the service" login_overrides_the_service
 for i in "${!fleet[@]}"; do machine "${fleet[i]}" "10.99.0.1$i"; done
 check "three more agents join" fleet_joined

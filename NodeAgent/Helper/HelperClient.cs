@@ -39,7 +39,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
         }
         catch (SocketException e)
         {
-            var reason = IsAvailable ? e.Message : "not installed; the helper is installed with the Linux agent service";
+            var reason = IsAvailable ? e.Message : "not installed; the helper is installed with the Linux services";
             throw new IOException($"cannot connect to the helper: {reason}", e);
         }
 

@@ -34,7 +34,7 @@ public sealed class InstallTests : IDisposable
         grep -h ^ExecStart= /etc/systemd/system/clustermonitor-*.service
         ! grep -h @ /etc/systemd/system/clustermonitor-*.service
         bash "$2/packaging/install.sh" --prefix /opt/cm --uninstall
-        echo "left: $(ls -d /opt/cm /etc/systemd/system/clustermonitor-* 2>/dev/null | wc -l) files, $(grep -c '# mine' /etc/clustermonitor/seed.conf) own lines, state $(ls -d /var/lib/clustermonitor)"
+        echo "left: $(ls -d /opt/cm /etc/systemd/system*/clustermonitor-* 2>/dev/null | wc -l) files, $(grep -c '# mine' /etc/clustermonitor/seed.conf) own lines, state $(ls -d /var/lib/clustermonitor)"
         """;
 
     private const string PackagesScript = """

@@ -76,7 +76,7 @@ internal sealed class LogRuleHealth
         var failing = _errors.Select((error, i) => error is null || IsSkipped(i) ? 0L : 1L);
         return new Sample(derivedSample.TimeMs, [.. derivedSample.Values, .. failing], []);
 
-        // A fleet-wide rule also matches nodes that cannot have the helper, such as Windows nodes and seeds without the agent package.
+        // A fleet-wide rule also matches nodes that cannot have the helper, such as Windows nodes and seeds that run from a clone.
         bool IsSkipped(int i) =>
             _errors[i] == LogRuleMetrics.NoHelperReason && !_isExplicitTarget[i] && coverage.Contains(_conditions[i].Watch.Rule, now);
     }
