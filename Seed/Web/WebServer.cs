@@ -42,7 +42,7 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly WebSettings _settings;
     private readonly SignInThrottle _throttle;
     private readonly PushReceiver _pushes;
-    private readonly ReloadingCertificateProvider? _certificate;
+    private readonly Func<SslStreamCertificateContext>? _getCertificate;
     private readonly ConnectionLimiter _connectionLimiter = new(MaxConnections);
     private readonly WebApplication _app;
 
@@ -57,7 +57,7 @@ internal sealed class WebServer : IAsyncDisposable
         AgentEndpoints? agents)
     {
         _settings = settings;
-        _certificate = settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key) : null;
+        _getCertificate = OpenCertificate(settings, logger);
         _throttle = new SignInThrottle(time);
         _pushes = new PushReceiver(accounts.Store, time);
         var authenticator = new RequestAuthenticator(accounts, time, logger);
@@ -72,7 +72,7 @@ internal sealed class WebServer : IAsyncDisposable
 
         // Without read-ahead, the data of a waiting tunnel stays in its socket, where it costs no CPU time and can be measured.
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = 2);
-        if (settings.Certificate is not null)
+        if (settings.UsesTls)
         {
             builder.WebHost.UseKestrelHttpsConfiguration();
         }
@@ -163,6 +163,18 @@ internal sealed class WebServer : IAsyncDisposable
         _pushes.Dispose();
     }
 
+    /// <summary>Loads the certificate immediately, so that an error is reported at startup. Returns null if TLS is not used.</summary>
+    private static Func<SslStreamCertificateContext>? OpenCertificate(WebSettings settings, ILogger logger)
+    {
+        if (settings.SelfSignedCertificate is { } selfSigned)
+        {
+            selfSigned.GetCurrent(logger);
+            return () => selfSigned.GetCurrent(logger);
+        }
+
+        return settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key).GetCurrent : null;
+    }
+
     /// <summary>Creates options that accept the forwarded scheme and host from trusted proxies only.</summary>
     private static ForwardedHeadersOptions CreateForwardedHeadersOptions(WebSettings settings)
     {
@@ -193,12 +205,12 @@ internal sealed class WebServer : IAsyncDisposable
                 connection.Features.Set(slot);
                 await next(connection).ConfigureAwait(false);
             });
-            if (_certificate is { } certificate)
+            if (_getCertificate is { } getCertificate)
             {
                 listen.Use(next => connection => HttpsRedirectMiddleware.OnConnectionAsync(connection, next));
                 listen.UseHttps(new TlsHandshakeCallbackOptions
                 {
-                    OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = certificate.GetCurrent() }),
+                    OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = getCertificate() }),
                 });
             }
         });
@@ -238,7 +250,7 @@ internal sealed class WebServer : IAsyncDisposable
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "same-origin";
         var allowAnonymous = context.GetEndpoint()?.Metadata.GetMetadata<AllowAnonymousMetadata>();
-        if (_settings.Certificate is null && allowAnonymous is not { AllowInsecure: true }
+        if (!_settings.UsesTls && allowAnonymous is not { AllowInsecure: true }
             && !_settings.IsTrustedProxy(context.Connection.RemoteIpAddress ?? IPAddress.None))
         {
             context.Response.StatusCode = StatusCodes.Status403Forbidden;

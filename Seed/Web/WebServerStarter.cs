@@ -83,7 +83,7 @@ internal sealed class WebServerStarter(
                 logger.LogInformation(
                     "Web UI at {Address}; {ExternalUrl}run `clustermonitor user invite NAME {DataOption}` to get a sign-in link",
                     server.Address,
-                    settings.PublicUrl is { } url ? $"external URL {url}; " : "",
+                    settings.PublicUrl is not null || settings.SelfSignedCertificate is not null ? $"external URL {_listeningUrl}; " : "",
                     folder.CommandLineOption);
                 return server;
             }

@@ -20,6 +20,14 @@ internal sealed record WebSettings(
     /// <summary>Gets the current OpenID Connect settings, or null if no provider is configured.</summary>
     public OidcSettings? Oidc { get => field ?? GetShared().Oidc; init; }
 
+    /// <summary>Gets the certificate of a web UI that other hosts can reach without a configured certificate or proxy.</summary>
+    public SelfSignedCertificateProvider? SelfSignedCertificate { get; init; }
+
+    public bool UsesTls => Certificate is not null || SelfSignedCertificate is not null;
+
+    /// <summary>Gets a function that returns the host for links if there is no public URL.</summary>
+    private Func<string> GetLinkHost { get; init; } = () => "localhost";
+
     /// <summary>
     /// Gets the path prefix under which a reverse proxy serves the web UI, such as <c>/monitor</c>, or an empty string if there is none.
     /// </summary>
@@ -32,26 +40,26 @@ internal sealed record WebSettings(
         (remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress) is var address
             && (IPAddress.IsLoopback(address) || TrustedProxies.Any(network => network.Contains(address)));
 
-    /// <summary>Returns the base URL of the web UI, or null if the web UI is disabled or its port is assigned dynamically.</summary>
-    public static string? GetBaseUrl(MonitorSettings settings)
+    /// <summary>Returns the base URL of the web UI on the specified port, or null if the port is 0 and there is no public URL.</summary>
+    public string? GetBaseUrl(int port)
     {
-        if (!settings.GetBoolean("monitor.seed.web.enabled"))
+        if (PublicUrl is { } publicUrl)
         {
-            return null;
+            return publicUrl.OriginalString.TrimEnd('/') + "/";
         }
 
-        return FormatBaseUrl(
-            settings.GetOptionalString("monitor.seed.web.address"),
-            settings.GetOptionalString("monitor.seed.web.certificate") is not null,
-            settings.GetPort("monitor.seed.web.port"));
+        return port > 0 ? $"{(UsesTls ? "https" : "http")}://{new HostPort(GetLinkHost(), port)}/" : null;
     }
 
-    /// <summary>Returns the base URL of the web UI on the specified port, or null if the port is 0 and there is no public URL.</summary>
-    public string? GetBaseUrl(int port) => FormatBaseUrl(PublicUrl?.OriginalString, Certificate is not null, port);
+    /// <summary>Returns the base URL for links that are opened on other devices, or an empty string if none is known.</summary>
+    /// <param name="web">The settings, or null if the web UI is disabled on this seed.</param>
+    /// <param name="sharedUrl">The public URL that applies to all seeds, or an empty string.</param>
+    public static string GetExternalUrl(WebSettings? web, string sharedUrl) =>
+        sharedUrl.Length == 0 && web is { SelfSignedCertificate: not null } ? web.GetBaseUrl(web.Port) ?? "" : sharedUrl;
 
     /// <summary>Reads the settings, or returns null if the web UI is disabled.</summary>
-    /// <exception cref="UserError">A setting is invalid, or the web UI would be exposed to other hosts without TLS.</exception>
-    public static WebSettings? From(MonitorSettings settings)
+    /// <exception cref="UserError">A setting is invalid.</exception>
+    public static WebSettings? From(MonitorSettings settings, DataFolder folder, TimeProvider time)
     {
         if (!settings.GetBoolean("monitor.seed.web.enabled"))
         {
@@ -70,15 +78,23 @@ internal sealed record WebSettings(
         }
 
         var proxies = settings.GetStrings("monitor.seed.web.proxies").Select(ParseProxy).ToList();
-        return IPAddress.IsLoopback(host) || certificate is not null || proxies.Count > 0
-            ? new WebSettings(host, settings.GetPort("monitor.seed.web.port"), certificate is null ? null : (certificate, key!), proxies)
-            {
-                PublicUrl = ReadPublicUrl(settings),
-                Oidc = ReadOidc(settings),
-            }
-            : throw CreateError(
-                "monitor.seed.web.host would expose the web UI without TLS; set monitor.seed.web.certificate and "
-                    + "monitor.seed.web.key, or list a TLS-terminating proxy in monitor.seed.web.proxies");
+        var port = settings.GetPort("monitor.seed.web.port");
+        var web = new WebSettings(host, port, certificate is null ? null : (certificate, key!), proxies)
+        {
+            PublicUrl = ReadPublicUrl(settings),
+            Oidc = ReadOidc(settings),
+        };
+        if (IPAddress.IsLoopback(host) || certificate is not null || proxies.Count > 0)
+        {
+            return web;
+        }
+
+        var resolver = new LinkHostResolver(host, settings.GetOptionalString("monitor.seed.public-host"), time);
+        return web with
+        {
+            GetLinkHost = resolver.GetHost,
+            SelfSignedCertificate = new SelfSignedCertificateProvider(folder, () => web.PublicUrl?.IdnHost ?? resolver.GetHost(), time),
+        };
     }
 
     /// <summary>Parses an IP address or a network in CIDR notation.</summary>
@@ -106,11 +122,6 @@ internal sealed record WebSettings(
     }
 
     private static UserError CreateError(string message) => new(message) { ExitCode = ExitCodes.Usage };
-
-    private static string? FormatBaseUrl(string? publicUrl, bool usesTls, int port) =>
-        publicUrl is not null ? publicUrl.TrimEnd('/') + "/"
-        : port > 0 ? string.Create(CultureInfo.InvariantCulture, $"{(usesTls ? "https" : "http")}://localhost:{port}/")
-        : null;
 
     private static OidcSettings? ReadOidc(MonitorSettings settings)
     {

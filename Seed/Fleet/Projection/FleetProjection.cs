@@ -220,6 +220,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         frame.Seed.FramesShed = _droppedSamples.GetLastMinuteCount(NowMs);
         frame.Seed.Warning = _problems.GetWarning();
         frame.Seed.Pages = _seed.GetWebUrl();
+        frame.Seed.WebFingerprint = _seed.GetWebFingerprint();
         frame.Seed.HistoryBytes = _historySize.Bytes;
         frame.Seed.HistoryExpectedBytes = _historySize.ExpectedBytes;
         return frame;

@@ -24,7 +24,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         "lock", "*.lock", // Lock files held by running processes.
         "address", // The seed's last listen address.
         WebUrlFile.FileName,
-        DataFolder.RecordedConfigName, // Valid only on this host.
+        DataFolder.RecordedConfigName, Web.SelfSignedCertificateProvider.FileName, // Valid only on this host.
         "journal.db*", // The database, disk reserve and replaced databases.
         "config.db*", // Copied through SQLite by ControlDatabaseBackup.
         StoreUrlFile.FileName, AlertingConfigCache.FileName, // Rewritten by the seed.

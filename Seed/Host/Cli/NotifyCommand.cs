@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
@@ -42,7 +43,8 @@ internal static class NotifyCommand
             run.Settings.GetNodeName("monitor.name", Environment.MachineName),
             run.Context.Time,
             run.Context.Random,
-            run.ReadSharedSettings().ExternalUrl));
+            WebSettings.GetExternalUrl(
+                WebSettings.From(run.Settings, run.GetDataFolder(), run.Context.Time), run.ReadSharedSettings().ExternalUrl)));
 
     /// <summary>Sends a notification without retries and prints its destination.</summary>
     /// <exception cref="UserError">Delivery failed.</exception>

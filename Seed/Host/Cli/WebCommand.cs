@@ -118,8 +118,9 @@ internal static class WebCommand
             return new WebUrlFile(run.GetDataFolder()).Read() is { } own && shared.IsConfiguredAddress(own) ? own : shared.ExternalUrl;
         }
 
-        var url = WebSettings.GetBaseUrl(run.Settings);
-        if (run.Settings.GetBoolean("monitor.seed.web.enabled") && (url is null || UrlKeys.All(run.Settings.IsDefault)))
+        var web = WebSettings.From(run.Settings, run.GetDataFolder(), run.Context.Time);
+        var url = web?.GetBaseUrl(web.Port);
+        if (web is not null && (url is null || UrlKeys.All(run.Settings.IsDefault)))
         {
             url = new WebUrlFile(run.GetDataFolder()).Read() ?? url;
         }

@@ -146,19 +146,14 @@ internal static class HostServiceCollectionExtensions
     public static IServiceCollection AddStartupCallback(this IServiceCollection services, Action<HostPort> callback) =>
         services.AddStartupStep(provider => callback(provider.GetRequiredService<ActorSystemService>().Address));
 
-    public static IServiceCollection AddListeningMessage(this IServiceCollection services) => services.AddStartupStep(provider =>
-    {
-        // A seed keeps advertising its loopback address when remote agents are allowed.
-        var address = provider.GetRequiredService<ActorSystemService>().Address;
-        var links = PeerLinkManager.Get(provider.GetRequiredService<ActorSystem>());
-        if (JoinAddressResolver.IsLoopback(address.Host) && links.ListenHost is { } host)
-        {
-            address = address with { Host = host };
-        }
+    public static IServiceCollection AddReadyCallback(this IServiceCollection services, Action<HostPort> callback) =>
+        services.AddStartupStep(provider => callback(GetListenAddress(provider)));
 
+    public static IServiceCollection AddListeningMessage(this IServiceCollection services) => services.AddStartupStep(provider =>
         provider.GetLogger<SeedHost>().LogInformation(
-            "Listening on {Address}, data in {DataDirectory}", address, provider.GetRequiredService<SeedOptions>().Folder.Path);
-    });
+            "Listening on {Address}, data in {DataDirectory}",
+            GetListenAddress(provider),
+            provider.GetRequiredService<SeedOptions>().Folder.Path));
 
     public static IServiceCollection AddEmbeddedAgent(this IServiceCollection services, SeedOptions options) =>
         options.IsEmbeddedAgentEnabled
@@ -211,6 +206,14 @@ internal static class HostServiceCollectionExtensions
         where T : class, IHostedService => services
         .AddSingleton(factory)
         .AddSingleton<IHostedService>(provider => new DeferredHostedService(provider.GetRequiredService<T>));
+
+    /// <summary>A seed keeps advertising its loopback address when remote agents are allowed.</summary>
+    private static HostPort GetListenAddress(IServiceProvider provider)
+    {
+        var address = provider.GetRequiredService<ActorSystemService>().Address;
+        var links = PeerLinkManager.Get(provider.GetRequiredService<ActorSystem>());
+        return JoinAddressResolver.IsLoopback(address.Host) && links.ListenHost is { } host ? address with { Host = host } : address;
+    }
 
     private sealed class StartupStep(Action step) : IHostedService
     {

@@ -19,6 +19,7 @@ using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.Fleet.Retirement;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Query;
+using ClusterMonitor.Seed.Web;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -103,7 +104,7 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 RequiresLeaderElection = context.RequiresLeaderElection,
                 IsActorRestart = provider.GetRequiredService<MonitoringHealth>().HasCrashed,
-                GetExternalUrl = provider.WatchSetting(s => s.ExternalUrl),
+                GetExternalUrl = provider.WatchSetting(s => WebSettings.GetExternalUrl(options.Web, s.ExternalUrl)),
             };
             var pendingEvents = context.Retained.GetPendingEvents(SeedPaths.Alerts, settings.Persistence);
             return Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents));

@@ -90,7 +90,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddStartupCallback(events.OnListening)
             .AddListeningMessage()
             .AddEmbeddedAgent(options)
-            .AddStartupCallback(events.OnReady)
+            .AddReadyCallback(events.OnReady)
             .AddAccounts(options)
             .AddExpiryMonitor(options)
             .AddStatusPage(options)

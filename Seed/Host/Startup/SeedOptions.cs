@@ -70,7 +70,7 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
             GetEnvironmentVariable = context.Environment.GetValueOrDefault,
             GetDiskUsage = DataDiskUsage.CreateUsageProvider(folder),
             Seeds = new SeedRosterStore(seeds),
-            Web = WebSettings.From(settings),
+            Web = WebSettings.From(settings, folder, context.Time),
             Backups = BackupSchedule.From(settings, folder),
             BlockSeconds = ReadBlockSeconds(settings),
         };
@@ -104,10 +104,10 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
     public SeedIdentity CreateIdentity(string name, HostPort address, SharedSettingsSource shared)
     {
         var incarnation = CreateIncarnation();
-        var localUrl = WebSettings.GetBaseUrl(Settings) ?? "";
         return new SeedIdentity(name, address.ToString(), ProgramContext.Version, Time.GetUtcNow().ToUnixTimeMilliseconds(), incarnation)
         {
-            GetWebUrl = () => shared.Current.ExternalUrl is { Length: > 0 } url ? url : localUrl,
+            GetWebUrl = () => shared.Current.ExternalUrl is { Length: > 0 } url ? url : Web?.GetBaseUrl(Web.Port) ?? "",
+            GetWebFingerprint = () => Web?.SelfSignedCertificate?.Fingerprint ?? "",
         };
     }
 

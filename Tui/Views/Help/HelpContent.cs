@@ -77,11 +77,26 @@ internal static class HelpContent
             new("cpu>80 mem<20", "compare cpu, mem, swap, disk (%) or load"),
             new("!word", "exclude matches"),
         ]),
-        new("web UI", state.LiveFleet.Seed.Pages is { Length: > 0 } url
-            ? [new("address", url), new("sign-in link", "clustermonitor user invite NAME")]
-            : []),
+        new("web UI", [.. DescribeWebUi(state.LiveFleet.Seed)]),
         .. SymbolLegend.Create(theme),
     ];
+
+    private static IEnumerable<HelpLine> DescribeWebUi(SeedInfo seed)
+    {
+        if (seed.Pages.Length == 0)
+        {
+            yield break;
+        }
+
+        yield return new("address", seed.Pages);
+        yield return new("sign-in link", "clustermonitor user invite NAME");
+
+        // Half of a fingerprint fits on a line at 80 columns.
+        foreach (var (index, pairs) in seed.WebFingerprint.Split(':', StringSplitOptions.RemoveEmptyEntries).Chunk(16).Index())
+        {
+            yield return new($"fingerprint {index + 1}/2", string.Join(':', pairs));
+        }
+    }
 
     private static HelpLine DescribeView(ViewEntry entry, AppState state)
     {

@@ -43,7 +43,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
             JoinSeedCommand.ApplySavedSettings(folder, settings), folder, name, TimeProvider.System, new Random(name[0])) with
         {
             Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
-            Web = HasWebServer ? Seed.Web.WebSettings.From(settings)! with { Port = 0 } : null,
+            Web = HasWebServer ? Seed.Web.WebSettings.From(settings, folder, TimeProvider.System)! with { Port = 0 } : null,
         };
         try
         {

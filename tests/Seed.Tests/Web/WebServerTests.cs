@@ -397,16 +397,4 @@ public sealed class WebServerTests : WebTestKit
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }));
         Assert.InRange((int)response.StatusCode, 400, 499);
     }
-
-    [Theory]
-    [InlineData("10.0.0.9")]
-    [InlineData("0.0.0.0")]
-    [InlineData("::")]
-    public void Binding_to_a_non_loopback_address_requires_a_certificate(string host)
-    {
-        var settings = SettingsLoader.Load(
-            new Dictionary<string, string>(StringComparer.Ordinal) { ["MONITOR_SEED_WEB_HOST"] = host }, Hocon.HoconObject.Empty);
-        var error = Assert.Throws<UserError>(void () => WebSettings.From(settings));
-        Assert.Contains("monitor.seed.web.certificate", error.Message, StringComparison.Ordinal);
-    }
 }

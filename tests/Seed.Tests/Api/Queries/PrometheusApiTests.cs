@@ -37,7 +37,8 @@ public sealed class PrometheusApiTests : UnifiedCliTestBase
         await WaitUntilAsync(async () => (await SendAsync($"query?query=count({Cpu})")).Body.Contains("\"2\"", StringComparison.Ordinal));
     }
 
-    private protected override SeedOptions ConfigureSeed(SeedOptions options) => options with { Web = WebSettings.From(options.Settings) };
+    private protected override SeedOptions ConfigureSeed(SeedOptions options) =>
+        options with { Web = WebSettings.From(options.Settings, options.Folder, options.Time) };
 
     [Fact]
     public async Task Responses_have_the_format_of_Prometheus()

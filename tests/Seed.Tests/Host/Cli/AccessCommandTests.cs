@@ -288,7 +288,8 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
         Assert.Single(collector.Requests);
     }
 
-    private protected override SeedOptions ConfigureSeed(SeedOptions options) => options with { Web = WebSettings.From(options.Settings) };
+    private protected override SeedOptions ConfigureSeed(SeedOptions options) =>
+        options with { Web = WebSettings.From(options.Settings, options.Folder, options.Time) };
 
     private async Task<List<JsonNode>> ListAsync(string noun) =>
     [

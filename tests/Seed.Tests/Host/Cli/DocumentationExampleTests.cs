@@ -131,7 +131,7 @@ public sealed class DocumentationExampleTests
                 Assert.Empty(settings.Warnings);
 
                 // Keys in free-form blocks are validated by the components that read them, not by the settings loader.
-                WebSettings.From(settings);
+                WebSettings.From(settings, new DataFolder("data"), TimeProvider.System);
                 StatusPageSettings.From(settings);
                 SeedStorageOptions.FromSettings(settings);
                 Output.LoadAll(settings, channels);

@@ -4,7 +4,6 @@ namespace ClusterMonitor.Seed.Tests.Host.Cli;
 public sealed class InvalidConfigExitCodeTests : DataFolderTestBase
 {
     [Theory]
-    [InlineData("monitor.seed.web.host = \"0.0.0.0\"", "without TLS")]
     [InlineData("monitor.seed.web.host = localhost", "must be a local IP address")]
     [InlineData("monitor.seed.web.key = web.key", "must be set together")]
     [InlineData("monitor.seed.web.proxies = [proxy]", "monitor.seed.web.proxies")]
