@@ -148,6 +148,10 @@ internal static class RuleCatalog
         Advanced("inhibits", "Mutes other rules") with { Type = FieldType.Block },
     ];
 
+    /// <summary>Returns false for an option that has no effect on the rule's metric.</summary>
+    public static bool AppliesToMetric(string key, Func<string> getMetric) =>
+        key != "skip-read-only" || getMetric() == "disk" || getMetric().StartsWith("system.filesystem.", StringComparison.Ordinal);
+
     private static FieldDefinition Comparison(params ImmutableArray<FieldChoice> choices) => Choice(ComparisonKey, "Fire when", choices);
 
     private static FieldDefinition Threshold(string key) =>

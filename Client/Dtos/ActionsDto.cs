@@ -9,6 +9,9 @@ internal readonly struct ActionsDto(ActionsAllowed allowed)
     /// <summary>Gets the reason no actions are allowed, if any.</summary>
     public string? Problem => Json.NullIfEmpty(allowed.Problem);
 
+    /// <summary>Gets whether the node is known to allow no log at all.</summary>
+    public bool LogsDenied => allowed.LogsDenied;
+
     public IEnumerable<AllowedActionDto> Actions => allowed.Actions.Select(a => new AllowedActionDto(a.Verb, a.Target, a.State));
 }
 

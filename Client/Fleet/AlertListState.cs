@@ -57,8 +57,11 @@ internal sealed class AlertListState
     {
         var all = alerts as IReadOnlyCollection<AlertInfo> ?? [.. alerts];
         var causes = all.Select(alert => alert.Cause).Where(id => id.Length > 0).ToHashSet(StringComparer.Ordinal);
-        var openCauses = all.Where(a => IsOpen(a.State) && causes.Contains(a.Id)).Select(a => a.Id).ToHashSet(StringComparer.Ordinal);
-        return all.Where(alert => !IsOpen(alert.State) || !openCauses.Contains(alert.Cause));
+        var causeStates = all.Where(a => causes.Contains(a.Id)).DistinctBy(a => a.Id).ToDictionary(a => a.Id, a => a.State);
+        return all.Where(alert => !IsSymptom(alert));
+
+        bool IsSymptom(AlertInfo alert) =>
+            causeStates.TryGetValue(alert.Cause, out var causeState) && (IsOpen(causeState) || alert.State == AlertState.Resolved);
     }
 
     public static bool IsMuted(AlertInfo alert) => alert is { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 };

@@ -16,9 +16,14 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
     private readonly HashSet<(string Node, long TimeMs, long FromMs)> _correctionKeys = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
+    private readonly Dictionary<string, string> _causesByAlertId = [];
+    private List<EventLine>? _summary;
     private long _latestAlertMs;
 
     public List<EventLine> Lines { get; } = [];
+
+    /// <summary>Gets the lines without the intermediate ones. See <see cref="EventSummarizer"/>.</summary>
+    public List<EventLine> Summary => _summary ??= EventSummarizer.Summarize(Lines, _causesByAlertId);
 
     /// <summary>
     /// Gets the Unix time in milliseconds of the latest state transition, or 0 if there is none. The next event query starts at this time.
@@ -45,11 +50,13 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         }
 
         Lines.Clear();
+        _summary = null;
         _alertKeys.Clear();
         _changeKeys.Clear();
         _eventKeys.Clear();
         _correctionKeys.Clear();
         _actions.Clear();
+        _causesByAlertId.Clear();
         _latestAlertMs = 0;
         LatestTransitionMs = 0;
         HasOmittedAlerts = false;
@@ -141,6 +148,16 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         var newLines = new List<EventLine>();
         foreach (var alert in response.Alerts)
         {
+            // An alert that was due for a notification is an event of its own, even if another alert inhibited it later.
+            if (alert.Cause.Length > 0 && alert.Deliveries.Count == 0)
+            {
+                _causesByAlertId[alert.Id] = alert.Cause;
+            }
+            else
+            {
+                _causesByAlertId.Remove(alert.Id);
+            }
+
             AddLine(alert, alert.FiredMs, AlertFormatter.GetFiredText(alert), isResolved: false);
             if (alert.State == AlertState.Resolved)
             {
@@ -162,7 +179,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
             var isCheck = alert.NodeId.StartsWith("service:", StringComparison.Ordinal);
             newLines.Add(new EventLine(timeMs, alert.NodeId, alert.Node, 0, 0, summary, IsRejected: false, isCheck)
             {
-                Alert = (alert.Severity, isResolved),
+                Alert = new AlertEvent(alert.Id, alert.Severity, isResolved, IsAboutState: alert.Metric.Length == 0),
             });
         }
     }
@@ -179,6 +196,8 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     private List<EventLine> Add(List<EventLine> newLines)
     {
+        _summary = null;
+
         // Several transitions of a node can share a timestamp, so each sort must be stable.
         List<EventLine> sorted = [.. newLines.OrderBy(l => l.TimeMs)];
         if (sorted.Count > 0)
@@ -190,57 +209,4 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
         return sorted;
     }
-}
-
-/// <param name="IsRejected">Whether the event records that the seed rejected a node or peer.</param>
-/// <param name="IsCheck">Whether the event refers to a check rather than a node.</param>
-internal sealed record EventLine(
-    long TimeMs,
-    string NodeId,
-    string Name,
-    AvailabilityState From,
-    AvailabilityState To,
-    string Reason,
-    bool IsRejected,
-    bool IsCheck = false)
-{
-    /// <inheritdoc cref="StateChanged.ScaledInMs"/>
-    public long ScaledInMs { get; init; }
-
-    /// <summary>Gets the node action, or null if the event is not an action.</summary>
-    public MachineAction? Action { get; init; }
-
-    /// <summary>Gets the change of an alert, or null if the event is not about an alert.</summary>
-    public (Severity Severity, bool IsResolved)? Alert { get; init; }
-
-    /// <summary>Gets the correction of the period that starts at <see cref="TimeMs"/>, or null for other events.</summary>
-    public AvailabilityCorrection? Correction { get; init; }
-
-    public bool IsStateChange => !IsRejected && Action is null && Alert is null && Correction is null;
-
-    /// <summary>Gets the previous state for display, or an empty string if there is none.</summary>
-    public string FromLabel => From == AvailabilityState.AvailabilityUnspecified ? "" : StateNames.Format(From, IsCheck);
-
-    /// <summary>Gets the new state or the kind of the event for display. JSON uses <see cref="ToStateName"/>.</summary>
-    public string ToLabel => Alert switch
-    {
-        { IsResolved: true } => "resolved",
-        { Severity: var severity } => severity.Word(),
-        null => IsStateChange ? StateNames.FormatTransition(To, Reason, IsCheck) : ToStateName,
-    };
-
-    public string ToStateName => this switch
-    {
-        { IsStateChange: true } => To.Word(),
-        { IsRejected: true } => "refused",
-        { Correction: not null } => "corrected",
-        _ => "action",
-    };
-
-    /// <summary>
-    /// Formats the state before a transition. Returns "none" for the first transition, so that it is not mistaken for the end of an
-    /// unmonitored period.
-    /// </summary>
-    public static string FormatPreviousState(AvailabilityState state) =>
-        state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();
 }

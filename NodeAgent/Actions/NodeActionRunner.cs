@@ -71,12 +71,15 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         if (!helper.IsAvailable)
         {
             allowed.Problem = "actions are unavailable; install the helper from the agent's Linux package";
+            allowed.LogsDenied = true;
             return allowed;
         }
 
         try
         {
-            var lines = (await helper.RequestAsync(HelperCatalog.ListActionsTaskName).ConfigureAwait(false))
+            var response = await helper.RequestAsync(HelperCatalog.ListActionsTaskName).ConfigureAwait(false);
+            allowed.LogsDenied = response.Contains(ListActionsTask.NoLogsLine);
+            var lines = response
                 .Select(line => line.Split('\t'))
                 .Where(fields => fields.Length >= 3)
                 .Select(fields => new AllowedAction { Verb = fields[0], Target = fields[1], State = fields[2] })

@@ -28,7 +28,7 @@ internal static class AlertsCommand
             }
             else
             {
-                var rows = currentFrame is null ? alerts : [.. AlertListState.WithoutSymptoms(alerts)];
+                List<AlertInfo> rows = [.. AlertListState.WithoutSymptoms(alerts)];
                 AlertTableWriter.WriteTable(run.Context, rows, currentFrame, new Clock(time), isFiltered: search.Length > 0);
             }
 

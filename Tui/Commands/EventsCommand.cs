@@ -12,10 +12,12 @@ internal static class EventsCommand
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
         command.Add([.. rangeOptions.All, json, follow]);
         var corrections = new Option<bool>("--corrections") { Description = "Include availability corrections in JSON output" };
-        if (name == "list")
+        var all = new Option<bool>("--all") { Description = "Include intermediate states, which --json and --follow always do" };
+        var isLegacy = name != "list";
+        if (!isLegacy)
         {
             // The options of the legacy command are frozen.
-            command.Add([corrections]);
+            command.Add([corrections, all]);
         }
 
         command.SetHandler(async run =>
@@ -30,7 +32,7 @@ internal static class EventsCommand
             await using var link = SeedLink.Open(run);
             var clock = new Clock(run.Context.Time);
             var isJson = run.Arguments.GetValue(json);
-            var log = new EventLog(deduplicate: !isJson);
+            var log = isFollowing ? new EventLog(deduplicate: !isJson) : new EventLog(int.MaxValue, deduplicate: !isJson);
             var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to };
             query.IncludeCorrections = !isJson || run.Arguments.GetValue(corrections);
             async Task<IReadOnlyList<EventLine>> ReadEventsAsync()
@@ -80,7 +82,8 @@ internal static class EventsCommand
                 }
                 else
                 {
-                    ReportTableWriter.WriteEvents(run.Context, lines, clock);
+                    var rows = isLegacy || run.Arguments.GetValue(all) ? lines : [.. Enumerable.Reverse(log.Summary)];
+                    ReportTableWriter.WriteEvents(run.Context, rows, clock);
                 }
 
                 return ExitCodes.Success;

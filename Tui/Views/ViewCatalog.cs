@@ -100,7 +100,7 @@ internal static class ViewCatalog
         [
             new("rules", "alert rules", static () => new RulesView()),
             new("receivers", "where notifications are sent", static () => new ReceiversView()),
-            new("routes", "which receivers get which alerts", static () => new RoutesView()),
+            new("routes", "which receivers get which alerts; on-call times", static () => new RoutesView()),
             new("maintenance", "active and scheduled maintenance", static () => new MaintenanceView()),
             new("targets", "Prometheus endpoints that agents scrape", static () => new ScrapeTargetsView()),
             new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },

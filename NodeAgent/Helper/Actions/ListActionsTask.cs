@@ -6,8 +6,16 @@ namespace ClusterMonitor.NodeAgent.Helper.Actions;
 /// </summary>
 internal static class ListActionsTask
 {
+    /// <summary>An additional line, which means that no log source of any kind is allowed.</summary>
+    public const string NoLogsLine = "no-logs";
+
     public static async Task RunAsync(HelperRequest request)
     {
+        if (request.Permissions.LogSources.IsEmpty)
+        {
+            await request.WriteLineAsync(NoLogsLine).ConfigureAwait(false);
+        }
+
         await WriteActionsAsync(UnitActionHandler.ListAsync(request)).ConfigureAwait(false);
         await WriteActionsAsync(ContainerActionHandler.ListAsync(request)).ConfigureAwait(false);
         await WriteActionsAsync(CommandActionHandler.ListAsync(request)).ConfigureAwait(false);

@@ -65,7 +65,7 @@ internal sealed class AlertEngine
         var rules = Evaluator?.Rules ?? RuleSet.Empty;
         State = state;
         _appliedRenames = null;
-        Lifecycle = new AlertLifecycle(state);
+        Lifecycle = new AlertLifecycle(state) { GetInhibitingAlert = id => Suppressions.Get(id).InhibitedBy };
         _deliveries = new DeliveryScheduler(state, Lifecycle, _random);
         _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle, _deliveries);
         _planner = new NotificationPlanner(state, Lifecycle, _deliveries, _receiverFailures);
@@ -348,7 +348,7 @@ internal sealed class AlertEngine
         now,
         _inhibitions)
     {
-        FindSubjectName = Evaluator.FindSubjectName,
+        CanFire = Evaluator.CanFire,
     };
 
     /// <summary>Returns an event that records all <c>for</c> timers, including those that have only just started.</summary>

@@ -33,7 +33,14 @@ internal static class AlertRows
             frame.Omitted.Add(new OmittedAlerts(group) { Count = count });
         }
 
-        var omittedFiring = omitted.Where(a => AlertListState.IsOpen(a.State) && !AlertTargets.IsCheck(a.NodeId));
+        if (omitted.Count == 0)
+        {
+            return rows;
+        }
+
+        var omittedFiring = AlertListState.WithoutSymptoms([.. omitted, .. rows])
+            .Except<AlertInfo>(rows, ReferenceEqualityComparer.Instance)
+            .Where(a => AlertListState.IsOpen(a.State) && !AlertTargets.IsCheck(a.NodeId));
         foreach (var node in omittedFiring.GroupBy(a => a.NodeId))
         {
             // Omitted alerts are already sorted by urgency.

@@ -86,6 +86,18 @@ internal static class HistoryEndpoints
         return new EventLog().Append(response).Where(l => l.IsStateChange).Select(l => new EventDto(l));
     }
 
+    /// <summary>Returns the rows that the events page shows by default, newest first.</summary>
+    public static async Task<IEnumerable<EventSummaryDto>> GetEventSummaryAsync(ApiRequest request)
+    {
+        var (from, to) = request.GetTimeRange("24h");
+        var log = new EventLog(int.MaxValue, deduplicate: true);
+        log.Append(await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1, IncludeCorrections = true })
+            .ConfigureAwait(false));
+        var alertsQuery = log.CreateAlertsQuery(from, to + 1);
+        log.AppendAlerts(alertsQuery, await request.AskAsync<AlertsAnswer>(alertsQuery).ConfigureAwait(false));
+        return log.Summary.Where(line => !line.IsRejected).Select(line => new EventSummaryDto(line));
+    }
+
     public static async Task<IEnumerable<CorrectionDto>> GetCorrectionsAsync(ApiRequest request)
     {
         var (from, to) = request.GetTimeRange("24h");

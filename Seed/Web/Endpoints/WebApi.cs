@@ -95,6 +95,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             since,
             until,
             ("node", "Filter by node or check"));
+        routes.GetUnlisted(Permission.Read, "/events/summary", HistoryEndpoints.GetEventSummaryAsync);
         routes.GetUnlisted(Permission.Read, "/deeds", HistoryEndpoints.GetOperatorEventsAsync);
         AuditEndpoints.Map(routes);
         AlertEndpoints.Map(routes);

@@ -13,7 +13,8 @@ internal sealed record NodeAlertSummary(string Id, string Rule, Severity Severit
             return [];
         }
 
-        var listed = AlertListState.OrderByUrgency(alerts.Alerts.Where(alert => AlertListState.IsOpen(alert.State)))
+        var open = AlertListState.WithoutSymptoms(alerts.Alerts.Where(alert => AlertListState.IsOpen(alert.State)));
+        var listed = AlertListState.OrderByUrgency(open)
             .Select(alert => (alert.NodeId, Summary: From(alert)));
         var omitted = alerts.OmittedFiringByNode.Select(node => (NodeId: node.Key, Summary: From(node.Value)));
         return listed.Concat(omitted)

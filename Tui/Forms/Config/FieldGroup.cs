@@ -69,7 +69,8 @@ internal sealed class FieldGroup
                 Default = info.DefaultValue.Length == 0 ? info.DefaultDescription
                     : FormField.IsNumber(info.DefaultValue) ? $"{info.DefaultValue} {info.Unit}".TrimEnd()
                     : info.DefaultValue,
-                IsApplicable = () => isActive() && (info.WhenKey.Length == 0 || info.WhenValues.Contains(GetText(info.WhenKey))),
+                IsApplicable = () => isActive() && (info.WhenKey.Length == 0 || info.WhenValues.Contains(GetText(info.WhenKey)))
+                    && (isStored || RuleCatalog.AppliesToMetric(info.Key, () => GetText("metric"))),
                 IsCollapsed = () => info is { Type: "boolean", Required: true }
                     || (info.Advanced && !isStored && !showAdvanced.IsChecked && GetText(info.Key) == text),
             });

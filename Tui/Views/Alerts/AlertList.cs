@@ -24,7 +24,7 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
         AlertOrder.Newest => "newest",
         AlertOrder.Node => "node",
         AlertOrder.Rule => "rule",
-        _ => "severity",
+        _ => Category == AlertCategory.History ? "newest" : "severity",
     };
 
     public int OmittedCount { get; private set; }
@@ -67,10 +67,10 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
             ? alertState.History
             : (IEnumerable<AlertInfo>)alertState.Alerts;
         var filter = new AlertFilter("", Filter);
-        var matches = all.Where(alert => filter.Matches(alert));
+        var matches = AlertListState.WithoutSymptoms(all.Where(alert => filter.Matches(alert)));
         var rows = Category == AlertCategory.History
             ? matches.ToList()
-            : [.. AlertListState.WithoutSymptoms(matches).Where(a => AlertListState.GetCategory(a) == Category)];
+            : [.. matches.Where(a => AlertListState.GetCategory(a) == Category)];
         if (Category == AlertCategory.History && !alertState.IsHistoryLoaded)
         {
             rows.RemoveAll(a => AlertListState.GetCategory(a) != AlertCategory.History);

@@ -86,7 +86,8 @@ internal sealed class AlertsTable
             ? AlertText.GetSummary(alert)
             : KubernetesObjects.GetSummary(alert) ?? AlertText.GetSummary(alert);
         var isStateInNote = _table[NoteColumn].IsVisible && AlertListState.GetCategory(alert) == AlertCategory.Firing;
-        return isStateInNote || alert.State is AlertState.Firing or AlertState.Resolved
+        var isResolutionInNote = _table[NoteColumn].IsVisible && alert.State == AlertState.Resolved;
+        return isStateInNote || isResolutionInNote || alert.State == AlertState.Firing
             ? summary
             : $"{AlertFormatter.FormatState(alert.State)}: {summary}";
     }

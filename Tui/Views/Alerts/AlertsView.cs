@@ -53,7 +53,7 @@ internal sealed class AlertsView : IView
                 ChangesView.CreateAlertKey(() => _list.Selected, 1) with { IsVisible = state => GetSelectedNodeId(state) is not null }
             },
             { "show what fills the disk", DiskScans.DiskUsageView.CreateAlertKey(_ => _list.Selected, 1) },
-            { "show the full text", AlertTextView.CreateKey(0, state => AlertTextView.Open(state, _list.MarkedOrSelected)) },
+            { "full text; who was notified", AlertTextView.CreateKey(0, state => AlertTextView.Open(state, _list.MarkedOrSelected)) },
             { "acknowledge or unacknowledge", alertKeys.Acknowledge },
             { "acknowledge or unacknowledge the alert's group", alertKeys.AcknowledgeGroup },
             { "mute; unmute", alertKeys.Mute, alertKeys.Unmute },
@@ -264,8 +264,7 @@ internal sealed class AlertsView : IView
                 ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes)
                 : new Style(theme.Muted);
             var name = line.Width < 60 && !isActive ? AlertFormatter.Format(category)[..3] : AlertFormatter.Format(category);
-            var count = GetCount(category, state.Alerts);
-            x = screen.DrawText(x, line.Y, count > 0 ? $" {name} {count} " : $" {name} ", style) + 1;
+            x = screen.DrawText(x, line.Y, $" {name}{FormatCount(category, state.Alerts.Counts)} ", style) + 1;
         }
 
         // A narrow footer has no room for these keys.
@@ -282,13 +281,23 @@ internal sealed class AlertsView : IView
         }
     }
 
-    private static int GetCount(AlertCategory category, AlertListState alertState) => category switch
+    /// <summary>The firing list also has the info alerts and those without data, which no count of firing alerts includes.</summary>
+    private static string FormatCount(AlertCategory category, AlertCounts counts)
     {
-        AlertCategory.Firing => alertState.Counts.Critical + alertState.Counts.Warning + alertState.Counts.Info + alertState.Counts.Unknown,
-        AlertCategory.Acknowledged => alertState.Counts.Acknowledged,
-        AlertCategory.Silenced => alertState.Counts.Silenced,
-        _ => 0,
-    };
+        var (count, otherCount) = category switch
+        {
+            AlertCategory.Firing => (AlertFormatter.CountFiring(counts), counts.Info + counts.Unknown),
+            AlertCategory.Acknowledged => (counts.Acknowledged, 0),
+            AlertCategory.Silenced => (counts.Silenced, 0),
+            _ => (0, 0),
+        };
+        if (otherCount > 0)
+        {
+            return $" {count} +{otherCount}";
+        }
+
+        return count > 0 ? $" {count}" : "";
+    }
 
     private void DrawNotice(Screen screen, Rect area, AppState state, Theme theme)
     {

@@ -13,10 +13,12 @@ internal sealed class EventsView : IView
     private readonly ViewTable<EventLine> _table = CreateTable(timeColumnWidth: 8);
     private readonly ViewTable<EventLine> _tableWithDates = CreateTable(timeColumnWidth: 15);
     private string _filter = "";
+    private bool _showsAll;
 
     public EventsView() => Keys = new KeyMap
     {
         { "open the node at that time", new KeyboardShortcut(Key.Enter, "go to event", 2, OpenSelected) },
+        { "show or hide the intermediate states", new KeyboardShortcut('e', "all events", 2, _ => _showsAll = !_showsAll) },
         {
             "",
             KeyboardShortcut.ForRowSelection(_ => _lines, 1),
@@ -93,14 +95,16 @@ internal sealed class EventsView : IView
         _lines.SetRows(GetFilteredEvents(state));
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         buffer.TryWrite($"{_lines.Rows.Count}", out var length);
-        var title = _filter.Length > 0 ? $"events: {_filter}" : "events";
+        var name = _showsAll ? "all events" : "events";
+        var title = _filter.Length > 0 ? $"{name}: {_filter}" : name;
         var inner = Panel.Draw(screen, area, theme, title, _lines.Rows.Count > 0 ? buffer[..length] : "");
         Panel.DrawFooter(screen, area, GetTruncationNotice(state.Events), theme.Warning, theme);
         if (_lines.Rows.Count == 0)
         {
             var text = !state.Events.IsLoaded ? $"loading {theme.Ellipsis}"
                 : state.Events.Lines.Count == 0 ? "no events in the last 7 days; state changes, alerts and actions appear here"
-                : "no events match the filter";
+                : _filter.Length > 0 ? "no events match the filter"
+                : "only intermediate states were recorded; press e to show them";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
@@ -178,9 +182,10 @@ internal sealed class EventsView : IView
 
     private List<EventLine> GetFilteredEvents(AppState state)
     {
+        var lines = _showsAll ? state.Events.Lines : state.Events.Summary;
         return _filter.Length == 0
-            ? state.Events.Lines
-            : [.. state.Events.Lines.Where(l => ContainsFilter(l.Name) || ContainsFilter(l.Reason) || ContainsFilter(l.ToLabel))];
+            ? lines
+            : [.. lines.Where(l => ContainsFilter(l.Name) || ContainsFilter(l.Reason) || ContainsFilter(l.ToLabel))];
 
         bool ContainsFilter(string part) => part.Contains(_filter, StringComparison.OrdinalIgnoreCase);
     }

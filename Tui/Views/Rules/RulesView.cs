@@ -169,11 +169,13 @@ internal sealed class RulesView : EntryListView<RuleRow>
 
     private static void DrawState(TableCell cell, RuleRow rule, AppState state)
     {
-        var firing = AlertListState.WithoutSymptoms(state.Alerts.Alerts)
+        var open = AlertListState.WithoutSymptoms(state.Alerts.Alerts)
             .Where(a => a.Rule == rule.Name && AlertListState.IsOpen(a.State))
             .ToList();
+        var firing = open.FindAll(a => AlertListState.GetCategory(a) == AlertCategory.Firing && a.State == AlertState.Firing);
         var omitted = state.Alerts.Omitted.Where(g => g.Rule == rule.Name && !g.Inhibited).ToList();
-        var omittedFiring = omitted.FindAll(g => AlertListState.IsOpen(g.State));
+        var omittedFiring = omitted.FindAll(g => g is { State: AlertState.Firing, Acknowledged: false, Muted: false });
+        var openCount = open.Count + omitted.Where(g => AlertListState.IsOpen(g.State)).Sum(g => g.Count);
         var firingCount = firing.Count + omittedFiring.Sum(g => g.Count);
         var severities = firing.Select(a => a.Severity).Concat(omittedFiring.Select(g => g.Severity));
         var pendingCount = state.Alerts.Alerts.Count(a => a.Rule == rule.Name && a.State == AlertState.Pending)
@@ -183,6 +185,7 @@ internal sealed class RulesView : EntryListView<RuleRow>
             : !rule.IsEnabled ? ("paused", cell.Theme.Muted)
             : rule.Item.RuleStatus is { Error.Length: > 0 } ? (rule.IdleState, cell.Theme.Error)
             : firingCount > 0 ? ($"{firingCount} firing", AlertColors.GetColor(severities.Max(), cell.Theme))
+            : openCount > 0 ? ($"{openCount} open", cell.Theme.Muted)
             : failingCount > 0 ? ($"{failingCount} unknown", cell.Theme.Warning)
             : pendingCount > 0 ? ($"{pendingCount} pending", cell.Theme.Warning)
             : rule.Item.RuleStatus is { Warning.Length: > 0 } ? (rule.IdleState, cell.Theme.Warning)

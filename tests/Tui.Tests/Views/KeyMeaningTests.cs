@@ -15,7 +15,7 @@ public sealed class KeyMeaningTests : ViewTestBase
         ['b'] = ("add to a board", ["add to board"]),
         ['c'] = ("copy to the clipboard", ["copy setup", "export CSV"]),
         ['D'] = ("delete", ["delete", "end or delete", "remove", "revoke"]),
-        ['e'] = ("expand details", ["expand chart", "expand packages", "expand state", "expand warnings", "expressions"]),
+        ['e'] = ("expand details", ["all events", "expand chart", "expand packages", "expand state", "expand warnings", "expressions"]),
         ['E'] = ("edit", ["edit", "edit query", "labels"]),
         ['f'] = ("follow new lines", ["follow"]),
         ['F'] = ("show what fills a disk", ["disk usage", "what fills it"]),

@@ -90,7 +90,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
         _state.Alerts.Apply(SampleAlerts.CreateFrame());
         Type("\e[H");
 
-        Assert.Matches(@"(?s)cpu-busy +2 firing.*a-quiet-rule", ScreenText);
+        Assert.Matches(@"(?s)cpu-busy +1 firing.*a-quiet-rule", ScreenText);
     }
 
     [Fact]

@@ -131,17 +131,14 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     public string? GetNodeName(string nodeId) =>
         _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;
 
-    /// <summary>Returns the current name of an alert's node or check, or null if that subject or the rule no longer exists.</summary>
-    public string? FindSubjectName(AlertInfo alert)
+    /// <summary>Returns whether the rule and the node or check of an alert still exist, even if they are paused.</summary>
+    public bool CanFire(AlertInfo alert)
     {
-        if (alert.Rule != Rule.ReceiverFailureRuleName && Rules.Find(alert.Rule) is null && !Rules.IsPaused(alert.Rule))
-        {
-            return null;
-        }
-
-        return alert.NodeId == AlertKey.SeedNode
-            ? alert.Node
-            : GetNodeName(alert.NodeId) ?? _pausedChecks.FirstOrDefault(check => check.Id == alert.NodeId)?.Name;
+        var hasRule = alert.Rule == Rule.ReceiverFailureRuleName || Rules.Find(alert.Rule) is not null || Rules.IsPaused(alert.Rule);
+        var hasSubject = alert.NodeId == AlertKey.SeedNode
+            || _nodes.ContainsKey(alert.NodeId)
+            || _pausedChecks.Any(check => check.Id == alert.NodeId);
+        return hasRule && hasSubject;
     }
 
     /// <summary>Whether any node is in a maintenance window with an end time.</summary>

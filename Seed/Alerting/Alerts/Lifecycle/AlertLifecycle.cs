@@ -11,6 +11,9 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 /// <param name="state">The alert state to which events are applied.</param>
 internal sealed class AlertLifecycle(AlertsState state)
 {
+    /// <summary>Returns <see cref="AlertInfo.Cause"/> for the ID of an open alert.</summary>
+    public Func<string, string> GetInhibitingAlert { get; init; } = static _ => "";
+
     /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
     public const string ReceiverAttribute = "receiver";
 
@@ -301,7 +304,14 @@ internal sealed class AlertLifecycle(AlertsState state)
         Emit(change, now);
     }
 
-    private static AlertChanged CreateResolution(AlertInfo alert, string text, double value, string reason, ClockReading now) => new()
+    /// <summary>An alert that has deliveries keeps its own entry in the history, which shows who was notified.</summary>
+    private string GetFinalCause(AlertInfo alert)
+    {
+        var cause = GetInhibitingAlert(alert.Id);
+        return state.Find(cause) is not null && state.Notifications.Log.GetView(alert.Id).Count == 0 ? cause : "";
+    }
+
+    private AlertChanged CreateResolution(AlertInfo alert, string text, double value, string reason, ClockReading now) => new()
     {
         Id = alert.Id,
         TimeMs = now.WallMs,
@@ -309,6 +319,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         Text = text,
         Value = value,
         Ended = reason,
+        Cause = GetFinalCause(alert),
         Flapping = alert.Flapping,
     };
 }

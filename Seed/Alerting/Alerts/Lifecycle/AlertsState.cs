@@ -227,6 +227,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         {
             alert.ResolvedMs = changed.TimeMs;
             alert.Ended = changed.Ended;
+            alert.Cause = changed.Cause;
             alert.ClearDelayMs = changed.ClearDelayMs;
             alert.IsEndUnobserved = changed.IsEndUnobserved;
             alert.Told.Add(Notifications.GetNotifiedReceivers(alert.Id));

@@ -67,8 +67,8 @@ internal sealed class AlertSuppressions
 
     public IEnumerable<Silence> ActiveSilences => State.Silences.Values.Where(s => !s.IsExpired(_now));
 
-    /// <summary>Returns the current name of an alert's node or check, or null if the alert cannot fire again.</summary>
-    public Func<AlertInfo, string?> FindSubjectName { get; init; } = static alert => alert.Node;
+    /// <summary>Returns whether the rule and the node or check of an alert still exist.</summary>
+    public Func<AlertInfo, bool> CanFire { get; init; } = static _ => true;
 
     public RuleSet Rules { get; }
 
@@ -81,23 +81,12 @@ internal sealed class AlertSuppressions
     public IReadOnlyList<(AlertInfo Alert, long DueMs)> PendingAlerts { get; }
 
     /// <summary>Returns the silences that can match an alert. The others are kept, because a node, check or rule can come back.</summary>
-    public IEnumerable<SilenceInfo> ListSilences()
+    public IEnumerable<SilenceInfo> ListSilences() => ActiveSilences.Select(silence => silence.Info).Where(silence => silence switch
     {
-        foreach (var silence in ActiveSilences.Select(silence => silence.Info))
-        {
-            if (silence.Subject is not { } subject)
-            {
-                if (silence.AlertId.Length == 0 || State.OpenAlerts.ContainsKey(silence.AlertId))
-                {
-                    yield return silence;
-                }
-            }
-            else if ((State.Find(AlertsState.GetKey(subject))?.Node ?? FindSubjectName(subject)) is { } name)
-            {
-                yield return name == subject.Node ? silence : new SilenceInfo(silence) { Subject = new AlertInfo(subject) { Node = name } };
-            }
-        }
-    }
+        { Subject: { } subject } => State.Find(AlertsState.GetKey(subject)) is not null || CanFire(subject),
+        { AlertId.Length: > 0 } => State.OpenAlerts.ContainsKey(silence.AlertId),
+        _ => true,
+    });
 
     public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, new Suppression("", 0, false, ""));
 
@@ -130,13 +119,16 @@ internal sealed class AlertSuppressions
 
     /// <summary>Returns true if the fields that <see cref="ToView"/> added to an unchanged alert are still up to date.</summary>
     public bool IsUpToDate(AlertInfo view) =>
-        Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause)
-        && (view.State == AlertState.Resolved || view.Incident == GetGroupId(view.Id))
+        (view.State == AlertState.Resolved || HasCurrentSuppression(view))
         && ReferenceEquals(view.Evidence, State.Evidence.Find(view.Id))
         && view.Deliveries.SequenceEqual(State.Notifications.Log.GetView(view.Id))
         && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
 
     public string GetGroupId(string alertId) => State.Notifications.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
+
+    private bool HasCurrentSuppression(AlertInfo view) =>
+        Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause)
+        && view.Incident == GetGroupId(view.Id);
 
     private void AddDeliveries(AlertInfo view)
     {

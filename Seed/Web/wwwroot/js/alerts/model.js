@@ -41,8 +41,8 @@ import { matchesPattern } from '../lib/patterns.js';
 /** @typedef {'firing' | 'pending' | 'silenced' | 'resolved'} Category */
 /** @typedef {{ id: string, title: string, alerts: Alert[] }} AlertGroup */
 /**
- * @typedef {{ rule: string, state: Alert['state'], acknowledged: boolean, muted: boolean, inhibited: boolean, count: number }}
- *   OmittedAlerts
+ * @typedef {{ rule: string, state: Alert['state'], severity: string, acknowledged: boolean, muted: boolean, inhibited: boolean,
+ *   count: number }} OmittedAlerts
  */
 
 const SEVERITY_ORDER = ['critical', 'warning', 'info'];
@@ -80,6 +80,22 @@ export function countAlerts(alerts, omitted, category) {
 }
 
 /**
+ * Counts the open alerts that are not muted, in the same way as the seed. Each alert is counted once.
+ * @param {Alert[]} alerts
+ * @param {OmittedAlerts[]} omitted
+ */
+export function countUnmuted(alerts, omitted) {
+  const count = (/** @type {(item: Alert | OmittedAlerts) => boolean} */ predicate) =>
+    countAlerts(alerts.filter(predicate), omitted.filter(predicate), 'firing');
+  return {
+    firing: count(item => !item.acknowledged && item.state === 'firing' && item.severity !== 'info'),
+    info: count(item => !item.acknowledged && item.state === 'firing' && item.severity === 'info'),
+    withoutData: count(item => !item.acknowledged && item.state === 'unknown'),
+    acknowledged: count(item => Boolean(item.acknowledged)),
+  };
+}
+
+/**
  * Tests whether an alert has fired and is not resolved. An alert without data is still open.
  * @param {Alert | OmittedAlerts} alert
  */
@@ -92,8 +108,11 @@ export function isOpen({ state }) {
  * @param {Alert[]} alerts
  */
 export function withoutSymptoms(alerts) {
-  const openIds = new Set(alerts.filter(isOpen).map(alert => alert.id));
-  return alerts.filter(alert => !(alert.cause && isOpen(alert) && openIds.has(alert.cause)));
+  const alertsById = new Map(alerts.filter(alert => alert.id).map(alert => [alert.id, alert]));
+  return alerts.filter(alert => {
+    const cause = alertsById.get(alert.cause);
+    return !cause || !(isOpen(cause) || alert.state === 'resolved');
+  });
 }
 
 /** @param {Alert} alert */

@@ -58,6 +58,7 @@ export class EventLog {
   #events = new Map();
   /** @type {string | undefined} */
   #olderPath;
+  #loadedFrom = 0;
   #loadedUntil = 0;
 
   /** Whether any response has omitted alerts. Their number is unknown, because queries overlap. */
@@ -113,6 +114,7 @@ export class EventLog {
     }
     if (isFirst) {
       this.#olderPath = page.olderPath;
+      this.#loadedFrom = from;
     }
     this.#loadedUntil = to;
     this.hasOmittedAlerts ||= Number(alerts.headers.get('X-Omitted-Count')) > 0;
@@ -121,6 +123,20 @@ export class EventLog {
     const alertEvents = [...alerts.json].flatMap(getAlertEvents).filter(({ time }) => time >= since && time <= until);
     return this.#add([...page.events, ...alertEvents, ...operations.map((/** @type {any} */ { time, who, what, why, action }) =>
       ({ time, node: who || 'unknown user', to: '', reason: why ? `${what}: ${why}` : what, action }))]) || isFirst;
+  }
+
+  /**
+   * Returns the loaded events without the intermediate ones, newest first. The seed selects them.
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<LogEvent[]>}
+   */
+  async loadSummary(signal) {
+    const events = this.getEvents();
+    const oldestChange = this.hasOlder ? events.findLast(event => event.to && !event.alert && !event.isCorrection) : undefined;
+    const since = oldestChange?.time ?? new Date(this.#loadedFrom).toISOString();
+    const rows = await get('events/summary', { since, until: new Date(this.#loadedUntil).toISOString() }, signal);
+    const summary = rows.map((/** @type {any} */ row) => ({ ...row, isCorrection: row.is_correction, isFleet: row.is_fleet }));
+    return [...summary, ...events.filter(event => !event.to)].sort((first, second) => second.time.localeCompare(first.time));
   }
 
   async loadOlder() {

@@ -1,5 +1,7 @@
 import { acknowledge, openAcknowledgeDialog, openIncidentDialog, sendCommand } from '../alerts/commands.js';
-import { compareAlerts, countAlerts, getAlertKey, getCategory, groupAlerts, isCheckAlert, withoutSymptoms } from '../alerts/model.js';
+import {
+  compareAlerts, countAlerts, countUnmuted, getAlertKey, getCategory, groupAlerts, isCheckAlert, withoutSymptoms,
+} from '../alerts/model.js';
 import { initMuted } from '../alerts/muted.js';
 import { initSchedules } from '../alerts/schedules.js';
 import { openSilenceDialog } from '../alerts/silences.js';
@@ -83,25 +85,29 @@ function renderBulkBar() {
 
 /** @param {Alert[]} alerts */
 function renderHeading(alerts) {
-  const isUnacknowledged = (/** @type {Alert | OmittedAlerts} */ item) => !item.acknowledged;
-  const lacksData = (/** @type {Alert | OmittedAlerts} */ item) => item.state === 'unknown';
-  const openCount = countAlerts(alerts, live.omitted, 'firing');
-  const withoutData = countAlerts(alerts.filter(lacksData), live.omitted.filter(lacksData), 'firing');
-  const unacknowledged = countAlerts(alerts.filter(isUnacknowledged), live.omitted.filter(isUnacknowledged), 'firing');
-  const silenced = countAlerts(alerts, live.omitted, 'silenced');
-  if (openCount === 0) {
+  if (countAlerts(alerts, live.omitted, 'firing') === 0) {
+    const silenced = countAlerts(alerts, live.omitted, 'silenced');
     setText(find('h1'), silenced ? `${pluralize(silenced, 'alert')} muted` : 'No active alerts');
     return;
   }
 
-  const parts = [`${pluralize(openCount - withoutData, 'alert')} firing`];
-  if (withoutData > 0) {
-    parts.push(`${withoutData.toLocaleString('en')} without data`);
-  }
-  if (unacknowledged < openCount) {
-    parts.push(`${unacknowledged.toLocaleString('en')} unacknowledged`);
-  }
-  setText(find('h1'), parts.join(', '));
+  const { firing, info, withoutData, acknowledged } = countUnmuted(alerts, live.omitted);
+  const others = Object.entries({ info, 'without data': withoutData, acknowledged })
+    .filter(([, count]) => count > 0)
+    .map(([label, count]) => `${count.toLocaleString('en')} ${label}`);
+  setText(find('h1'), [`${pluralize(firing, 'alert')} firing`, ...others].join(', '));
+}
+
+/**
+ * The firing list also has the info alerts, the acknowledged ones and those without data, which no count of firing alerts includes.
+ * @param {Alert[]} alerts
+ * @param {OmittedAlerts[]} omitted
+ * @param {string | undefined} category
+ */
+function formatCount(alerts, omitted, category) {
+  const total = countAlerts(alerts, omitted, category);
+  const count = category === 'firing' ? countUnmuted(alerts, omitted).firing : total;
+  return count.toLocaleString('en') + (total > count ? ` +${(total - count).toLocaleString('en')}` : '');
 }
 
 /**
@@ -132,17 +138,19 @@ function render() {
   const linked = id ? findLinked(alerts, id) : [];
   const isHistory = category === 'resolved' && linked.length === 0;
   const visible = linked.length ? linked
-    : (isHistory ? (pastAlerts ?? []).filter(matchesFilter) : filtered).filter(alert => getCategory(alert) === category);
+    : (isHistory ? withoutSymptoms((pastAlerts ?? []).filter(matchesFilter)) : filtered).filter(alert => getCategory(alert) === category);
 
   renderHeading(withoutSymptoms(live.alerts));
   findAll('[data-category]').forEach(element =>
-    setText(element, isSearching ? '…' : countAlerts(filtered, omitted, element.dataset.category).toLocaleString('en')));
+    setText(element, isSearching ? '…' : formatCount(filtered, omitted, element.dataset.category)));
   table.update(groupAlerts(lockOrder(visible.toSorted(compareAlerts)), getParam('group', 'auto')));
   find('#linked').hidden = !id || (linked.length === 0 && !pastAlerts);
   setText(find('#linked span'), linked.length === 0 ? `${id} was not found. It may have been resolved long ago.`
     : linked.every(alert => alert.resolved) ? `${id} is resolved.` : `Showing only ${id}.`);
   find('#controls').hidden = linked.length > 0;
   find('[name=range]').hidden = !isHistory;
+  setText(find('#alerts caption'), isHistory ? 'Alerts, most recently resolved first' : 'Alerts, most severe first');
+  find('#severity-heading').ariaSort = isHistory ? null : 'descending';
   find('.bulk').hidden = !visible.some(alert => alert.id && !alert.resolved);
   find('#alerts table').hidden = visible.length === 0;
   find('#alerts .empty').hidden = visible.length > 0;

@@ -1,6 +1,6 @@
 import { STATUSES } from '../checks/model.js';
 import { EventLog, summarizeOutages } from '../events/log.js';
-import { find, h, renderMessage, setText } from '../lib/dom.js';
+import { find, h, isReservedKey, renderMessage, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createList, createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
@@ -9,7 +9,7 @@ import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { SEVERITIES, STATES, renderStatus } from '../lib/states.js';
 import { DAY, HOUR, formatDateTime, now } from '../lib/time.js';
-import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange } from '../lib/url.js';
+import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange, setParams } from '../lib/url.js';
 
 /** @typedef {import('../events/log.js').LogEvent} LogEvent */
 
@@ -23,6 +23,10 @@ const updateRows = createList(find('tbody'), event => JSON.stringify(event), ren
 
 let log = new EventLog();
 let viewKey = getViewKey();
+
+/** @type {LogEvent[]} */
+let summary = [];
+let isSummaryOutdated = true;
 
 /** @param {LogEvent} event */
 function getStatus({ to, reason, service, alert, isCorrection }) {
@@ -55,7 +59,8 @@ function render() {
   const changes = events.filter(event => event.to && !event.alert && !event.isCorrection);
   const alertCount = new Set(events.map(event => event.alert).filter(Boolean)).size;
   const matches = createTextFilter(getParam('filter'));
-  const visible = events.filter(event => matches(event.node, event.to, getStatus(event).label, event.reason));
+  const visible = (getParam('show') === 'all' ? events : summary)
+    .filter(event => matches(event.node, event.to, getStatus(event).label, event.reason));
   const oldest = changes.at(-1);
   updateRows(visible);
   const outages = summarizeOutages(events.filter(event => !event.alert));
@@ -65,7 +70,8 @@ function render() {
     + (log.hasOmittedCorrections ? '. Older corrections are not shown' : '')
     + (log.hasOmittedAlerts ? '. Further alerts are not shown or searched; use the Alerts page.' : ''));
   setText(find('.empty'),
-    events.length ? 'No events match the filter.' : 'No events in this time range. State changes, alerts and actions appear here.');
+    events.length ? 'No events match. Select "All events" to include intermediate states.'
+      : 'No events in this time range. State changes, alerts and actions appear here.');
   find('table').hidden = visible.length === 0;
   find('.empty').hidden = visible.length > 0;
   find('#older').hidden = !log.hasOlder;
@@ -74,15 +80,29 @@ function render() {
 initShell('events', { pinnable: true });
 bindParam('range', DEFAULT_RANGE);
 bindParam('filter');
+bindParam('show', 'summary');
 subscribe(() => 'time', () => {});
 addEventListener('clockjump', () => log = new EventLog());
 const reload = poll(POLL_INTERVAL_MS, async signal => {
   const end = getPinnedTime() ?? now();
   if (!(log.isLoaded && getPinnedTime()) && await log.loadNewer(end - getRangeMs(), end, signal)) {
+    isSummaryOutdated = true;
+  }
+  if (isSummaryOutdated) {
+    summary = await log.loadSummary(signal);
+    isSummaryOutdated = false;
     render();
   }
 });
-find('#older button').addEventListener('click', () => log.loadOlder().then(render, showErrorToast));
+find('#older button').addEventListener('click', () => log.loadOlder().then(() => {
+  isSummaryOutdated = true;
+  return reload();
+}, showErrorToast));
+addEventListener('keydown', event => {
+  if (event.key === 'e' && !isReservedKey(event)) {
+    setParams({ show: getParam('show') === 'all' ? null : 'all' });
+  }
+});
 onUrlChange(() => {
   if (getViewKey() !== viewKey) {
     viewKey = getViewKey();

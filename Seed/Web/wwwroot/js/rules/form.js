@@ -17,6 +17,7 @@ import { createErrorRatioQuery, deriveClear, suggestName } from './suggestions.j
 /** @typedef {import('../lib/fields.js').FieldSpec} FieldSpec */
 
 const MAX_ATTRIBUTE_EXAMPLES = 4;
+const FILESYSTEM_METRIC = /^(disk$|system\.filesystem\.)/;
 const DURATION_PATH = /(^|\.)(for|clear-for|average|within|over)$/;
 
 /** @type {Record<string, string>} */
@@ -80,7 +81,7 @@ function renderCondition(values, catalog) {
     h('p', { class: 'hint', id: 'unit-hint' }),
     field({ when: 'metric', path: 'attributes', label: 'Attributes', type: 'textarea', placeholder: 'All series', hint: ' ' }),
     field({ when: 'metric', path: 'sum', label: 'Sum the matching series instead of alerting on each', type: 'checkbox' }),
-    field({ when: 'averaged reaches', path: 'skip-read-only', label: 'Skip file systems that are mounted read-only', type: 'checkbox' }),
+    field({ when: 'filesystem', path: 'skip-read-only', label: 'Skip file systems that are mounted read-only', type: 'checkbox' }),
     field({ path: 'nodes', label: 'Applies to', hint: ' ' }),
   ];
 }
@@ -424,7 +425,8 @@ export class RuleForm {
     const key = getSelectedThresholdKey(selection);
     const features = [selection.$type, key, key && 'threshold', this.#isRecurring() && 'recurring',
       selection.$type === 'query' && this.#getControl('$template').value === 'Error ratio' && 'error-ratio',
-      selection.$type === 'metric' && ['above', 'below'].includes(key) && 'averaged'];
+      selection.$type === 'metric' && ['above', 'below'].includes(key) && 'averaged',
+      selection.$type === 'metric' && key !== 'absent' && FILESYSTEM_METRIC.test(this.#getControl('metric').value) && 'filesystem'];
     findAll('[data-when]', this.#form)
       .forEach(element => element.hidden = !element.dataset.when?.split(' ').some(word => features.includes(word)));
 

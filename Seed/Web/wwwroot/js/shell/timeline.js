@@ -23,7 +23,8 @@ const MAX_AGE_MS = 5 * MINUTE;
  * @param {number} start
  */
 function renderBars(alerts, start) {
-  const intervals = alerts.filter(alert => alert.fired && alert.severity !== 'info').map(({ severity, fired, resolved }) =>
+  const counted = alerts.filter(alert => alert.fired && alert.severity !== 'info' && !alert.cause);
+  const intervals = counted.map(({ severity, fired, resolved }) =>
     ({ severity, from: Date.parse(fired ?? ''), to: resolved ? Date.parse(resolved) : Infinity }));
   const minutes = Array.from({ length: BAR_COUNT }, (_, index) =>
     intervals.filter(({ from, to }) => from < start + (index + 1) * MINUTE && to >= start + index * MINUTE));

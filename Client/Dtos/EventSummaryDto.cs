@@ -1,0 +1,24 @@
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>A row of the events page.</summary>
+internal readonly struct EventSummaryDto(EventLine line)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(line.TimeMs);
+    public string Node => line.Name;
+
+    /// <summary>Gets the new state, the state of a correction, or the severity of an alert unless it has resolved.</summary>
+    public string To => line switch
+    {
+        { Correction: { } correction } => correction.State.Word(),
+        { Alert: not null } => line.ToLabel,
+        _ => line.ToStateName,
+    };
+
+    public string Reason => line.Reason;
+    public bool Service => line.IsCheck;
+    public string? Alert => line.Alert?.Id;
+    public bool IsCorrection => line.Correction is not null;
+    public bool IsFleet => line is { Alert: not null, NodeId: "seed" };
+}

@@ -1,0 +1,59 @@
+using ClusterMonitor.Client.Formatting;
+
+namespace ClusterMonitor.Client.Fleet;
+
+/// <param name="IsAboutState">Whether the rule tests the state of a node or check instead of a metric.</param>
+internal sealed record AlertEvent(string Id, Severity Severity, bool IsResolved, bool IsAboutState);
+
+/// <param name="IsRejected">Whether the event records that the seed rejected a node or peer.</param>
+/// <param name="IsCheck">Whether the event refers to a check rather than a node.</param>
+internal sealed record EventLine(
+    long TimeMs,
+    string NodeId,
+    string Name,
+    AvailabilityState From,
+    AvailabilityState To,
+    string Reason,
+    bool IsRejected,
+    bool IsCheck = false)
+{
+    /// <inheritdoc cref="StateChanged.ScaledInMs"/>
+    public long ScaledInMs { get; init; }
+
+    /// <summary>Gets the node action, or null if the event is not an action.</summary>
+    public MachineAction? Action { get; init; }
+
+    /// <summary>Gets the change of an alert, or null if the event is not about an alert.</summary>
+    public AlertEvent? Alert { get; init; }
+
+    /// <summary>Gets the correction of the period that starts at <see cref="TimeMs"/>, or null for other events.</summary>
+    public AvailabilityCorrection? Correction { get; init; }
+
+    public bool IsStateChange => !IsRejected && Action is null && Alert is null && Correction is null;
+
+    /// <summary>Gets the previous state for display, or an empty string if there is none.</summary>
+    public string FromLabel => From == AvailabilityState.AvailabilityUnspecified ? "" : StateNames.Format(From, IsCheck);
+
+    /// <summary>Gets the new state or the kind of the event for display. JSON uses <see cref="ToStateName"/>.</summary>
+    public string ToLabel => Alert switch
+    {
+        { IsResolved: true } => "resolved",
+        { Severity: var severity } => severity.Word(),
+        null => IsStateChange ? StateNames.FormatTransition(To, Reason, IsCheck) : ToStateName,
+    };
+
+    public string ToStateName => this switch
+    {
+        { IsStateChange: true } => To.Word(),
+        { IsRejected: true } => "refused",
+        { Correction: not null } => "corrected",
+        _ => "action",
+    };
+
+    /// <summary>
+    /// Formats the state before a transition. Returns "none" for the first transition, so that it is not mistaken for the end of an
+    /// unmonitored period.
+    /// </summary>
+    public static string FormatPreviousState(AvailabilityState state) =>
+        state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();
+}

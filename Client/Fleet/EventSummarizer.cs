@@ -1,0 +1,153 @@
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Client.Fleet;
+
+/// <summary>
+/// Reduces a list of events to one line for each failure and one for each recovery. It omits the states through which a node or check
+/// passes, the alerts that repeat its state, and inhibited alerts. A correction is noted on the failure that it affects.
+/// </summary>
+internal sealed class EventSummarizer
+{
+    private const string CheckIdPrefix = "service:";
+
+    /// <summary>The backdated start of an outage is a correction that ends at about the time of the failure.</summary>
+    private const long CorrectionToleranceMs = 1_000;
+
+    private readonly List<EventLine> _rows = [];
+    private readonly Dictionary<string, Subject> _subjects = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _omittedAlertIds = new(StringComparer.Ordinal);
+
+    /// <param name="causesByAlertId">The inhibiting alert of each inhibited alert.</param>
+    /// <returns>The remaining lines, newest first.</returns>
+    public static List<EventLine> Summarize(IEnumerable<EventLine> newestFirst, IReadOnlyDictionary<string, string> causesByAlertId)
+    {
+        List<EventLine> lines = [.. newestFirst.Reverse()];
+        var summarizer = new EventSummarizer();
+        summarizer.OmitInhibitedAlerts(lines, causesByAlertId);
+
+        // A state change precedes its alert, even if both have the same timestamp.
+        foreach (var line in lines.Where(line => line.Correction is null).OrderBy(line => (line.TimeMs, line.Alert is not null)))
+        {
+            summarizer.Add(line);
+        }
+
+        foreach (var line in lines.Where(line => line.Correction is not null))
+        {
+            summarizer.AddCorrection(line);
+        }
+
+        return [.. summarizer._rows.OrderBy(line => line.TimeMs).Reverse()];
+    }
+
+    private static bool IsFailure(AvailabilityState state) => state is AvailabilityUnreachable or AvailabilityDown;
+
+    private static bool IsSettled(AvailabilityState state) =>
+        IsFailure(state) || state is AvailabilityUp or AvailabilityLeft or AvailabilityExpectedOff;
+
+    /// <summary>An inhibited alert that is still open after its cause has resolved is a problem of its own.</summary>
+    private void OmitInhibitedAlerts(List<EventLine> lines, IReadOnlyDictionary<string, string> causesByAlertId)
+    {
+        var isResolvedById = new Dictionary<string, bool>(StringComparer.Ordinal);
+        foreach (var alert in lines.Select(line => line.Alert).OfType<AlertEvent>())
+        {
+            isResolvedById[alert.Id] = alert.IsResolved;
+        }
+
+        foreach (var (id, cause) in causesByAlertId)
+        {
+            if (isResolvedById.TryGetValue(cause, out var isCauseResolved) && (!isCauseResolved || isResolvedById.GetValueOrDefault(id)))
+            {
+                _omittedAlertIds.Add(id);
+            }
+        }
+    }
+
+    private Subject GetSubject(EventLine line)
+    {
+        // The alerts of a check already have the prefix.
+        var id = line is { IsCheck: true, Alert: null } ? CheckIdPrefix + line.NodeId : line.NodeId;
+        if (!_subjects.TryGetValue(id, out var subject))
+        {
+            _subjects.Add(id, subject = new Subject());
+        }
+
+        return subject;
+    }
+
+    private void Add(EventLine line)
+    {
+        if (line.IsStateChange)
+        {
+            AddStateChange(line);
+            return;
+        }
+
+        if (line.Alert is { IsAboutState: true, IsResolved: false } alert && IsFailure(GetSubject(line).State))
+        {
+            _omittedAlertIds.Add(alert.Id);
+        }
+
+        if (line.Alert is null || !_omittedAlertIds.Contains(line.Alert.Id))
+        {
+            _rows.Add(line);
+        }
+    }
+
+    private void AddStateChange(EventLine line)
+    {
+        var subject = GetSubject(line);
+        if (subject.State == AvailabilityUnspecified && IsSettled(line.From))
+        {
+            subject.State = line.From;
+        }
+
+        var previous = subject.State;
+        if (!IsSettled(line.To) || line.To == previous)
+        {
+            return;
+        }
+
+        subject.State = line.To;
+        if (IsFailure(previous) && IsFailure(line.To) && subject.FailureRows is [.., var row])
+        {
+            _rows[row] = _rows[row] with { To = line.To };
+            return;
+        }
+
+        if (IsFailure(line.To))
+        {
+            subject.FailureRows.Add(_rows.Count);
+        }
+
+        _rows.Add(line with { From = previous });
+    }
+
+    /// <summary>Keeps a correction as a line of its own only if it is the sole record of an outage.</summary>
+    private void AddCorrection(EventLine line)
+    {
+        var correction = line.Correction!;
+        var rows = GetSubject(line).FailureRows;
+        if (IsFailure(correction.State))
+        {
+            if (!rows.Exists(row => _rows[row].TimeMs >= correction.FromMs && _rows[row].TimeMs <= correction.ToMs + CorrectionToleranceMs))
+            {
+                _rows.Add(line);
+            }
+
+            return;
+        }
+
+        foreach (var row in rows.Where(row => _rows[row].TimeMs >= correction.FromMs && _rows[row].TimeMs < correction.ToMs))
+        {
+            _rows[row] = _rows[row] with { Reason = $"{line.Reason}; reported as: {_rows[row].Reason}" };
+        }
+    }
+
+    private sealed class Subject
+    {
+        /// <summary>Gets or sets the last settled state.</summary>
+        public AvailabilityState State { get; set; }
+
+        public List<int> FailureRows { get; } = [];
+    }
+}

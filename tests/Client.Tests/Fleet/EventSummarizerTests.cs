@@ -1,0 +1,112 @@
+using ClusterMonitor.Client.Fleet;
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Client.Tests.Fleet;
+
+public sealed class EventSummarizerTests
+{
+    private readonly EventsAnswer _events = new();
+    private readonly AlertsAnswer _alerts = new();
+
+    [Fact]
+    public void A_crash_has_one_row_for_the_failure_and_one_for_the_recovery()
+    {
+        AddStates(
+            AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown, AvailabilityJoining, AvailabilityUp);
+        AddCorrection(5, 20, AvailabilityUnreachable);
+        AddAlert("a1", firedSecond: 25, resolvedSecond: 51, metric: "");
+
+        Assert.Equal(["20 down", "50 up"], Summarize());
+    }
+
+    [Fact]
+    public void A_seed_restart_and_a_brief_doubt_have_no_rows()
+    {
+        AddStates(AvailabilityUp, AvailabilityUnknown, AvailabilityJoining, AvailabilityUp, AvailabilitySuspect, AvailabilityUp);
+        Assert.Empty(Summarize());
+    }
+
+    [Fact]
+    public void A_check_and_a_node_with_the_same_ID_have_their_own_rows()
+    {
+        AddStates(AvailabilityUp, AvailabilityDown);
+        _events.Services.Add(new StateChanged(_events.Transitions[0]) { TimeMs = 15_000 });
+        AddAlert("a1", firedSecond: 15, resolvedSecond: 0, metric: "").NodeId = "service:n1";
+
+        Assert.Equal(["10 down", "15 down"], Summarize());
+    }
+
+    [Fact]
+    public void An_outage_that_only_a_correction_records_is_listed()
+    {
+        AddStates(AvailabilityUp, AvailabilityUnknown, AvailabilityUp);
+        AddCorrection(12, 18, AvailabilityDown);
+        Assert.Equal(["12 corrected"], Summarize());
+    }
+
+    [Fact]
+    public void A_failure_that_was_excused_says_so()
+    {
+        AddStates(AvailabilityUp, AvailabilityUnreachable, AvailabilityUp);
+        AddCorrection(10, 20, AvailabilityUnknown);
+        Assert.Contains("seed was paused", CreateLog().Summary[^1].Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, 0, "10 critical")]
+    [InlineData(20, 21, "10 critical,20 resolved")]
+    [InlineData(20, 0, "10 critical,11 critical,20 resolved")]
+    public void An_inhibited_alert_is_listed_only_if_it_outlasts_its_cause(int causeResolvedSecond, int resolvedSecond, string expected)
+    {
+        AddAlert("a1", firedSecond: 10, causeResolvedSecond);
+        AddAlert("a2", firedSecond: 11, resolvedSecond).Cause = "a1";
+
+        Assert.Equal(expected.Split(','), Summarize());
+    }
+
+    [Fact]
+    public void An_alert_about_a_metric_is_listed_during_an_outage()
+    {
+        AddStates(AvailabilityUp, AvailabilityDown);
+        AddAlert("a1", firedSecond: 11, resolvedSecond: 0);
+        Assert.Equal(["10 down", "11 critical"], Summarize());
+    }
+
+    private void AddStates(params AvailabilityState[] states)
+    {
+        for (var i = 1; i < states.Length; i++)
+        {
+            _events.Transitions.Add(new StateChanged { NodeId = "n1", TimeMs = i * 10_000, From = states[i - 1], To = states[i] });
+        }
+    }
+
+    private void AddCorrection(int fromSecond, int toSecond, AvailabilityState state) => _events.Corrections.Add(new CorrectionEvent
+    {
+        Correction = new() { NodeId = "n1", FromMs = fromSecond * 1000, ToMs = toSecond * 1000, State = state, Reason = "seed was paused" },
+    });
+
+    private AlertInfo AddAlert(string id, int firedSecond, int resolvedSecond, string metric = "system.filesystem.utilization")
+    {
+        _alerts.Alerts.Add(new AlertInfo
+        {
+            Id = id,
+            NodeId = "n1",
+            Metric = metric,
+            Severity = Severity.Critical,
+            FiredMs = firedSecond * 1000,
+            ResolvedMs = resolvedSecond * 1000,
+            State = resolvedSecond > 0 ? AlertState.Resolved : AlertState.Firing,
+        });
+        return _alerts.Alerts[^1];
+    }
+
+    private EventLog CreateLog()
+    {
+        var log = new EventLog();
+        log.Append(_events);
+        log.AppendAlerts(new AlertsQuery { ToMs = long.MaxValue }, _alerts);
+        return log;
+    }
+
+    private List<string> Summarize() => [.. Enumerable.Reverse(CreateLog().Summary).Select(line => $"{line.TimeMs / 1000} {line.ToLabel}")];
+}
