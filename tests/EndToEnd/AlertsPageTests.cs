@@ -95,6 +95,9 @@ public sealed class AlertsPageTests : WebUiTestBase
         await WaitForTextAsync("#alerts tbody .name", "db");
 
         await NavigateAsync("events");
+        await WaitForTextAsync("tbody", "connection refused");
+        Assert.False(await Page.EvaluateExpressionAsync<bool>("document.querySelector('tbody').innerText.includes('db is down')"));
+        await Page.Keyboard.PressAsync("e");
         await WaitForTextAsync("tbody", "db is down");
         await WaitForTextAsync("h1", "Outages affected 2 checks");
         await WaitForTextAsync("tbody", "moving <b>the</b> rack");

@@ -95,7 +95,13 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             since,
             until,
             ("node", "Filter by node or check"));
-        routes.GetUnlisted(Permission.Read, "/events/summary", HistoryEndpoints.GetEventSummaryAsync);
+        routes.Get(
+            Permission.Read,
+            "/events/summary",
+            "List failures, recoveries and alerts without the intermediate states, newest first. Covers the latest 10,000 state changes",
+            HistoryEndpoints.GetEventSummaryAsync,
+            since,
+            until);
         routes.GetUnlisted(Permission.Read, "/deeds", HistoryEndpoints.GetOperatorEventsAsync);
         AuditEndpoints.Map(routes);
         AlertEndpoints.Map(routes);

@@ -46,6 +46,8 @@ let omittedHistoryCount = 0;
 let search = null;
 
 const table = new AlertTable(find('#alerts table'), renderBulkBar, alert => COMMANDS.silence.run([alert]).catch(showErrorToast));
+let preselectedId = '';
+
 const lockOrder = createOrderLock(find('#alerts tbody'), getAlertKey);
 const getActive = () => (live.alerts ?? []).filter(alert => alert.state !== 'resolved');
 const getPreview = () => ({ active: getActive(), isTruncated: live.omitted.some(group => group.state !== 'resolved') });
@@ -160,7 +162,10 @@ function render() {
   const omittedCount = isHistory ? omittedHistoryCount : countAlerts([], omitted, category);
   find('#omitted').hidden = omittedCount === 0 || linked.length === 1;
   setText(find('#omitted'), `${pluralize(omittedCount, 'more alert')} not shown. Use the filter to search all alerts.`);
-  if (linked.length === 1 && !linked[0].resolved && table.getSelection().length === 0) {
+
+  // A phone has no buttons in the rows. Alerts that join the group later are not selected, because the user may not notice them.
+  if (linked.length > 0 && preselectedId !== id) {
+    preselectedId = id;
     table.select(linked, true);
   }
 }

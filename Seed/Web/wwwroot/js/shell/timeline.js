@@ -8,7 +8,7 @@ import { poll } from '../lib/poll.js';
 import { HOUR, MINUTE, SECOND, formatTime, now } from '../lib/time.js';
 import { getPinnedTime, onUrlChange, setPinnedTime } from '../lib/url.js';
 
-/** @typedef {{ severity: string, fired: string | null, resolved: string | null }} Alert */
+/** @typedef {{ severity: string, fired: string | null, resolved: string | null, cause: string }} Alert */
 
 const BAR_COUNT = HOUR / MINUTE;
 
