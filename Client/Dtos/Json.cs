@@ -77,6 +77,7 @@ internal static class Json
 [JsonSerializable(typeof(ApplicationsDto))]
 [JsonSerializable(typeof(IEnumerable<EventDto>))]
 [JsonSerializable(typeof(IEnumerable<CorrectionDto>))]
+[JsonSerializable(typeof(IEnumerable<EventSummaryDto>))]
 [JsonSerializable(typeof(IEnumerable<AuditEntryDto>))]
 [JsonSerializable(typeof(IEnumerable<OperatorEventDto>))]
 [JsonSerializable(typeof(AlertsDto))]
