@@ -121,6 +121,8 @@ def main():
             print("with %d containers, of which %d have columns:" % (containers, c.tui("top", "container.cpu.time", "--since", "10s", "-k", "1000").stdout.count("a0")))
             return measure_growth(measured, seconds, MAX_CONTAINER_GROWTH) and passed
         finally:
+            # The engine's folder cannot be removed while its API service is running.
+            c.end()
             subprocess.run([ENGINE, "stop", folder], check=True)
 
 
