@@ -23,8 +23,9 @@ fail() {
 
 install_release_tools() {
   install_tools || return 1
-  command -v mmdebstrap && command -v qemu-aarch64-static && return 0
-  apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends mmdebstrap qemu-user-static
+  hash mmdebstrap qemu-aarch64-static qemu-system-x86_64 ssh && return 0
+  apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+    mmdebstrap qemu-user-static qemu-system-x86 openssh-client
 }
 
 build_previous_release() {
@@ -61,6 +62,8 @@ stage_windows() {
   check 'the seed on Windows' .ci/seed-on-windows "$packages"
 }
 
+stage_guest() { check 'the faults of a real host' tests/guest/run.py "$packages"; }
+
 run_stages() {
   local stage
   for stage; do time_stage "$stage" "stage_$stage"; done
@@ -95,6 +98,8 @@ run_lanes build
 if ! has_failed build; then
   # The fleet test is mostly idle, so it can run in parallel with other tests.
   run_lanes 'packages upgrade' 'fleet install windows'
+  # The guest runs alone, because an emulated host that is starved of CPU time raises alerts.
+  run_lanes guest
   check 'the tests did not change the files' verify_checksums
 fi
 
