@@ -31,7 +31,8 @@ internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper,
         if (response?.Items is { } devices)
         {
             AddPools(readings, [.. devices.OfType<ThinPoolStatus>()], tick);
-            MappedVolumeStatus.AddAll([.. devices.OfType<MappedVolumeStatus>()], readings, inventory, sysPath);
+            var isStarting = tick < ActivationGracePeriodTicks;
+            MappedVolumeStatus.AddAll([.. devices.OfType<MappedVolumeStatus>()], readings, inventory, sysPath, isStarting);
             var unreadable = devices.Where(device => device.Error is not null);
             SetErrors([.. unreadable.Select(device => new CollectorError($"{device.Type} {device.Name}", device.Error))]);
             return;

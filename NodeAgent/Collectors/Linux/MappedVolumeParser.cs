@@ -42,8 +42,11 @@ internal static class MappedVolumeParser
         var isRebuilding = legs.Contains('A', StringComparison.Ordinal) && legs.Contains('a', StringComparison.Ordinal);
         var rebuildingCount = isRebuilding ? legs.Count(leg => leg == 'a') : 0;
         var lostCount = legs.Count(leg => leg is 'D' or '-');
+
+        // `lvconvert --splitmirrors --trackchanges` leaves an absent leg, which is harmless while two others have the data.
+        var isRedundantMirror = level == "raid1" && !legs.Contains('D', StringComparison.Ordinal) && legs.Count(leg => leg == 'A') >= 2;
         var state = HardwareState.Good;
-        if (lostCount > 0)
+        if (lostCount > 0 && !isRedundantMirror)
         {
             // The level can include a layout, as in raid5_ls.
             var baseLevel = level.Split('_')[0];
@@ -58,7 +61,7 @@ internal static class MappedVolumeParser
         {
             State = state,
             FaultyMembers = [.. devices.Where((_, index) => legs[index] == 'D')],
-            MemberCount = legs.Length - rebuildingCount,
+            MemberCount = legs.Length - rebuildingCount - (isRedundantMirror ? lostCount : 0),
             IsRebuilding = isRebuilding,
         };
     }

@@ -14,7 +14,7 @@ internal sealed record MappedVolumeStatus(string Type, string Name, HardwareStat
     /// <summary>Gets the legs or paths that have failed, each as "MAJOR:MINOR".</summary>
     public IReadOnlyList<string> FaultyMembers { get; init; } = [];
 
-    /// <summary>Gets the number of legs or paths, without those that are being rebuilt.</summary>
+    /// <summary>Gets the number of legs or paths, without those that were split off or are being rebuilt.</summary>
     public int MemberCount { get; init; }
 
     /// <summary>Gets whether data is being copied to some of the legs.</summary>
@@ -25,13 +25,20 @@ internal sealed record MappedVolumeStatus(string Type, string Name, HardwareStat
         Types.SelectMany(type => inventory.GetIds(GetPartType(type)).Select(name => new MappedVolumeStatus(type, name, State: null)));
 
     /// <summary>Adds the series of all volumes on the host, and forgets the volumes that no longer exist.</summary>
+    /// <param name="isStarting">Whether volumes may still appear, as multipath devices do after the iSCSI login at boot.</param>
     public static void AddAll(
-        IReadOnlyList<MappedVolumeStatus> volumes, ReadingsBuilder readings, HardwareInventory inventory, string sysPath)
+        IReadOnlyList<MappedVolumeStatus> volumes, ReadingsBuilder readings, HardwareInventory inventory, string sysPath,
+        bool isStarting = false)
     {
         // A volume has a status for each of its segments, and the first state that is added takes precedence.
         foreach (var volume in volumes.OrderByDescending(volume => volume.State))
         {
             volume.AddTo(readings, inventory, sysPath);
+        }
+
+        if (isStarting)
+        {
+            return;
         }
 
         foreach (var type in Types)
@@ -56,6 +63,13 @@ internal sealed record MappedVolumeStatus(string Type, string Name, HardwareStat
 
     private void AddTo(ReadingsBuilder readings, HardwareInventory inventory, string sysPath)
     {
+        // A healthy array with fewer legs than before was converted on purpose.
+        if (Type == Raid && State == HardwareState.Good && !IsRebuilding
+            && MemberCount < inventory.UpdateBestState(GetPartType(Type), Name, MemberCount))
+        {
+            inventory.Remove(GetPartType(Type), Name);
+        }
+
         // multipathd drops a path when the kernel removes its device, and the rebuild of a failed leg looks like the addition of a new
         // one. Only the earlier number of members reveals these faults.
         var hasFewerMembers = MemberCount < inventory.UpdateBestState(GetPartType(Type), Name, MemberCount);

@@ -42,6 +42,8 @@ public sealed class MappedVolumeTests : IDisposable
     [InlineData($"raid raid1 2 AD 8/8 idle 0 0 - table {MirrorTable}", "raid Degraded 252:8")]
     [InlineData($"raid raid1 3 ADA 8/8 idle 0 0 - table {MirrorTable}", "raid Degraded")]
     [InlineData("raid raid1 2 -A 8/8 idle 0 0 -", "raid Degraded")]
+    [InlineData("raid raid1 3 AA- 8/8 idle 0 0 -", "raid Good")]
+    [InlineData("raid raid1 4 AAD- 8/8 idle 0 0 -", "raid Degraded")]
     [InlineData("raid raid5_ls 3 aaD 2/8 resync 0 0 -", "raid Degraded")]
     [InlineData("raid raid5_ls 3 AaD 2/8 recover 0 0 -", "raid Failed")]
     [InlineData("raid raid6_zr 5 ADADA 8/8 idle 0 0 -", "raid Degraded")]
@@ -126,8 +128,49 @@ public sealed class MappedVolumeTests : IDisposable
 
         _tree.WithFile("status/slow-mirror", "0 131072 raid raid1 2 aa 0/131072 resync 0 0 -\n").WithFile("sys/module/dm_raid/refcnt", "1");
 
-        Assert.Equal(0, driver.AdvanceUntil(values => values.ContainsKey(Degraded))[Degraded]);
+        Assert.Equal(0, driver.AdvanceUntil(values => HasValue(values, Degraded))[Degraded]);
     }
+
+    /// <summary>The last state is the addition of a leg, the merge of a split leg, or the replacement of a leg.</summary>
+    [Theory]
+    [InlineData("AAA AA AAa", 0)]
+    [InlineData("AAA AA- AAa", 0)]
+    [InlineData("AAA AAD AAa", 1)]
+    [InlineData("AAA AAa", 1)]
+    public void A_rebuild_is_a_fault_only_if_a_leg_was_lost(string history, int expected)
+    {
+        long? degraded = null;
+        foreach (var legs in history.Split(' '))
+        {
+            _tree.WithFile("status/slow-mirror", $"0 131072 raid raid1 {legs.Length} {legs} 8/8 idle 0 0 -\n");
+            using var driver = CreateDriver();
+            degraded = driver.AdvanceUntil(values => HasValue(values, Degraded))[Degraded];
+        }
+
+        Assert.Equal(expected, degraded);
+    }
+
+    [Fact]
+    public void A_path_that_is_lost_during_a_reboot_is_reported_even_if_the_device_appears_late()
+    {
+        const string Series = "hw.status{device=mpatha,state=degraded,type=multipath}";
+        _tree.WithFile("table", "mpatha: 0 8 multipath 0 0 1 1\n")
+            .WithFile("status/mpatha", "0 8 multipath 2 0 0 0 1 1 A 0 2 0 8:0 A 0 8:16 A 0\n");
+        using (var beforeReboot = CreateDriver())
+        {
+            beforeReboot.AdvanceUntil(values => values.ContainsKey(Series));
+        }
+
+        _tree.WithFile("sys/module/dm_raid/refcnt", "0");
+        using var driver = CreateDriver();
+        Assert.Empty(driver.Advance(60));
+        _tree.WithFile("status/mpatha", "0 8 multipath 2 0 0 0 1 1 A 0 1 0 8:0 A 0\n").WithFile("sys/module/dm_raid/refcnt", "1");
+
+        Assert.Equal(1, driver.AdvanceUntil(values => HasValue(values, Series))[Series]);
+    }
+
+    private static bool HasValue(IReadOnlyDictionary<string, long> values, string series) =>
+        values.TryGetValue(series, out var value) && value != MetricValue.Missing;
 
     private CollectorDriver CreateDriver() =>
         new(new DeviceMapperCollector(_tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), _inventory));
