@@ -127,7 +127,8 @@ internal static class ContainerEngineScanner
         catch (Exception e)
             when (e is HttpRequestException or IOException or JsonException or InvalidOperationException or KeyNotFoundException)
         {
-            return EngineReport.Empty with { Engines = [new EngineStatus(socket, e.Message)] };
+            var status = new EngineStatus(socket, e.Message) { IsHttpError = e is HttpRequestException { StatusCode: not null } };
+            return EngineReport.Empty with { Engines = [status] };
         }
     }
 

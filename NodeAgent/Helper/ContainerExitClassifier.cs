@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Helper;
 
 internal enum ExitKind
 {
-    /// <summary>The engine recorded that a user stopped the container.</summary>
+    /// <summary>The state indicates that a user stopped the container.</summary>
     Stopped,
 
     /// <summary>The state is the same after a crash and after <c>docker stop</c>, so only events can tell them apart.</summary>
@@ -15,6 +15,12 @@ internal enum ExitKind
 
     /// <summary>The engine tried to start the container, which supersedes any earlier stop request.</summary>
     StartFailed,
+
+    /// <summary>The engine stopped an unhealthy container, which it records in the same way as a manual stop.</summary>
+    StoppedByEngine,
+
+    /// <summary>The engine lists the container but fails to inspect it.</summary>
+    Unknown,
 }
 
 /// <summary>Describes why a service container is not running.</summary>
@@ -39,6 +45,14 @@ internal static class ContainerExitClassifier
 
     /// <summary>The first Podman version that reports <c>State.StoppedByUser</c>.</summary>
     private static readonly Version StoppedByUserVersion = new(4, 7);
+
+    /// <summary>The first Podman version that clears <c>State.Error</c> when a later start succeeds.</summary>
+    private static readonly Version ErrorResetVersion = new(5, 3);
+
+    /// <summary>The first Podman version that keeps <c>State.StoppedByUser</c> across a reboot.</summary>
+    private static readonly Version PersistentStopVersion = new(5, 8);
+
+    private static readonly ContainerExit ManualStop = new(ExitKind.Stopped, "it was stopped");
 
     public static bool IsErrorCode(long exitCode) => exitCode is not (0 or SigIntExitCode or SigTermExitCode);
 
@@ -69,33 +83,44 @@ internal static class ContainerExitClassifier
             return null;
         }
 
-        if (FindStartError(details) is { } startError)
+        var number = Version.TryParse(version.Split('-')[0], out var parsed) ? parsed : new Version();
+        var startedAt = GetTime(details, "StartedAt");
+        var hasRun = startedAt > DateTimeOffset.UnixEpoch;
+        if ((!hasRun || number >= ErrorResetVersion) && FindStartError(details) is { } startError)
         {
             return startError;
         }
 
-        // Podman omits the stop event if its cleanup process handles the exit first, so events cannot rule out a manual stop.
-        if (!Version.TryParse(version.Split('-')[0], out var number) || number < StoppedByUserVersion)
+        if (WasStoppedByHealthCheck(details))
         {
-            return HasUsedAllRetries(details) ? FindErrorExit(details, ExitKind.Failed) : null;
+            return new ContainerExit(ExitKind.StoppedByEngine, "Podman stopped it because its health check failed");
         }
 
         if (Find(details, "State", "StoppedByUser").ValueKind == JsonValueKind.True)
         {
-            return new ContainerExit(ExitKind.Stopped, "it was stopped");
+            return ManualStop;
         }
 
-        var startedAt = Find(details, "State", "StartedAt");
-        if (startedAt.ValueKind != JsonValueKind.String || !startedAt.TryGetDateTimeOffset(out var started) || started >= bootTime)
+        // The start time alone is not enough, because a host without a hardware clock starts containers before its time is set.
+        var policy = GetRestartPolicy(details);
+        if (hasRun && startedAt < bootTime && GetTime(details, "FinishedAt") < bootTime)
+        {
+            // Only podman-restart.service starts containers at boot, and it is disabled by default upstream.
+            if (policy == "always" || (policy == "unless-stopped" && number >= PersistentStopVersion))
+            {
+                return new ContainerExit(ExitKind.Failed, "it was not started after the reboot; check podman-restart.service");
+            }
+
+            return FindErrorExit(details, ExitKind.Ambiguous);
+        }
+
+        if (number >= StoppedByUserVersion || HasUsedAllRetries(details))
         {
             return FindErrorExit(details, ExitKind.Failed);
         }
 
-        // A reboot resets StoppedByUser. Only podman-restart.service starts containers at boot, and it is disabled by default upstream.
-        var hasRun = started > DateTimeOffset.UnixEpoch;
-        return hasRun && GetRestartPolicy(details) == "always"
-            ? new ContainerExit(ExitKind.Failed, "it was not started after the reboot; check podman-restart.service")
-            : FindErrorExit(details, ExitKind.Ambiguous);
+        // Podman omits the stop event if its cleanup process handles the exit first, so events cannot rule out a manual stop.
+        return hasRun ? ManualStop : null;
     }
 
     /// <summary>The flag is also set if the container outlived the kill of one of its other processes.</summary>
@@ -133,6 +158,15 @@ internal static class ContainerExitClassifier
             "True" => false,
             _ => GetRestartPolicy(details) is "always" or "unless-stopped" or "on-failure",
         };
+
+    private static bool WasStoppedByHealthCheck(JsonElement details) =>
+        ContainerEngineScanner.GetString(Find(details, "Config"), "HealthcheckOnFailureAction") is "kill" or "stop"
+        && ContainerEngineScanner.GetString(Find(details, "State", "Health"), "Status") == "unhealthy";
+
+    private static DateTimeOffset GetTime(JsonElement details, string key) =>
+        Find(details, "State", key) is { ValueKind: JsonValueKind.String } value && value.TryGetDateTimeOffset(out var time)
+            ? time
+            : DateTimeOffset.MinValue;
 
     private static bool HasUsedAllRetries(JsonElement details) =>
         GetInt64(Find(details, "HostConfig", "RestartPolicy", "MaximumRetryCount")) is > 0 and var maxRetries

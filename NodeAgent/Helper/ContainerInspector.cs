@@ -9,11 +9,11 @@ internal sealed class ContainerInspector(HttpClient client, string? podmanVersio
     /// <summary>Build hosts accumulate thousands of exited containers.</summary>
     private const int MaxStoppedContainers = 100;
 
-    /// <summary>Returns null if the container was removed after it was listed.</summary>
+    /// <summary>Returns null if the container cannot be inspected.</summary>
     public async Task<long?> ReadRestartCountAsync(ContainerInfo container)
     {
-        using var details = await InspectAsync(EngineClient.GetContainerUrl(container)).ConfigureAwait(false);
-        return details?.RootElement is { ValueKind: JsonValueKind.Object } fields
+        var (_, details) = await InspectAsync(EngineClient.GetContainerUrl(container)).ConfigureAwait(false);
+        return details is { ValueKind: JsonValueKind.Object } fields
             && fields.TryGetProperty("RestartCount", out var value) && value.TryGetInt64(out var count) ? count : null;
     }
 
@@ -26,6 +26,7 @@ internal sealed class ContainerInspector(HttpClient client, string? podmanVersio
         var candidates = containers.Index()
             .Where(c => MayBeDown(c.Item) || oomKilledIds.Contains(c.Item.Id))
             .OrderByDescending(c => oomKilledIds.Contains(c.Item.Id) || failedIds.Contains(c.Item.Id))
+            .ThenBy(c => c.Item.State == "exited (0)")
             .ThenBy(c => podmanVersion is null ? c.Index : -c.Index)
             .ToList();
         foreach (var (index, container) in candidates.Skip(MaxStoppedContainers))
@@ -37,9 +38,16 @@ internal sealed class ContainerInspector(HttpClient client, string? podmanVersio
         {
             // Use the native API for Podman, because its Docker-compatible endpoint omits StoppedByUser.
             var url = podmanVersion is null ? EngineClient.GetContainerUrl(container) : EngineClient.GetPodmanContainerUrl(container);
-            using var document = await InspectAsync(url).ConfigureAwait(false);
-            if (document?.RootElement is not { } details)
+            var (status, response) = await InspectAsync(url).ConfigureAwait(false);
+            if (response is not { } details)
             {
+                // A container can be removed after it was listed. Other errors indicate damaged storage, as after a power failure.
+                if (status != HttpStatusCode.NotFound && !container.IsLive)
+                {
+                    var reason = $"the engine cannot inspect it (HTTP {(int)status})";
+                    containers[index] = container with { Exit = new ContainerExit(ExitKind.Unknown, reason) };
+                }
+
                 continue;
             }
 
@@ -58,24 +66,22 @@ internal sealed class ContainerInspector(HttpClient client, string? podmanVersio
         }
     }
 
-    /// <summary>After a failed start, Docker replaces an exit code of 0, whereas Podman keeps it.</summary>
-    private bool MayBeDown(ContainerInfo container) =>
-        container.State == "created" || (container.IsExited && (podmanVersion is not null || container.State != "exited (0)"));
+    /// <summary>The exit code can be 0, because both engines keep the code of the last exit if the restart fails.</summary>
+    private static bool MayBeDown(ContainerInfo container) => container.State is "created" or "initialized" || container.IsExited;
 
     private ContainerExit? Classify(JsonElement details, DateTimeOffset bootTime) => podmanVersion is null
         ? ContainerExitClassifier.ClassifyDocker(details)
         : ContainerExitClassifier.ClassifyPodman(details, podmanVersion, bootTime);
 
-    /// <summary>Returns null if the container was removed after it was listed.</summary>
-    private async Task<JsonDocument?> InspectAsync(string containerUrl)
+    private async Task<(HttpStatusCode Status, JsonElement? Details)> InspectAsync(string containerUrl)
     {
         using var response = await client.GetAsync($"{containerUrl}/json", cancellationToken).ConfigureAwait(false);
-        if (response.StatusCode == HttpStatusCode.NotFound)
+        if (!response.IsSuccessStatusCode)
         {
-            return null;
+            return (response.StatusCode, null);
         }
 
-        response.EnsureSuccessStatusCode();
-        return JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
+        var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+        return (response.StatusCode, JsonElement.Parse(body));
     }
 }

@@ -54,6 +54,9 @@ internal sealed record EngineStatus(string Socket, string? Error = null)
 
     public bool IsTimeout { get; init; }
 
+    /// <summary>Gets whether the engine responded with an error status.</summary>
+    public bool IsHttpError { get; init; }
+
     public string FormatError() => $"failed to query the container engine at {Socket}: {Error}";
 }
 
@@ -102,9 +105,14 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Container
         .. Events.Select(e =>
             new JsonObject { ["event"] = (int)e.Action, ["time"] = e.Time, ["id"] = e.Id, ["name"] = e.Name }.ToJsonString()),
         .. ProxmoxHostnames.Select(g => new JsonObject { ["guest"] = g.Key, ["name"] = g.Value }.ToJsonString()),
-        .. Engines.Select(e =>
-            new JsonObject { ["status"] = e.Socket, ["error"] = e.Error, ["skipped"] = e.IsSkipped, ["timeout"] = e.IsTimeout }
-                .ToJsonString()),
+        .. Engines.Select(e => new JsonObject
+        {
+            ["status"] = e.Socket,
+            ["error"] = e.Error,
+            ["skipped"] = e.IsSkipped,
+            ["timeout"] = e.IsTimeout,
+            ["http_error"] = e.IsHttpError,
+        }.ToJsonString()),
     ];
 
     /// <exception cref="System.Text.Json.JsonException">A line is not valid JSON.</exception>
@@ -131,6 +139,7 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Container
                 {
                     IsSkipped = (bool?)fields["skipped"] ?? false,
                     IsTimeout = (bool?)fields["timeout"] ?? false,
+                    IsHttpError = (bool?)fields["http_error"] ?? false,
                 });
             }
             else

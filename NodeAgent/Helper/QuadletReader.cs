@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
-/// Finds the rootless Quadlet containers whose units have failed. Quadlet removes a container when it exits, so only the user's systemd
+/// Finds the rootless Quadlet containers that are down. Quadlet removes a container when it exits, so only the user's systemd
 /// instance knows that it should be running. See podman-systemd.unit(5).
 /// </summary>
 internal static partial class QuadletReader
@@ -12,8 +12,8 @@ internal static partial class QuadletReader
 
     private const int MaxUnits = 500;
 
-    private const string Properties = "Id,ActiveState,Result,SourcePath,InvocationID,ExecStart,ExecMainCode,ExecMainStatus,"
-        + "ExecMainStartTimestampMonotonic,ExecMainExitTimestampMonotonic,ActiveExitTimestampMonotonic";
+    private const string Properties = "Id,ActiveState,SubState,Result,NRestarts,Requires,SourcePath,InvocationID,ExecStart,ExecMainCode,"
+        + "ExecMainStatus,ExecMainStartTimestampMonotonic,ExecMainExitTimestampMonotonic,ActiveExitTimestampMonotonic";
 
     private const string SocketPath = "/systemd/private";
 
@@ -45,11 +45,25 @@ internal static partial class QuadletReader
     /// <param name="output">The output of <c>systemctl show</c>, in which an empty line separates the units.</param>
     internal static IEnumerable<ContainerInfo> Parse(string output)
     {
-        foreach (var block in output.Split("\n\n"))
+        var units = output.Split("\n\n")
+            .Select(block => block.Split('\n').Select(line => line.Split('=', 2)).ToLookup(pair => pair[0], pair => pair[^1]))
+            .ToList();
+
+        // A stopped container can also leave its unit failed, so only volumes, networks and images count as failed dependencies.
+        var failedResources = units.Where(unit => !IsContainer(unit) && GetText(unit, "ActiveState") == "failed")
+            .Select(unit => GetText(unit, "Id"))
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (var unit in units.Where(IsContainer))
         {
-            var unit = block.Split('\n').Select(line => line.Split('=', 2)).ToLookup(pair => pair[0], pair => pair[^1]);
-            if (GetText(unit, "ActiveState") != "failed" || !GetText(unit, "SourcePath").EndsWith(".container", StringComparison.Ordinal)
-                || DescribeFailure(unit) is not { } reason)
+            var reason = GetText(unit, "ActiveState") switch
+            {
+                "failed" => DescribeFailure(unit),
+                "inactive" when GetText(unit, "Requires").Split(' ').FirstOrDefault(failedResources.Contains) is { } dependency =>
+                    $"its dependency {dependency} failed",
+                _ when IsRestartingAfterFailure(unit) => "it failed, and systemd is trying to restart it",
+                _ => null,
+            };
+            if (reason is null)
             {
                 continue;
             }
@@ -66,6 +80,26 @@ internal static partial class QuadletReader
         }
     }
 
+    private static bool IsContainer(ILookup<string, string> unit) =>
+        Path.GetExtension(GetText(unit, "SourcePath")) is ".container" or ".kube";
+
+    /// <summary>
+    /// A unit with <c>Restart=</c> enters the failed state only at its start limit, which is 5 starts in 10 s by default. Slower attempts,
+    /// such as failing image pulls, repeat forever. Each attempt resets the result.
+    /// </summary>
+    private static bool IsRestartingAfterFailure(ILookup<string, string> unit)
+    {
+        var hasFailed = GetText(unit, "Result") != "success";
+        var hasRestarted = GetNumber(unit, "NRestarts") > 0;
+        return GetText(unit, "ActiveState") switch
+        {
+            "activating" when GetText(unit, "SubState").StartsWith("auto-restart", StringComparison.Ordinal) => hasFailed,
+            "activating" => hasRestarted,
+            "deactivating" => hasFailed && hasRestarted,
+            _ => false,
+        };
+    }
+
     /// <summary>Returns null if the container was stopped on purpose, which also fails the unit unless the exit code is 0.</summary>
     private static string? DescribeFailure(ILookup<string, string> unit)
     {
@@ -78,13 +112,20 @@ internal static partial class QuadletReader
             return ContainerExitClassifier.DescribeExit(exitCode, isOomKilled: true);
         }
 
-        // With `systemctl stop`, the unit leaves the active state before its main process exits.
+        if (result == "watchdog")
+        {
+            return "its watchdog timed out";
+        }
+
+        // The start time is 0 if an ExecStartPre command failed.
+        var startedAt = GetNumber(unit, "ExecMainStartTimestampMonotonic");
         var deactivatedAt = GetNumber(unit, "ActiveExitTimestampMonotonic");
-        if (deactivatedAt <= GetNumber(unit, "ExecMainStartTimestampMonotonic") || result == "start-limit-hit")
+        if (startedAt == 0 || deactivatedAt <= startedAt || result == "start-limit-hit")
         {
             return exitCode == 0 ? $"it failed to start with result {result}" : $"it failed to start with exit code {exitCode}";
         }
 
+        // With `systemctl stop`, the unit leaves the active state before its main process exits.
         var wasStopped = deactivatedAt < GetNumber(unit, "ExecMainExitTimestampMonotonic");
         return wasStopped || !ContainerExitClassifier.IsErrorCode(exitCode)
             ? null

@@ -212,10 +212,15 @@ public sealed class ContainerCrashTests : IDisposable
     [Theory]
     [InlineData("5.0.0-dev", "on-failure", 1, 0, false, false, "Failed")]
     [InlineData("4.7.0", "on-failure", 137, 2, true, false, "Stopped")]
-    [InlineData("4.3.1", "on-failure", 1, 1, false, false, null)]
+    [InlineData("4.3.1", "on-failure", 1, 1, false, false, "Stopped")]
     [InlineData("4.3.1", "on-failure", 1, 2, false, false, "Failed")]
     [InlineData("5.4.2", "on-failure", 137, 0, false, true, "Ambiguous")]
     [InlineData("5.4.2", "always", 0, 0, false, true, "Failed")]
+    [InlineData("4.3.1", "always", 0, 0, false, true, "Failed")]
+    [InlineData("4.3.1", "always", 0, 0, false, false, "Stopped")]
+    [InlineData("5.7.1", "unless-stopped", 0, 0, false, true, null)]
+    [InlineData("5.8.0", "unless-stopped", 0, 0, false, true, "Failed")]
+    [InlineData("5.8.0", "unless-stopped", 0, 0, true, true, "Stopped")]
     public void Podman_failure_requires_evidence_that_the_container_was_not_stopped(
         string version, string policy, int exitCode, int restarts, bool isStoppedByUser, bool hasRebooted, string? expected)
     {
@@ -228,6 +233,59 @@ public sealed class ContainerCrashTests : IDisposable
         });
         var bootTime = startedAt.AddHours(hasRebooted ? 1 : -1);
         Assert.Equal(expected, ContainerExitClassifier.ClassifyPodman(details, version, bootTime)?.Kind.ToString());
+    }
+
+    /// <summary>The host booted in 2020.</summary>
+    [Theory]
+    [InlineData("4.9.3", """ "StartedAt":"2021-01-01T00:00:00Z","StoppedByUser":true,"Error":"address in use" """, "Stopped")]
+    [InlineData("4.9.3", """ "StartedAt":"0001-01-01T00:00:00Z","Error":"address in use" """, "StartFailed")]
+    [InlineData("5.3.0", """ "StartedAt":"2021-01-01T00:00:00Z","StoppedByUser":true,"Error":"address in use" """, "StartFailed")]
+    [InlineData("5.4.2", """ "StartedAt":"2021-01-01T00:00:00Z","StoppedByUser":true,"Health":{"Status":"healthy"} """, "Stopped")]
+    [InlineData("5.4.2", """ "StoppedByUser":true,"Health":{"Status":"unhealthy"} """, "StoppedByEngine")]
+    [InlineData("4.3.1", """ "StartedAt":"2019-01-01T00:00:00Z","FinishedAt":"2021-01-01T00:00:00Z" """, "Stopped")]
+    public void Podman_manual_stop_is_distinguished_from_similar_states(string version, string state, string expected)
+    {
+        var details = JsonElement.Parse($$"""
+            { "State": { {{state}} }, "Config": { "HealthcheckOnFailureAction": "kill" },
+              "HostConfig": { "RestartPolicy": { "Name": "always" } } }
+            """);
+        var bootTime = new DateTimeOffset(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
+        Assert.Equal(expected, ContainerExitClassifier.ClassifyPodman(details, version, bootTime)?.Kind.ToString());
+    }
+
+    /// <summary>After a failed restart, daemon/monitor.go restores the code of the last exit.</summary>
+    [Fact]
+    public void Failed_restart_after_a_normal_exit_is_a_crash()
+    {
+        var shop = Start("always");
+        _docker.Exit(shop, 0);
+        shop.Error = "address already in use";
+        _host.RemoveCgroup(GetCgroupPath(shop));
+        _host.CollectFor(40);
+        Assert.Equal(1, _host.Values[CrashedSeries]);
+    }
+
+    [Fact]
+    public void Container_that_cannot_be_inspected_is_reported_and_does_not_hide_the_others()
+    {
+        var damaged = _docker.Run("old");
+        _docker.Stop(damaged, 137);
+        damaged.IsDamaged = true;
+        var shop = Start("on-failure");
+        _docker.Exit(shop, 1);
+        _host.RemoveCgroup(GetCgroupPath(shop));
+        _host.CollectFor(40);
+        Assert.Equal(1, _host.Values[CrashedSeries]);
+        Assert.Contains("old: the engine cannot inspect it", Assert.Single(_host.Collector.Errors).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Engine_that_has_only_ever_returned_errors_is_reported()
+    {
+        _docker.ShouldFailRequests = true;
+        Start("always");
+        _host.CollectFor(100);
+        Assert.Equal($"container engine {_host.Files.Root}/run/docker.sock", Assert.Single(_host.Collector.Errors).Source);
     }
 
     private static string GetCgroupPath(DockerContainer container) => $"system.slice/docker-{container.Id}.scope";

@@ -67,7 +67,7 @@ public sealed class PodmanRestartTests : IDisposable
                 _tree.Root, new EngineQuery(new EventWindow(now - 600, now + 1)), CancellationToken.None);
             var tracker = new RestartTracker();
             Assert.Equal(["crashed 1", "policy 1", "replaced 1"], tracker.Update(report, now).Select(r => $"{r.Name} {r.Count}").Order());
-            Assert.Equal(["crashed"], new CrashTracker(path: null).Update(report, tracker, now).Select(c => c.Name));
+            Assert.Equal(["crashed", "unhealthy"], new CrashTracker(path: null).Update(report, tracker, now).Select(c => c.Name).Order());
             await AssertChangeIsReportedAsync();
         }
         finally
@@ -115,6 +115,11 @@ public sealed class PodmanRestartTests : IDisposable
             await StartAsync("one-off", "--detach", "exit 5");
             await StartAsync("stopped", "--restart=on-failure:1", "sleep 1000", "--detach");
             await PodmanAsync("stop", "--time", "0", "stopped");
+            await StartAsync(
+                "unhealthy", "--restart=always", "sleep 1000", "--detach", "--health-cmd=exit 1", "--health-retries=1",
+                "--health-interval=disable", "--health-on-failure=kill");
+            await PodmanAsync("healthcheck", "run", "unhealthy");
+            await PodmanAsync("wait", "unhealthy");
             await WaitForRestartAsync("crashed", "exited");
         }
 

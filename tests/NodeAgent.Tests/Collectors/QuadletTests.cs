@@ -18,11 +18,44 @@ public sealed class QuadletTests : IDisposable
     [InlineData("exit-code", 137, 301, "it crashed with exit code 137")]
     [InlineData("exit-code", 126, 0, "it failed to start with exit code 126")]
     [InlineData("oom-kill", 137, 299, "it was OOM-killed (exit code 137)")]
+    [InlineData("watchdog", 134, 200, "its watchdog timed out")]
     [InlineData("exit-code", 137, 200, null)]
     [InlineData("exit-code", 143, 301, null)]
     public void Failed_unit_is_a_crash_unless_it_was_stopped(string result, int status, int deactivatedAt, string? reason)
     {
         var container = QuadletReader.Parse(FormatUnit("failed", result, status, deactivatedAt)).SingleOrDefault();
+        Assert.Equal(reason is null ? null : $"{reason} (user unit blog.service)", container?.Exit?.Reason);
+    }
+
+    /// <summary>The states follow service.c in systemd.</summary>
+    [Theory]
+    [InlineData("container", "activating auto-restart exit-code", "", "it failed, and systemd is trying to restart it")]
+    [InlineData("container", "activating start success", "NRestarts=4", "it failed, and systemd is trying to restart it")]
+    [InlineData("container", "deactivating stop-post exit-code", "NRestarts=4", "it failed, and systemd is trying to restart it")]
+    [InlineData("container", "activating auto-restart success", "NRestarts=4", null)]
+    [InlineData("container", "activating start success", "NRestarts=0", null)]
+    [InlineData("container", "deactivating stop success", "NRestarts=4", null)]
+    [InlineData("container", "active running success", "NRestarts=4", null)]
+    [InlineData("container", "failed failed exit-code", "ActiveExitTimestampMonotonic=9", "it failed to start with result exit-code")]
+    [InlineData("kube", "failed failed exit-code", "ExecMainStatus=125", "it failed to start with exit code 125")]
+    [InlineData("container", "inactive dead success", "Requires=app.slice app-image.service", "its dependency app-image.service failed")]
+    [InlineData("container", "inactive dead success", "Requires=app.slice", null)]
+    public void Unit_is_down_while_it_cannot_start(string extension, string states, string property, string? reason)
+    {
+        var state = states.Split(' ');
+        var output = $"""
+            Id=blog.service
+            SourcePath=/home/app/.config/containers/systemd/blog.{extension}
+            ActiveState={state[0]}
+            SubState={state[1]}
+            Result={state[2]}
+            {property}
+
+            Id=app-image.service
+            SourcePath=/home/app/.config/containers/systemd/app.image
+            ActiveState=failed
+            """;
+        var container = QuadletReader.Parse(output).SingleOrDefault();
         Assert.Equal(reason is null ? null : $"{reason} (user unit blog.service)", container?.Exit?.Reason);
     }
 

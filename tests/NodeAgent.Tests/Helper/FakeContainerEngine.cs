@@ -5,6 +5,9 @@ namespace ClusterMonitor.NodeAgent.Tests.Helper;
 /// <summary>A fake container engine that serves HTTP on a Unix socket.</summary>
 internal sealed class FakeContainerEngine : IDisposable
 {
+    /// <summary>A response body that is sent with status 500.</summary>
+    public const string ServerError = """{"message":"internal error"}""";
+
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _requestReceived = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -74,7 +77,12 @@ internal sealed class FakeContainerEngine : IDisposable
                     await new TaskCompletionSource().Task.WaitAsync(_stop.Token);
                 }
 
-                var (status, body) = handler!(request.Split(' ')[1]) is { } json ? ("200 OK", json) : ("404 Not Found", "{}");
+                var (status, body) = handler!(request.Split(' ')[1]) switch
+                {
+                    null => ("404 Not Found", "{}"),
+                    ServerError => ("500 Internal Server Error", ServerError),
+                    var json => ("200 OK", json),
+                };
                 var response = $"HTTP/1.1 {status}\r\n{headers}Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}";
                 await stream.WriteAsync(Encoding.UTF8.GetBytes(response), _stop.Token);
             }

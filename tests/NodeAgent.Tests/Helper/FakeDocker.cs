@@ -110,7 +110,7 @@ internal sealed class FakeDocker : IDisposable
                 .Where(e => e.Time >= ParseSeconds(query["since"]) && e.Time <= ParseSeconds(query["until"]))
                 .Select(e => e.Json)),
             var path => _containers.Where(c => path == $"{ApiPrefix}containers/{c.Id}/json")
-                .Select(c => JsonSerializer.Serialize(new
+                .Select(c => c.IsDamaged ? FakeContainerEngine.ServerError : JsonSerializer.Serialize(new
                 {
                     c.Id,
                     c.RestartCount,
@@ -156,6 +156,9 @@ internal sealed class DockerContainer(string id, string name)
     public string Error { get; set; } = "";
     public bool IsOomKilled { get; set; }
     public long Memory { get; set; }
+
+    /// <summary>Gets or sets whether the writable layer is missing, which makes daemon/inspect.go fail.</summary>
+    public bool IsDamaged { get; set; }
 
     /// <summary>Gets or sets the time of the last start or exit, in Unix seconds.</summary>
     public long StateChangedAt { get; set; }

@@ -92,7 +92,7 @@ internal sealed class CrashTracker(string? path)
         return container.Exit?.Kind switch
         {
             null => null,
-            ExitKind.StartFailed => CrashedState,
+            ExitKind.StartFailed or ExitKind.StoppedByEngine => CrashedState,
             ExitKind.Stopped => StoppedState,
             ExitKind.Failed => isStopped ? StoppedState : CrashedState,
             _ when previous == StoppedState => StoppedState,

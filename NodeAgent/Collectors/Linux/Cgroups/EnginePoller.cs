@@ -221,7 +221,7 @@ internal sealed class EnginePoller(
         _isActive = report.Events.Count > 0 || crashed.Count > 0 || report.Engines.Any(engine => engine.IsTimeout)
             || report.Containers.Concat(unknown).Any(c => c.IsLive && trackedIds.Contains(c.Id));
         List<CollectorError> errors =
-            [.. _engines.Values.Select(e => e.GetOutage(crashed.Exists(c => c.Socket == e.Socket), now)).OfType<CollectorError>()];
+            [.. _engines.Values.Select(e => e.GetError(crashed.Exists(c => c.Socket == e.Socket), now)).OfType<CollectorError>()];
         if (_crashTracker.Error is { } error)
         {
             errors.Add(new CollectorError("crashed containers", error));

@@ -79,9 +79,18 @@ internal sealed class TrackedEngine(string socket, long since)
         return changedAt + SettleSeconds < Since && now - Since < QuietIntervalSeconds;
     }
 
-    /// <summary>Returns the error of an engine that hangs or should have containers. An unused, stale socket is not a fault.</summary>
-    public CollectorError? GetOutage(bool hasCrashedContainers, long now) =>
-        now - _failingSince >= OutageDelaySeconds && (_status!.IsTimeout || hasCrashedContainers || Containers.Any(c => c.IsLive))
-            ? new CollectorError($"container engine {socket}", _status.Error)
+    /// <summary>Returns why the engine or one of its containers cannot be queried. An unused, stale socket is not a fault.</summary>
+    public CollectorError? GetError(bool hasCrashedContainers, long now)
+    {
+        var source = $"container engine {socket}";
+        if (now - _failingSince >= OutageDelaySeconds
+            && (_status!.IsTimeout || _status.IsHttpError || hasCrashedContainers || Containers.Any(c => c.IsLive)))
+        {
+            return new CollectorError(source, _status.Error);
+        }
+
+        return Containers.FirstOrDefault(c => c.Exit?.Kind == ExitKind.Unknown) is { } damaged
+            ? new CollectorError(source, $"container {NameSanitizer.Sanitize(damaged.Name)}: {damaged.Exit!.Reason}; remove or recreate it")
             : null;
+    }
 }
