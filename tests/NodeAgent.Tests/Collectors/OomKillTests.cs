@@ -121,6 +121,25 @@ public sealed class OomKillTests : IDisposable
     }
 
     [Fact]
+    public void Kill_that_a_slow_engine_reports_late_still_names_the_limit()
+    {
+        using var docker = new FakeDocker(_host.Files.Root, _host.Clock);
+        _host.AddCgroup($"system.slice/docker-{docker.Run("shop").Id}.scope");
+        _host.CollectFor(5);
+        Kill("system.slice", atLimitOf: "system.slice");
+        _host.CollectFor(60);
+
+        var hungry = docker.Run("hungry");
+        hungry.Memory = 16 * Mebibyte;
+        hungry.IsOomKilled = true;
+        docker.RecordEvent(hungry, "oom");
+        docker.Exit(hungry, 137);
+        _host.CollectFor(40);
+
+        Assert.Equal("it reached its memory limit of 16.0 MiB", _host.GetReason("hungry", "oom"));
+    }
+
+    [Fact]
     public void Kill_of_a_measured_container_is_counted_once()
     {
         using var docker = new FakeDocker(_host.Files.Root, _host.Clock);

@@ -148,13 +148,15 @@ internal sealed class OomKillTracker(string root, SystemdWatcher? systemd = null
             return;
         }
 
-        foreach (var recent in _recentKills.Where(k => k.Claims == 0))
+        foreach (var recent in _recentKills.Where(k => k.Claims == 0 && !k.IsReported))
         {
             var kill = recent.Kill;
             var isService = kill.LimitBytes > 0 && CgroupName.FromPath(kill.Path)?.Kind == CgroupKind.Unit;
             if (isService || _now - recent.Time >= NamingTimeoutSeconds)
             {
-                recent.Claims++;
+                // A slow engine can still claim a kill that was reported under the name of a slice.
+                recent.Claims += isService ? 1 : 0;
+                recent.IsReported = true;
                 Units.Add(GetName(kill.Path), DescribeLimit(kill.LimitBytes), _now);
             }
         }
@@ -165,5 +167,7 @@ internal sealed class OomKillTracker(string root, SystemdWatcher? systemd = null
     private sealed record RecentKill(LimitKill Kill, long Time)
     {
         public int Claims { get; set; }
+
+        public bool IsReported { get; set; }
     }
 }
