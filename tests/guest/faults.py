@@ -117,7 +117,7 @@ STORAGE_FAULTS = [
         Alert("thin-pool-full", "thin pool fast/pool "),
         "100% of its data space",
         "dd if=/dev/zero of=/dev/fast/thin bs=1M count=16 oflag=direct",
-        "blkdiscard /dev/fast/thin",
+        "lvextend --extents +100%LV fast/pool",
     ),
     Fault(
         "ext4-error",
