@@ -125,14 +125,14 @@ def main() -> int:
     program = arguments.seed
     if not program:
         subprocess.run(["dpkg-deb", "--extract", arguments.seed_package, directory / "package"], check=True)
-        program = directory / "package/usr/lib/clustermonitor/Seed/sbin/Seed"
+        program = directory / "package/usr/lib/clustermonitor/Seed/Seed"
     guest, seed, report = Guest(image, directory), Seed(program.resolve(), directory), Report()
     create_network()
     try:
+        seed.start()
         if not (image / "ready").exists():
             set_up_image(guest)
         guest.boot()
-        seed.start()
         install_agent(guest, seed, arguments.agent_package)
         run_tests(guest, seed, arguments, report)
         if report.failures:
