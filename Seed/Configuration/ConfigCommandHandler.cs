@@ -19,6 +19,7 @@ internal sealed class ConfigCommandHandler(
     string rulesFile,
     string seedName,
     ChannelDependencies channels,
+    Func<string> getExternalUrl,
     Random random)
 {
     /// <summary>Shorter than the request timeout, so that the result can identify a recipient whose SMTP session stalls.</summary>
@@ -74,7 +75,7 @@ internal sealed class ConfigCommandHandler(
         Notification notification;
         lock (_lock)
         {
-            notification = TestNotificationFactory.Create(request.Name, seedName, channels.Clock, random);
+            notification = TestNotificationFactory.Create(request.Name, seedName, channels.Clock, random, getExternalUrl());
         }
 
         var summary = await receiver.TrySendToAllAsync(notification, channels).ConfigureAwait(false);

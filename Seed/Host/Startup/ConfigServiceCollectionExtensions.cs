@@ -7,6 +7,7 @@ using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.History;
+using ClusterMonitor.Seed.Web;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterMonitor.Seed.Host.Startup;
@@ -36,6 +37,7 @@ internal static class ConfigServiceCollectionExtensions
                 options.RulesFile,
                 options.Name,
                 CreateChannels(),
+                provider.WatchSetting(s => WebSettings.GetExternalUrl(options.Web, s.ExternalUrl)),
                 new Random(options.Random.Next())))
             .AddHandler<ConfigService, ListConfigKinds>((service, request, caller) => service.ListKinds(caller, request.TypesOf))
             .AddSingleton(provider =>
