@@ -18,6 +18,7 @@ internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper,
 
     private static readonly string[] TargetModules = ["dm_thin_pool", "dm_raid", "dm_mirror", "dm_multipath", "dm_snapshot"];
 
+    private readonly string[] _modulePaths = Array.ConvertAll(TargetModules, module => $"{sysPath}/module/{module}");
     private readonly CachedHelperQuery<DeviceMapperStatus> _query =
         new(helper, ReadDeviceMapperTask.Name, DeviceMapperStatus.Parse, HelperPollIntervalTicks);
 
@@ -56,7 +57,7 @@ internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper,
 
     private (IReadOnlyList<DeviceMapperStatus>? Items, CollectorError? Error)? GetResponse(long tick)
     {
-        if (!TargetModules.Any(IsInUse) || !Sysfs.GetDirectories($"{sysPath}/block", "dm-*").Any())
+        if (!Array.Exists(_modulePaths, IsInUse) || !Sysfs.GetDirectories($"{sysPath}/block", "dm-*").Any())
         {
             _lastTickWithoutTargets = tick;
             return ([], null);
@@ -76,8 +77,7 @@ internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper,
     }
 
     /// <summary>Many hosts load a module without using it. Each target holds a reference. A built-in module has no count.</summary>
-    private bool IsInUse(string module) =>
-        Directory.Exists($"{sysPath}/module/{module}") && Sysfs.ReadNumber($"{sysPath}/module/{module}/refcnt") != 0;
+    private static bool IsInUse(string modulePath) => Directory.Exists(modulePath) && Sysfs.ReadNumber($"{modulePath}/refcnt") != 0;
 
     private void AddPools(ReadingsBuilder readings, IReadOnlyList<ThinPoolStatus> pools, long tick)
     {

@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Host.Startup;
 using ClusterMonitor.Seed.Storage;
@@ -24,15 +25,14 @@ public abstract class ConfigTestBase : DataFolderTestBase
         Store = new ConfigStore(ControlDatabase.CreateSqlite(DatabaseFile), new ClockMonitor(TimeProvider.System));
         _provider = new(() => new ServiceCollection()
             .AddSingleton<IConfigSource>(Store)
+            .AddSingleton(new SharedSettingsSource(LocalSettings.Load(LoadSettings(), Folder, "a", TimeProvider.System), Store))
             .AddSingleton(provider => new ConfigService(
                 [.. provider.GetServices<IConfigKind>(), .. OtherKinds], Store, TimeProvider.System))
-            .AddConfigRequests(TestSeed.CreateOptions(
-                SettingsLoader.Load(new Dictionary<string, string>(), HoconReader.Read(SettingsText, "seed.conf")),
-                Folder,
-                "a",
-                TimeProvider.System,
-                new Random(1)))
+            .AddConfigRequests(TestSeed.CreateOptions(LoadSettings(), Folder, "a", TimeProvider.System, new Random(1)))
             .BuildServiceProvider());
+
+        MonitorSettings LoadSettings() =>
+            SettingsLoader.Load(new Dictionary<string, string>(), HoconReader.Read(SettingsText, "seed.conf"));
     }
 
     /// <summary>Gets or sets the seed's settings. Must be set before the service is first used.</summary>
