@@ -80,6 +80,13 @@ internal readonly struct AlertDto(AlertInfo alert)
     /// <summary>Gets the outcome of the first notification for each receiver, failures first.</summary>
     public IEnumerable<AlertDeliveryDto> Deliveries => AlertDeliveryDto.From(alert);
 
+    /// <summary>Gets why no notification was due for a resolved alert, if it was muted, inhibited or in maintenance.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SuppressionReason => Json.NullIfEmpty(alert.SuppressionReason);
+
+    /// <summary>Gets the name that the node had when the alert fired, if it was renamed while the alert was open.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? FormerNode => Json.NullIfEmpty(alert.FormerNode);
+
     /// <summary>Gets the top consumers and the changes that were found when the alert fired.</summary>
     public IEnumerable<string> Evidence => AlertFormatter.GetEvidence(alert);
 

@@ -64,6 +64,14 @@ internal sealed class AlertListState
             causeStates.TryGetValue(alert.Cause, out var causeState) && (IsOpen(causeState) || alert.State == AlertState.Resolved);
     }
 
+    /// <summary>Like <see cref="WithoutSymptoms"/>, but keeps the alerts that have deliveries, which show who was notified.</summary>
+    public static IEnumerable<AlertInfo> ForHistory(IEnumerable<AlertInfo> alerts)
+    {
+        var all = alerts.ToList();
+        var problems = WithoutSymptoms(all).ToHashSet(ReferenceEqualityComparer.Instance);
+        return all.Where(alert => alert.Deliveries.Count > 0 || problems.Contains(alert));
+    }
+
     public static bool IsMuted(AlertInfo alert) => alert is { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 };
 
     public static AlertCategory GetCategory(AlertInfo alert) => Categorize(alert.State, alert.Acknowledged is not null, IsMuted(alert));

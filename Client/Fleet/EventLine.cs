@@ -29,7 +29,10 @@ internal sealed record EventLine(
     /// <summary>Gets the correction of the period that starts at <see cref="TimeMs"/>, or null for other events.</summary>
     public AvailabilityCorrection? Correction { get; init; }
 
-    public bool IsStateChange => !IsRejected && Action is null && Alert is null && Correction is null;
+    /// <summary>Gets whether an operator acknowledged or muted alerts. <see cref="Name"/> is then the operator's name.</summary>
+    public bool IsCommand { get; init; }
+
+    public bool IsStateChange => !IsRejected && !IsCommand && Action is null && Alert is null && Correction is null;
 
     /// <summary>Gets the previous state for display, or an empty string if there is none.</summary>
     public string FromLabel => From == AvailabilityState.AvailabilityUnspecified ? "" : StateNames.Format(From, IsCheck);
@@ -47,6 +50,7 @@ internal sealed record EventLine(
         { IsStateChange: true } => To.Word(),
         { IsRejected: true } => "refused",
         { Correction: not null } => "corrected",
+        { IsCommand: true } => "operator",
         _ => "action",
     };
 

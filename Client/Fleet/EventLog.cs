@@ -15,6 +15,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     private readonly HashSet<(string Name, AvailabilityState To, string Reason, bool IsCheck, long Second)> _changeKeys = [];
     private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
     private readonly HashSet<(string Node, long TimeMs, long FromMs)> _correctionKeys = [];
+    private readonly HashSet<(long TimeMs, string Text)> _commandKeys = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
     private readonly Dictionary<string, string> _causesByAlertId = [];
     private List<EventLine>? _summary;
@@ -55,6 +56,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         _changeKeys.Clear();
         _eventKeys.Clear();
         _correctionKeys.Clear();
+        _commandKeys.Clear();
         _actions.Clear();
         _causesByAlertId.Clear();
         _latestAlertMs = 0;
@@ -131,6 +133,24 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
                 {
                     Action = action,
                 });
+        }
+
+        return Add(newLines);
+    }
+
+    /// <summary>Adds the acknowledgments and mutes in the response to <see cref="CreateActionsQuery"/>.</summary>
+    /// <returns>The added entries, oldest first.</returns>
+    public IReadOnlyList<EventLine> AppendCommands(AlertsAnswer response)
+    {
+        var newLines = new List<EventLine>();
+        foreach (var command in response.Deeds.Where(deed => deed is { Action: null, Word: not null }))
+        {
+            var word = command.Word;
+            if (_commandKeys.Add((word.TimeMs, command.What)))
+            {
+                var text = word.Why.Length > 0 ? $"{command.What}: {word.Why}" : command.What;
+                newLines.Add(new EventLine(word.TimeMs, "", word.Who, 0, 0, text, IsRejected: false) { IsCommand = true });
+            }
         }
 
         return Add(newLines);

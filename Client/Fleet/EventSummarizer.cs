@@ -12,10 +12,12 @@ internal sealed class EventSummarizer
 
     /// <summary>The backdated start of an outage is a correction that ends at about the time of the failure.</summary>
     private const long CorrectionToleranceMs = 1_000;
+    private const long GapToleranceMs = 5_000;
 
     private readonly List<EventLine> _rows = [];
     private readonly Dictionary<string, Subject> _subjects = new(StringComparer.Ordinal);
     private readonly HashSet<string> _omittedAlertIds = new(StringComparer.Ordinal);
+    private (int Row, int NodeCount)? _lastGap;
 
     /// <param name="causesByAlertId">The inhibiting alert of each inhibited alert.</param>
     /// <returns>The remaining lines, newest first.</returns>
@@ -99,6 +101,15 @@ internal sealed class EventSummarizer
         if (subject.State == AvailabilityUnspecified && IsSettled(line.From))
         {
             subject.State = line.From;
+            if (IsFailure(line.From))
+            {
+                subject.Outages.Add(new Outage(startMs: 0, row: null));
+            }
+        }
+
+        if (line is { To: AvailabilityUnknown, IsCheck: false })
+        {
+            AddMonitoringGap(line);
         }
 
         var previous = subject.State;
@@ -108,28 +119,47 @@ internal sealed class EventSummarizer
         }
 
         subject.State = line.To;
-        if (IsFailure(previous) && IsFailure(line.To) && subject.FailureRows is [.., var row])
+        if (IsFailure(previous) && IsFailure(line.To) && subject.Outages[^1].Row is { } row)
         {
             _rows[row] = _rows[row] with { To = line.To };
             return;
         }
 
+        if (IsFailure(previous))
+        {
+            subject.Outages[^1].EndMs = line.TimeMs;
+        }
+
         if (IsFailure(line.To))
         {
-            subject.FailureRows.Add(_rows.Count);
+            subject.Outages.Add(new Outage(line.TimeMs, _rows.Count));
         }
 
         _rows.Add(line with { From = previous });
+    }
+
+    /// <summary>All nodes become unknown together when the seed stops monitoring, so they share a line.</summary>
+    private void AddMonitoringGap(EventLine line)
+    {
+        if (_lastGap is not var (row, count) || _rows[row].Reason != line.Reason || line.TimeMs - _rows[row].TimeMs > GapToleranceMs)
+        {
+            _lastGap = (_rows.Count, 1);
+            _rows.Add(line);
+            return;
+        }
+
+        _lastGap = (row, count + 1);
+        _rows[row] = _rows[row] with { NodeId = "", Name = $"{count + 1} nodes", From = AvailabilityUnspecified };
     }
 
     /// <summary>Keeps a correction as a line of its own only if it is the sole record of an outage.</summary>
     private void AddCorrection(EventLine line)
     {
         var correction = line.Correction!;
-        var rows = GetSubject(line).FailureRows;
+        var outages = GetSubject(line).Outages;
         if (IsFailure(correction.State))
         {
-            if (!rows.Exists(row => _rows[row].TimeMs >= correction.FromMs && _rows[row].TimeMs <= correction.ToMs + CorrectionToleranceMs))
+            if (!outages.Exists(outage => outage.EndMs >= correction.FromMs && outage.StartMs - CorrectionToleranceMs <= correction.ToMs))
             {
                 _rows.Add(line);
             }
@@ -137,10 +167,23 @@ internal sealed class EventSummarizer
             return;
         }
 
-        foreach (var row in rows.Where(row => _rows[row].TimeMs >= correction.FromMs && _rows[row].TimeMs < correction.ToMs))
+        foreach (var outage in outages.Where(outage => outage.StartMs >= correction.FromMs && outage.StartMs < correction.ToMs))
         {
-            _rows[row] = _rows[row] with { Reason = $"{line.Reason}; reported as: {_rows[row].Reason}" };
+            if (outage.Row is { } row)
+            {
+                _rows[row] = _rows[row] with { Reason = $"{line.Reason}; reported as: {_rows[row].Reason}" };
+            }
         }
+    }
+
+    /// <param name="row">The index of the failure's line, or null if the outage began before the first event.</param>
+    private sealed class Outage(long startMs, int? row)
+    {
+        public long StartMs => startMs;
+
+        public int? Row => row;
+
+        public long EndMs { get; set; } = long.MaxValue;
     }
 
     private sealed class Subject
@@ -148,6 +191,6 @@ internal sealed class EventSummarizer
         /// <summary>Gets or sets the last settled state.</summary>
         public AvailabilityState State { get; set; }
 
-        public List<int> FailureRows { get; } = [];
+        public List<Outage> Outages { get; } = [];
     }
 }

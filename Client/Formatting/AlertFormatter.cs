@@ -95,6 +95,11 @@ internal static class AlertFormatter
             return "receivers not recorded";
         }
 
+        if (alert.SuppressionReason.Length > 0)
+        {
+            return $"not sent: {alert.SuppressionReason}";
+        }
+
         return alert.Told.Count > 0 ? $"notified {string.Join(", ", alert.Told)}" : "no notifications sent";
     }
 
@@ -111,7 +116,7 @@ internal static class AlertFormatter
     {
         { SilencedUntilMs: > 0 } => $"muted (ID {alert.SilenceId})",
         { Held: true } => "maintenance",
-        { Cause.Length: > 0 } => $"muted by {alert.Cause}",
+        { Cause.Length: > 0, State: not AlertState.Resolved } => $"muted by {alert.Cause}",
         _ => "",
     };
 

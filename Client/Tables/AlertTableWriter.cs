@@ -55,6 +55,16 @@ internal static class AlertTableWriter
     private static string FormatSummary(AlertInfo alert, Clock clock)
     {
         var text = AlertFormatter.HasRecoveryText(alert) ? $"{alert.FiredText}; resolved: {alert.Text}" : alert.Text;
+        if (alert.FormerNode.Length > 0)
+        {
+            text += $" (formerly {alert.FormerNode})";
+        }
+
+        if (alert is { State: AlertState.Resolved, Acknowledged: { } acknowledgment })
+        {
+            text += $"; acknowledged by {acknowledgment.Who}";
+        }
+
         if (alert.Deliveries.Count > 0)
         {
             var outcomes = DeliveryFormatter.OrderByUrgency(alert).Select(d => DeliveryFormatter.FormatOutcome(alert, d, clock));

@@ -139,7 +139,7 @@ internal static class ReportTableWriter
         {
             clock.FormatLongTime(l.TimeMs, buffer).ToString(),
             l.Name,
-            l is { IsStateChange: true, FromLabel: "" } ? "none" : l.FromLabel,
+            l is { IsStateChange: true, FromLabel: "", NodeId.Length: > 0 } ? "none" : l.FromLabel,
             l.ToLabel,
             ReasonFormatter.ShortenAddresses(l.Reason),
         }).ToList();

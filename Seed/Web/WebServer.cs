@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Text.Encodings.Web;
 using ClusterMonitor.Seed.Alerting.Pushes;
 using ClusterMonitor.Seed.ControlPlane.Audit;
@@ -122,7 +123,7 @@ internal sealed class WebServer : IAsyncDisposable
         ((IEndpointRouteBuilder)_app).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>();
 
     /// <param name="statusPage">The status page, or null if it is disabled.</param>
-    /// <exception cref="UserError">The port is in use, or the certificate cannot be read.</exception>
+    /// <exception cref="UserError">The address is unavailable, or the certificate cannot be read.</exception>
     public static async Task<WebServer> StartAsync(
         WebSettings settings,
         IActorRef router,
@@ -144,6 +145,14 @@ internal sealed class WebServer : IAsyncDisposable
             throw new UserError(
                 $"cannot bind to port {settings.Port} on {settings.Host} ({e.GetBaseException().Message}); set "
                     + "monitor.seed.web.port to a different port",
+                e);
+        }
+        catch (SocketException e)
+        {
+            await server.DisposeAsync().ConfigureAwait(false);
+            throw new UserError(
+                $"cannot bind to port {settings.Port} on {settings.Host} ({e.Message}); check monitor.seed.web.port, and set "
+                    + "monitor.seed.web.host to an address of this host or to 0.0.0.0",
                 e);
         }
 

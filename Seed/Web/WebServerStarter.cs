@@ -25,6 +25,9 @@ internal sealed class WebServerStarter(
     /// <summary>Gets the base URL of the web UI, or null until the server accepts connections.</summary>
     public string? ListeningUrl => _listeningUrl;
 
+    /// <summary>Gets the action that receives the reason why the server cannot start, or an empty string once it has started.</summary>
+    public Action<string> ReportProblem { get; init; } = _ => { };
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         // Publish the configured URL first, so that links are also correct while the server is retrying.
@@ -74,6 +77,7 @@ internal sealed class WebServerStarter(
             try
             {
                 var server = await start().ConfigureAwait(false);
+                ReportProblem("");
                 _listeningUrl = settings.GetBaseUrl(server.Address.Port);
                 if (settings.Port == 0)
                 {
@@ -93,6 +97,12 @@ internal sealed class WebServerStarter(
                 {
                     lastError = e.Message;
                     logger.LogWarning("Failed to start the web UI: {Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
+
+                    // Several seeds on a workstation can share the default loopback port, but remote users depend on this server.
+                    if (!IPAddress.IsLoopback(settings.Host))
+                    {
+                        ReportProblem($"the web UI is unavailable: {e.Message}");
+                    }
                 }
             }
 

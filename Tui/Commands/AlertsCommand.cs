@@ -28,7 +28,7 @@ internal static class AlertsCommand
             }
             else
             {
-                List<AlertInfo> rows = [.. AlertListState.WithoutSymptoms(alerts)];
+                var rows = (currentFrame is null ? AlertListState.ForHistory(alerts) : AlertListState.WithoutSymptoms(alerts)).ToList();
                 AlertTableWriter.WriteTable(run.Context, rows, currentFrame, new Clock(time), isFiltered: search.Length > 0);
             }
 

@@ -57,8 +57,9 @@ internal static class EventsCommand
                 List<EventLine> added = [.. log.Append(changes), .. log.Append(actions as AlertsAnswer ?? new())];
 
                 // Programs that read the JSON expect only states and actions.
-                if (!isJson && actions is AlertsAnswer)
+                if (!isJson && actions is AlertsAnswer commands)
                 {
+                    added.AddRange(log.AppendCommands(commands));
                     var alerts = log.CreateAlertsQuery(from, query.ToMs);
                     alerts.FromMs = Math.Min(alerts.FromMs, maxFromMs);
                     var hasWarned = log.HasOmittedAlerts;
@@ -92,7 +93,7 @@ internal static class EventsCommand
             return await FollowModeRunner.RunAsync(run, async () =>
             {
                 var newEvents = await ReadEventsAsync().ConfigureAwait(false);
-                query.FromMs = log.Lines.Find(l => l is { Action: null, Alert: null, Correction: null })?.TimeMs ?? query.FromMs;
+                query.FromMs = log.Lines.Find(l => l.IsStateChange || l.IsRejected)?.TimeMs ?? query.FromMs;
                 if (isJson)
                 {
                     JsonLinesOutput.Write(run, newEvents.Select(line => new EventDto(line)));

@@ -93,7 +93,7 @@ internal static class SilenceCommand
     private static ProgramCommand AddUnmute(ProgramCommand parent, string name)
     {
         var command = parent.AddCommand(name, "Resume notifications for muted alerts");
-        var id = new Argument<string>("ID") { Description = "Mute ID, as shown by `clustermonitor alert list`" };
+        var id = new Argument<string>("ID") { Description = "ID of the mute or muted alert, as shown by `clustermonitor alert list`" };
         command.Add(id);
         command.SetHandler(run => EndAsync(run, run.Arguments.GetRequiredValue(id)));
         return command;

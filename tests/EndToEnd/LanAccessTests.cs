@@ -45,6 +45,21 @@ public sealed class LanAccessTests : WebUiTestBase
     }
 
     [Fact]
+    public async Task An_address_of_another_host_is_reported_while_monitoring_continues()
+    {
+        // RFC 5737 reserves this address for documentation.
+        var config = Path.Combine(Fleet.Folder, "seed.conf");
+        await File.WriteAllTextAsync(config, "monitor.seed.web { host = \"192.0.2.123\", port = 0 }");
+        var seed = await Fleet.StartHostedSeedAsync("--config", config);
+
+        await seed.WaitForOutputAsync("set monitor.seed.web.host to an address of this host");
+        await Wait.ForAsync(
+            "the warning",
+            () => Fleet.RunSeedCommandAsync("--unified-cli", "node", "list"),
+            output => output.Contains("the web UI is unavailable", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task The_log_has_the_fingerprint_of_the_certificate_and_responses_have_no_HSTS_header()
     {
         var port = MonitoredFleet.GetFreePort();

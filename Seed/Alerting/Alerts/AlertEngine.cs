@@ -65,7 +65,7 @@ internal sealed class AlertEngine
         var rules = Evaluator?.Rules ?? RuleSet.Empty;
         State = state;
         _appliedRenames = null;
-        Lifecycle = new AlertLifecycle(state) { GetInhibitingAlert = id => Suppressions.Get(id).InhibitedBy };
+        Lifecycle = new AlertLifecycle(state) { GetSuppression = id => Suppressions.Get(id) };
         _deliveries = new DeliveryScheduler(state, Lifecycle, _random);
         _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle, _deliveries);
         _planner = new NotificationPlanner(state, Lifecycle, _deliveries, _receiverFailures);

@@ -63,6 +63,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
             Cause = ContainsAlert(alert.Cause) ? alert.Cause : "",
             MachineId = scope.ContainsNode(alert.MachineId) ? alert.MachineId : "",
             Evidence = scope.ContainsNode(ChangesQueries.GetNodeId(alert)) ? alert.Evidence : null,
+            SuppressionReason = alert.SuppressionReason.Length > 0 ? "muted" : "",
             SilenceId = hasVisibleSilence ? alert.SilenceId : "",
         };
         copy.Actions.Clear();

@@ -75,7 +75,7 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
 
         foreach (var warning in warnings.Except(_warnings))
         {
-            log.Warning("Unmatched name in the rules file: {Warning}", warning);
+            log.Warning("Unmatched name in the alerting config: {Warning}", warning);
         }
 
         _warnings = warnings;

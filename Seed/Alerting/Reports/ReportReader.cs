@@ -173,7 +173,7 @@ internal sealed class ReportReader(ReportSources sources)
         }
 
         var inRange = alerts.Where(a => a.FiredMs >= report.FromMs && a.FiredMs < report.ToMs && scope.ContainsAlert(a));
-        var fired = AlertListState.WithoutSymptoms(inRange).ToList();
+        var fired = AlertListState.ForHistory(inRange).ToList();
         foreach (var rule in fired.GroupBy(a => a.Rule).OrderByDescending(r => r.Count()).ThenBy(r => r.Key, StringComparer.Ordinal))
         {
             report.Rules.Add(new ReportedRule

@@ -57,7 +57,8 @@ internal static class AlertScopeRules
     public static async Task<IMessage> ApplyAsync(EndSilence end, ScopeContext context) =>
         await context.SendAsync(new AlertsPull { Scope = context.Resolved }).ConfigureAwait(false) switch
         {
-            AlertsFrame frame when frame.Silences.Any(s => s.Id == end.Id) => await context.SendAsync(end).ConfigureAwait(false),
+            AlertsFrame frame when frame.Silences.FirstOrDefault(s => s.Id == end.Id || s.AlertId == end.Id) is { } silence
+                && end.Id.Length > 0 => await context.SendAsync(new EndSilence(end) { Id = silence.Id }).ConfigureAwait(false),
             AlertsFrame => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"mute \"{end.Id}\" not found" },
             var error => error,
         };

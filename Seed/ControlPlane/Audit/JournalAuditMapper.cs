@@ -21,12 +21,12 @@ internal static class JournalAuditMapper
             return CreateEntry(DescribeAction("action.start", action, word.Why), word.Who, word.TimeMs, $"start {action.Id}");
         }
 
-        // Infer the type from the text, because the journal has no type field. The wording of the last two cases varies by release.
+        // Infer the type from the text, because the journal has no type field. The wording varies by release.
         var name = entry.What.Split(' ') switch
         {
             ["acknowledged", ..] => "alert.acknowledge",
-            ["silenced", ..] => "silence.create",
-            [_, "silence", ..] => "silence.expire",
+            ["silenced" or "muted", ..] => "silence.create",
+            [_, "silence", ..] or ["unmuted", ..] => "silence.expire",
             _ => "alert.unacknowledge",
         };
         var (node, check) = alert is null ? ("", "") : AlertTargets.GetNames(alert);

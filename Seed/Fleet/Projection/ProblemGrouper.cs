@@ -117,6 +117,10 @@ internal static partial class ProblemGrouper
             ];
             text = string.Join("; ", parts.Where(part => part.Length > 0));
         }
+        else if (first.Cause.Kind == ProblemKind.Check && targets.Exists(failure => failure.Text != first.Text))
+        {
+            text = first.Cause.Reason; // The checks fail from different locations.
+        }
         else if (KubernetesObjects.GetSummary(first.Alert) is { } summary)
         {
             text = targets.Count == 1 ? summary : $"{first.Name} {summary}";

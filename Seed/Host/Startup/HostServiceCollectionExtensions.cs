@@ -192,7 +192,10 @@ internal static class HostServiceCollectionExtensions
                 options.Folder,
                 options.Time,
                 WebServerRetryDelay,
-                provider.GetLogger<WebServerStarter>());
+                provider.GetLogger<WebServerStarter>())
+            {
+                ReportProblem = text => provider.GetRequiredService<SeedProblemRegistry>().Set(SeedProblemKind.Notice, "web UI", text),
+            };
         });
 
     public static IServiceCollection AddStartupStep(this IServiceCollection services, Action<IServiceProvider> step) =>

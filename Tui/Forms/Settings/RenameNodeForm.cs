@@ -67,7 +67,7 @@ internal sealed class RenameNodeForm : Form
             }
 
             _preview = (name, result);
-            Message = new FormMessage($"These entries will not follow the node:\n{FormatWarnings(result.Warnings, _oldName, name)}");
+            Message = new FormMessage($"These entries will select different nodes:\n{FormatWarnings(result.Warnings, _oldName, name)}");
         });
     }
 

@@ -69,6 +69,7 @@ internal static class AlertDetailPanel
                 + $"{state.Clock.FormatLongTime(alert.SinceMs, buffer)}";
         text += alert.FiredMs > 0 ? $", fired {state.Clock.FormatLongTime(alert.FiredMs, buffer)}" : "";
         text += alert.ResolvedMs > 0 ? $", resolved {state.Clock.FormatLongTime(alert.ResolvedMs, buffer)} ({alert.Ended})" : "";
+        text += alert.FormerNode.Length > 0 ? $", formerly {alert.FormerNode}" : "";
         return text + (alert.Flapping ? ", flapping" : "");
     }
 

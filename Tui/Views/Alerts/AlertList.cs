@@ -67,10 +67,10 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
             ? alertState.History
             : (IEnumerable<AlertInfo>)alertState.Alerts;
         var filter = new AlertFilter("", Filter);
-        var matches = AlertListState.WithoutSymptoms(all.Where(alert => filter.Matches(alert)));
+        var matches = all.Where(alert => filter.Matches(alert));
         var rows = Category == AlertCategory.History
-            ? matches.ToList()
-            : [.. matches.Where(a => AlertListState.GetCategory(a) == Category)];
+            ? AlertListState.ForHistory(matches).ToList()
+            : [.. AlertListState.WithoutSymptoms(matches).Where(a => AlertListState.GetCategory(a) == Category)];
         if (Category == AlertCategory.History && !alertState.IsHistoryLoaded)
         {
             rows.RemoveAll(a => AlertListState.GetCategory(a) != AlertCategory.History);

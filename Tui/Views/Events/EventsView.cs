@@ -55,6 +55,7 @@ internal sealed class EventsView : IView
             if (response is AlertsAnswer actions)
             {
                 log.Append(actions);
+                log.AppendCommands(actions);
             }
         })
         { Interval = PollInterval, Timeout = RequestTimeout };
@@ -167,7 +168,7 @@ internal sealed class EventsView : IView
         {
             cell.DrawLabel('*', line.ToLabel, severity == Severity.Warning ? cell.Theme.Warning : cell.Theme.Text);
         }
-        else if (line.Action is { ExitCode: 0 })
+        else if (line is { Action.ExitCode: 0 } or { IsCommand: true })
         {
             cell.DrawLabel('>', line.ToLabel, cell.Theme.Text);
         }

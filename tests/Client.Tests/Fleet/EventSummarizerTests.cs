@@ -20,10 +20,33 @@ public sealed class EventSummarizerTests
     }
 
     [Fact]
-    public void A_seed_restart_and_a_brief_doubt_have_no_rows()
+    public void A_seed_restart_has_one_row_and_a_brief_doubt_has_none()
     {
         AddStates(AvailabilityUp, AvailabilityUnknown, AvailabilityJoining, AvailabilityUp, AvailabilitySuspect, AvailabilityUp);
-        Assert.Empty(Summarize());
+        _events.Transitions.Add(new StateChanged(_events.Transitions[0]) { NodeId = "n2" });
+
+        Assert.Equal(["10 unknown"], Summarize());
+        Assert.Equal("2 nodes", CreateLog().Summary[0].Name);
+    }
+
+    [Fact]
+    public void An_outage_that_spans_a_seed_restart_is_listed_once()
+    {
+        AddStates(AvailabilityUp, AvailabilityDown, AvailabilityUnknown, AvailabilityDown, AvailabilityUp);
+        AddCorrection(20, 30, AvailabilityDown);
+        Assert.Equal(["10 down", "20 unknown", "40 up"], Summarize());
+    }
+
+    [Fact]
+    public void A_mute_is_listed_once_with_its_operator()
+    {
+        _alerts.Deeds.Add(new AlertDeed { What = "muted x for 2h (s1)", Word = new() { Who = "ann", Why = "deploy", TimeMs = 5 } });
+        var log = new EventLog();
+        log.AppendCommands(_alerts);
+        log.AppendCommands(_alerts);
+
+        var line = Assert.Single(log.Summary);
+        Assert.Equal(("ann", "operator", "muted x for 2h (s1): deploy"), (line.Name, line.ToLabel, line.Reason));
     }
 
     [Fact]
@@ -41,7 +64,7 @@ public sealed class EventSummarizerTests
     {
         AddStates(AvailabilityUp, AvailabilityUnknown, AvailabilityUp);
         AddCorrection(12, 18, AvailabilityDown);
-        Assert.Equal(["12 corrected"], Summarize());
+        Assert.Equal(["10 unknown", "12 corrected"], Summarize());
     }
 
     [Fact]

@@ -435,7 +435,12 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             _reportedContainers = [.. _selector.Names.Select(n => _containers.Find(c => c.Name == n)).OfType<TrackedContainer>()];
         }
 
-        if (watched is null && _containers.Count > 0)
+        if (!hasChanged && _containers.Count == 0)
+        {
+            return;
+        }
+
+        if (watched is null)
         {
             AssignNetworks();
         }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 
@@ -11,14 +12,14 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 /// <param name="state">The alert state to which events are applied.</param>
 internal sealed class AlertLifecycle(AlertsState state)
 {
-    /// <summary>Returns <see cref="AlertInfo.Cause"/> for the ID of an open alert.</summary>
-    public Func<string, string> GetInhibitingAlert { get; init; } = static _ => "";
-
     /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
     public const string ReceiverAttribute = "receiver";
 
     private List<IMessage> _events = [];
     private int _retainedSilenceCount;
+
+    /// <summary>Returns the current suppression of an open alert, given its ID.</summary>
+    public Func<string, Suppression> GetSuppression { get; init; } = static _ => Suppression.None;
 
     /// <summary>The number of events that <see cref="DrainEvents"/> would return.</summary>
     public int EventCount => _events.Count;
@@ -171,7 +172,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         if (alerts.Count == 0)
         {
             return state.Find(ack.Id) is { } resolved
-                ? Reject($"{ack.Id} is already resolved: {resolved.Ended}")
+                ? Reject($"{ack.Id} is already resolved")
                 : Reject($"alert \"{ack.Id}\" not found", hint: "run `clustermonitor alert list` to list alerts");
         }
 
@@ -222,21 +223,37 @@ internal sealed class AlertLifecycle(AlertsState state)
             Set = CreateAuditInfo(request.Who, request.Why, now),
         };
         silence.Labels.Add(request.Labels);
+
+        // An earlier mute of the same alert would outlast the time that the response states.
+        foreach (var replaced in FindSilencesOf(alert).Where(other => HasSameMatchers(other, silence)).ToList())
+        {
+            Emit(new SilenceChanged { Silence = replaced, Ended = new AlertWord { TimeMs = now.WallMs } }, now);
+        }
+
         Emit(new SilenceChanged { Silence = silence }, now);
-        return CreateResult(
-            $"Muted {Lifecycle.Silence.Describe(silence)} until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})", silence);
+        var period = $"for {Durations.Say(request.ForMs)}, until {TimestampFormat.Format(silence.UntilMs)} UTC";
+        return CreateResult($"Muted {Lifecycle.Silence.Describe(silence)} {period} ({silence.Id})", silence);
     }
 
     public IMessage ExpireSilence(EndSilence request, ClockReading now)
     {
-        if (!state.Silences.TryGetValue(request.Id, out var silence))
+        var silence = state.Silences.GetValueOrDefault(request.Id)?.Info ?? FindSilencesOf(state.Find(request.Id)).FirstOrDefault();
+        if (silence is null)
         {
             return Reject($"mute \"{request.Id}\" not found", hint: "run `clustermonitor alert list` to see the IDs");
         }
 
-        Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);
-        return CreateResult($"Unmuted {Lifecycle.Silence.Describe(silence.Info)}", silence.Info);
+        Emit(new SilenceChanged { Silence = silence, Ended = CreateAuditInfo(request.Who, "", now) }, now);
+        return CreateResult($"Unmuted {Lifecycle.Silence.Describe(silence)}", silence);
     }
+
+    private static bool HasSameMatchers(SilenceInfo first, SilenceInfo second) =>
+        first.Rule == second.Rule && first.Node == second.Node && first.Labels.Equals(second.Labels);
+
+    /// <summary>Returns the silences that were created for an alert or for another occurrence of it.</summary>
+    private IEnumerable<SilenceInfo> FindSilencesOf(AlertInfo? alert) =>
+        state.Silences.Values.Where(silence => alert is not null && silence.Info.AlertId.Length > 0 && silence.MatchesSubject(alert))
+            .Select(silence => silence.Info);
 
     /// <summary>
     /// Creates the result of a silence operation. The subject is omitted if the silence uses patterns or labels, which can match multiple
@@ -304,22 +321,30 @@ internal sealed class AlertLifecycle(AlertsState state)
         Emit(change, now);
     }
 
-    /// <summary>An alert that has deliveries keeps its own entry in the history, which shows who was notified.</summary>
-    private string GetFinalCause(AlertInfo alert)
+    private AlertChanged CreateResolution(AlertInfo alert, string text, double value, string reason, ClockReading now)
     {
-        var cause = GetInhibitingAlert(alert.Id);
-        return state.Find(cause) is not null && state.Notifications.Log.GetView(alert.Id).Count == 0 ? cause : "";
+        // An alert that has deliveries keeps its own entry in the history, and they show who was notified.
+        var suppression = state.Notifications.Log.GetView(alert.Id).Count == 0 ? GetSuppression(alert.Id) : Suppression.None;
+        return new AlertChanged
+        {
+            Id = alert.Id,
+            TimeMs = now.WallMs,
+            State = AlertState.Resolved,
+            Text = text,
+            Value = value,
+            Ended = reason,
+            Cause = state.Find(suppression.InhibitedBy)?.Id ?? "",
+            SuppressionReason = Describe(suppression),
+            Flapping = alert.Flapping,
+        };
     }
 
-    private AlertChanged CreateResolution(AlertInfo alert, string text, double value, string reason, ClockReading now) => new()
+    private string Describe(Suppression suppression) => suppression switch
     {
-        Id = alert.Id,
-        TimeMs = now.WallMs,
-        State = AlertState.Resolved,
-        Text = text,
-        Value = value,
-        Ended = reason,
-        Cause = GetFinalCause(alert),
-        Flapping = alert.Flapping,
+        _ when state.Silences.TryGetValue(suppression.SilenceId, out var silence) =>
+            $"muted by {silence.Info.Set?.Who} ({silence.Info.Id})",
+        { IsInMaintenance: true } => "in maintenance",
+        { InhibitedBy.Length: > 0 } => $"inhibited by {suppression.InhibitedBy}",
+        _ => "",
     };
 }

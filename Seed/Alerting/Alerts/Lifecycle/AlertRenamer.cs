@@ -84,6 +84,8 @@ internal static class AlertRenamer
     public static void SetNodeName(AlertInfo alert, string name)
     {
         var previous = new Regex($@"(?<![\w.-]){Regex.Escape(alert.Node)}(?![\w-]|\.\w)", RegexOptions.CultureInvariant);
+        var firedAs = alert.FormerNode.Length > 0 ? alert.FormerNode : alert.Node;
+        alert.FormerNode = firedAs == name ? "" : firedAs;
         alert.Node = name;
         alert.Text = previous.Replace(alert.Text, name, count: 1);
         alert.FiredText = previous.Replace(alert.FiredText, name, count: 1);

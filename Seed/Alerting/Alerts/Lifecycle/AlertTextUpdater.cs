@@ -18,9 +18,9 @@ internal static class AlertTextUpdater
 
             var previous = AlertTextComposer.GetParts(alert);
             var renderer = evaluator.GetRenderer(AlertsState.GetKey(alert));
-            if (renderer?.RenderCurrent() is { } summary)
+            if (renderer is not null && RenderSummary(alert, renderer) is { } summary)
             {
-                var parts = AlertTextComposer.WithSummary(alert, summary, isRecovering: renderer.RecoveryStartMs is not null);
+                var parts = AlertTextComposer.WithSummary(alert, summary, isRecovering: renderer.IsClearing);
                 if (!parts.Equals(previous))
                 {
                     lifecycle.Update(alert, parts, renderer.Value, now);
@@ -36,6 +36,10 @@ internal static class AlertTextUpdater
 
         return count;
     }
+
+    /// <summary>A flapping alert stays open for minutes after its condition has cleared, so its text must say that.</summary>
+    private static string? RenderSummary(AlertInfo alert, AlertTextRenderer renderer) =>
+        renderer.RenderCurrent() ?? (alert.Flapping && renderer.IsClearing ? renderer.RenderResolved() : null);
 
     private static AlertTextParts AddMeasurementTime(AlertInfo alert, AlertTextParts parts, long? measuredMonotonicMs, ClockReading now)
     {

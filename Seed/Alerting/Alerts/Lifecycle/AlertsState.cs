@@ -228,6 +228,7 @@ internal sealed partial class AlertsState : IEventSourcedState
             alert.ResolvedMs = changed.TimeMs;
             alert.Ended = changed.Ended;
             alert.Cause = changed.Cause;
+            alert.SuppressionReason = changed.SuppressionReason;
             alert.ClearDelayMs = changed.ClearDelayMs;
             alert.IsEndUnobserved = changed.IsEndUnobserved;
             alert.Told.Add(Notifications.GetNotifiedReceivers(alert.Id));
@@ -275,7 +276,7 @@ internal sealed partial class AlertsState : IEventSourcedState
             _silences.Remove(info.Id);
             if (auditInfo.Who.Length > 0)
             {
-                RecordAuditEntry(auditInfo, $"removed silence {info.Id}", info.AlertId);
+                RecordAuditEntry(auditInfo, $"unmuted {Silence.Describe(info)} ({info.Id})", info.AlertId);
             }
         }
         else
@@ -284,7 +285,7 @@ internal sealed partial class AlertsState : IEventSourcedState
             {
                 RecordAuditEntry(
                     info.Set,
-                    $"silenced {Silence.Describe(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})",
+                    $"muted {Silence.Describe(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})",
                     info.AlertId);
             }
 

@@ -70,7 +70,7 @@ internal sealed class Silence
         Attributes = { alert.Attributes },
     };
 
-    private bool MatchesSubject(AlertInfo alert) => Info.Subject is { } subject
+    public bool MatchesSubject(AlertInfo alert) => Info.Subject is { } subject
         ? AlertsState.GetKey(subject) == AlertsState.GetKey(alert)
         : Info.AlertId.Length == 0 || Info.AlertId == alert.Id;
 }

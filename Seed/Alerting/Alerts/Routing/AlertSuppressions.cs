@@ -11,6 +11,8 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 internal readonly record struct Suppression(
     string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
 {
+    public static Suppression None { get; } = new("", 0, false, "");
+
     public bool IsEmpty => SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0;
 }
 
@@ -88,7 +90,7 @@ internal sealed class AlertSuppressions
         _ => true,
     });
 
-    public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, new Suppression("", 0, false, ""));
+    public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, Suppression.None);
 
     /// <summary>Returns true if the alert is firing, unacknowledged and not suppressed.</summary>
     public bool ShouldNotify(AlertInfo alert) => alert.State == AlertState.Firing && IsActive(alert);

@@ -67,6 +67,31 @@ public sealed class AlertMuteTests
         Assert.Empty(ListSilences());
     }
 
+    [Fact]
+    public void Muting_an_alert_again_replaces_its_end_time()
+    {
+        _scenario.AddSilence(TimeSpan.FromMinutes(5), alert: "a1");
+        Assert.Equal(_scenario.WallMs + 300_000, Assert.Single(ListSilences()).UntilMs);
+    }
+
+    [Fact]
+    public void Mute_can_be_ended_by_the_ID_of_a_later_occurrence()
+    {
+        _scenario.SetDiskUsage("web-1", 0.1).Advance(120).SetDiskUsage("web-1", 0.95).Advance(60);
+        Assert.IsType<OperatorDone>(_scenario.Lifecycle.ExpireSilence(new EndSilence { Id = "a2", Who = "ann" }, _scenario.Now));
+        Assert.Empty(ListSilences());
+    }
+
+    [Fact]
+    public void History_names_the_mute_that_withheld_an_alert()
+    {
+        _scenario.SetDiskUsage("web-1", 0.1).Advance(120).SetDiskUsage("web-1", 0.95).Advance(60).SetDiskUsage("web-1", 0.1).Advance(120);
+        _scenario.Restart(TimeSpan.FromHours(8));
+
+        Assert.Equal("not sent: muted by ann (s1)", AlertFormatter.FormatReceivers(_scenario.GetView("a2")));
+        Assert.Equal("", _scenario.GetView("a1").SuppressionReason);
+    }
+
     private List<SilenceInfo> ListSilences() => [.. _scenario.GetSuppressions().ListSilences()];
 
     private bool WasAnnounced(string id) => _scenario.GetView(id).Told.Count > 0;

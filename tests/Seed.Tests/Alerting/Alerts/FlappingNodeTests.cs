@@ -29,6 +29,22 @@ public sealed class FlappingNodeTests
     }
 
     [Fact]
+    public void An_alert_that_stays_open_because_it_flaps_has_the_current_state()
+    {
+        for (var i = 0; i < 4; i++)
+        {
+            _scenario.SetCheckState("shop", AvailabilityDown).Advance(30).SetCheckState("shop", AvailabilityUp).Advance(60);
+        }
+
+        var id = _scenario.EngineState.OpenAlerts.Values.Single(alert => alert.Rule == "service-down").Id;
+        Assert.Matches(@"^shop is up.*\(recovering\) \(flapping", _scenario.GetAlert(id).Text);
+
+        _scenario.SetCheckState("shop", AvailabilityDown).Advance(10);
+        Assert.StartsWith("shop is down", _scenario.GetAlert(id).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("recovering", _scenario.GetAlert(id).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Outages_that_are_far_apart_do_not_warn()
     {
         for (var i = 0; i < 8; i++)

@@ -22,6 +22,8 @@ public sealed class InhibitedHistoryTests
     public void The_history_keeps_an_alert_that_was_sent_before_it_was_inhibited()
     {
         _scenario.SetDiskUsage("web-1", 0.85).Advance(120).SetDiskUsage("web-1", 0.95).Advance(120);
+        var open = _scenario.EngineState.OpenAlerts.Values.Select(_scenario.GetSuppressions().ToView).ToList();
+        Assert.Equal((1, 2), (AlertListState.WithoutSymptoms(open).Count(), AlertListState.ForHistory(open).Count()));
         Assert.Equal(["full", "high"], ResolveAndListHistory());
     }
 
@@ -29,6 +31,6 @@ public sealed class InhibitedHistoryTests
     {
         _scenario.SetDiskUsage("web-1", 0.1).Advance(300).Restart(TimeSpan.FromSeconds(5));
         Assert.Equal(2, _scenario.EngineState.ResolvedAlerts.Count);
-        return AlertListState.WithoutSymptoms(_scenario.EngineState.ResolvedAlerts).Select(alert => alert.Rule).Order();
+        return AlertListState.ForHistory(_scenario.EngineState.ResolvedAlerts).Select(alert => alert.Rule).Order();
     }
 }

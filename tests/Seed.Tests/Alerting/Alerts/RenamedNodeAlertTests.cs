@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerting.Notifications.Formatting;
+
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 public sealed class RenamedNodeAlertTests
@@ -20,6 +22,8 @@ public sealed class RenamedNodeAlertTests
         Assert.Equal(2, _scenario.Notifications.Count);
         Assert.Contains("shop", _scenario.Notifications[1].Title, StringComparison.Ordinal);
         Assert.DoesNotContain("web-1", _scenario.Notifications[1].Title, StringComparison.Ordinal);
+        Assert.Contains("formerly web-1", NotificationTextFormatter.FormatBody(_scenario.Delivered[^1], 10), StringComparison.Ordinal);
+        Assert.Contains("formerly web-1", ChatMessageFormatter.Format(_scenario.Delivered[^1], 2000), StringComparison.Ordinal);
     }
 
     [Fact]

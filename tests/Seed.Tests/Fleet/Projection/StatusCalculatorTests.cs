@@ -140,6 +140,7 @@ public sealed class StatusCalculatorTests
         AddCheck("mail", "refused (from n2)");
         _checks.Add(new CheckState("switch", AvailabilityDown, SinceMs, "timeout", "", IsDevice: true));
         Assert.Equal(["api,shop down", "mail down"], Describe(Current));
+        Assert.Equal(["HTTP 502", "refused (from n2)"], Current.Problems.Select(problem => problem.Text));
         Assert.Equal(("3 checks down", 4), (Current.Text, Assert.Single(Current.Checks).Count));
     }
 

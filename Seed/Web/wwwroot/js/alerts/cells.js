@@ -64,7 +64,10 @@ export function renderRule({ rule, node, node_id: nodeId }) {
  * Renders one line for each delivery. Returns no lines if the alert has neither deliveries nor receivers.
  * @param {Alert} alert
  */
-export function renderDeliveries({ deliveries, told, told_unknown: isUnknown }) {
+export function renderDeliveries({ deliveries, told, told_unknown: isUnknown, suppression_reason: suppressionReason }) {
+  if (suppressionReason) {
+    return [h('span', { class: 'sub' }, `Not sent: ${suppressionReason}`)];
+  }
   if (deliveries.length === 0) {
     const text = isUnknown ? 'Receivers not recorded' : told.length > 0 && `Notified ${told.join(', ')}`;
     return text ? [h('span', { class: 'sub' }, text)] : [];
@@ -92,8 +95,10 @@ function renderChangesButton(alert) {
 /** @param {Alert} alert */
 export function renderSummary(alert) {
   const { acknowledged, silenced_until: silencedUntil } = alert;
-  const badges = alert.resolved ? [`Resolved ${formatDateTime(alert.resolved)}`] : [
-    acknowledged && `Acknowledged by ${acknowledged.who}`,
+  const acknowledgment = acknowledged && `Acknowledged by ${acknowledged.who}`;
+  const period = alert.resolved && `Started ${formatDateTime(alert.since)}, resolved ${formatDateTime(alert.resolved)}`;
+  const badges = alert.resolved ? ['Resolved', acknowledgment] : [
+    acknowledgment,
     silencedUntil && `Muted until ${formatDateTime(silencedUntil)}`,
     alert.maintenance && 'Maintenance',
     alert.cause && `Muted by ${alert.cause}`,
@@ -103,8 +108,10 @@ export function renderSummary(alert) {
   const problemText = alert.resolved && alert.fired_text;
   const notes = [
     problemText && `Resolved: ${getSummary(alert)}`,
-    acknowledged?.why,
-    alert.ended !== 'cleared' && !alert.text.includes(alert.ended) && alert.ended,
+    period,
+    alert.former_node && `Formerly ${alert.former_node}`,
+    acknowledged?.why && `${acknowledged.who}: ${acknowledged.why}`,
+    alert.ended !== 'cleared' && !alert.ended.split(' ').every(word => alert.text.includes(word)) && alert.ended,
     ...alert.actions.map(action => action.text),
   ];
   return [

@@ -28,6 +28,8 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {string[]} told The receivers that accepted a notification.
  * @property {Delivery[]} deliveries Sorted with failures first. Empty if a seed before 0.6.0 sent the notifications.
  * @property {boolean} [told_unknown] Whether the alert was resolved by a release that did not record its receivers.
+ * @property {string} [suppression_reason] Why no notification was due for a resolved alert.
+ * @property {string} [former_node] The name that the node had when the alert fired.
  * @property {string[]} evidence The top consumers and the changes that were found when the alert fired.
  * @property {string} metric
  * @property {Record<string, string>} attributes

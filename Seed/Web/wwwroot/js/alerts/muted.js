@@ -57,6 +57,7 @@ export function initMuted(card, editSilence) {
   function renderRow(mute) {
     const { kind, target, subject } = mute;
     const unmute = () => UNMUTE[kind](mute).then(reload, showErrorToast);
+    const label = kind === 'acknowledged' ? 'Unacknowledge' : 'Unmute';
     const end = mute.until ? formatDateTime(mute.until) : mute.end_condition;
     return h('tr', {},
       h('td', { class: 'wrap' }, h('a', { class: 'name', href: getUrl(mute) }, subject),
@@ -67,7 +68,7 @@ export function initMuted(card, editSilence) {
       h('td', { class: 'num wrap' }, h('span', { 'data-needs': kind === 'paused' ? 'configure' : 'operate' },
         kind === 'silenced'
           && h('button', { class: 'btn sm ghost', 'aria-label': `Edit mute ${target}`, onclick: () => editSilence(target) }, 'Edit'),
-        kind in UNMUTE && h('button', { class: 'btn sm', 'aria-label': `Unmute ${subject}`, onclick: unmute }, 'Unmute'))));
+        kind in UNMUTE && h('button', { class: 'btn sm', 'aria-label': `${label} ${subject}`, onclick: unmute }, label))));
   }
 
   const updateRows = createList(find('tbody', card), mute => JSON.stringify([mute.kind, mute.target_type, mute.target, mute.until]),

@@ -22,7 +22,7 @@ const expire = silence => post(`silences/${encodeURIComponent(silence.id)}/end`)
 const formatRemainingTime = silence => `${Math.max(1, Math.ceil((Date.parse(silence.until) - now()) / MINUTE))}m`;
 
 /**
- * Edits the silence of one alert, which may have resolved since the silence was created.
+ * Edits the silence of one alert, which may have resolved since. The seed replaces the existing silence.
  * @param {Silence} silence
  */
 function openAlertSilenceEditor(silence) {
@@ -38,7 +38,6 @@ function openAlertSilenceEditor(silence) {
       const { for: duration, why } = readFields(form);
       await post(`alerts/${encodeURIComponent(silence.alert)}/silence`, { for: duration, why });
       showToast(`Muted ${silence.description} for ${duration}`);
-      await expire(silence).catch(showErrorToast);
     },
   });
 }
@@ -115,7 +114,7 @@ export async function openSilenceDialog({ active, isTruncated, silence, selected
       showToast(`Muted ${describeAlerts(await sendCommand(selected, 'silence', { for: duration, why }))} for ${duration}`);
     } else if (getMatches()?.length === 0 && !isTruncated && !isConfirmed) {
       isConfirmed = true;
-      showFormNotice(form, 'warn', 'This mute matches no active alerts. Save again to create it anyway.');
+      showFormNotice(form, 'warn', 'This mute matches no active alerts. Submit it again to create it anyway.');
       return false;
     } else {
       const { done } = await post('silences', { ...readMatchers(), for: duration, why });
@@ -138,7 +137,7 @@ export async function openSilenceDialog({ active, isTruncated, silence, selected
       renderField({ path: 'why', label: 'Reason' }, silence),
       preview,
     ],
-    submitLabel: 'Save',
+    submitLabel: silence ? 'Save' : 'Mute',
     submit,
   });
 }

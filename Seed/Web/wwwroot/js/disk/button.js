@@ -5,10 +5,10 @@ import { showErrorToast } from '../lib/notices.js';
  * Returns the button that opens the file system of an alert, or nothing if the alert is not about a full one.
  * @param {import('../alerts/model.js').Alert} alert
  */
-export function renderDiskUsageButton({ metric, node_id: nodeId, attributes: { mountpoint } }) {
+export function renderDiskUsageButton({ metric, node_id: nodeId, attributes: { mountpoint }, resolved }) {
   const onclick = () => import('./dialog.js')
     .then(dialog => dialog.openDiskUsageDialog(nodeId, mountpoint, metric.includes('.inodes.') ? 'files' : 'bytes'))
     .catch(showErrorToast);
   const isFull = mountpoint && /^system\.filesystem\.(inodes\.)?(usage|utilization)$/.test(metric);
-  return isFull ? [' ', h('button', { type: 'button', 'data-path': true, onclick }, 'What fills it')] : [];
+  return isFull ? [' ', h('button', { type: 'button', 'data-path': true, onclick }, resolved ? 'What fills it now' : 'What fills it')] : [];
 }

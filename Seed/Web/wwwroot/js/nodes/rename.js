@@ -39,7 +39,7 @@ export async function openRenameDialog(name) {
       }
       if (preview.warnings.some(warning => !shown.includes(warning))) {
         shown = preview.warnings;
-        showTestResult(form, 'warn', h('div', {}, h('p', {}, 'These entries will not follow the node:'), renderWarnings(shown)));
+        showTestResult(form, 'warn', h('div', {}, h('p', {}, 'These entries will select different nodes:'), renderWarnings(shown)));
         button.textContent = 'Rename anyway';
         form.addEventListener('input', () => {
           shown = [];

@@ -109,7 +109,7 @@ function renderHeading(alerts) {
 function formatCount(alerts, omitted, category) {
   const total = countAlerts(alerts, omitted, category);
   const count = category === 'firing' ? countUnmuted(alerts, omitted).firing : total;
-  return count.toLocaleString('en') + (total > count ? ` +${(total - count).toLocaleString('en')}` : '');
+  return count.toLocaleString('en') + (total > count ? ` +${(total - count).toLocaleString('en')} other` : '');
 }
 
 /**

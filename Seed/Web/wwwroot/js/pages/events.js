@@ -67,6 +67,7 @@ function render() {
   setText(find('h1'), outages + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ' in this time range'));
   setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
+    + (getParam('show') === 'all' ? '' : `, summarized in ${pluralize(summary.length, 'row')}`)
     + (log.hasOmittedCorrections ? '. Older corrections are not shown' : '')
     + (log.hasOmittedAlerts ? '. Further alerts are not shown or searched; use the Alerts page.' : ''));
   setText(find('.empty'),
