@@ -20,5 +20,5 @@ internal readonly struct EventSummaryDto(EventLine line)
     public bool Service => line.IsCheck;
     public string? Alert => line.Alert?.Id;
     public bool IsCorrection => line.Correction is not null;
-    public bool IsFleet => line is { NodeId: "" } or { Alert: not null, NodeId: "seed" };
+    public bool IsFleet => line is { NodeId: "", IsStateChange: true } or { Alert: not null, NodeId: "seed" };
 }

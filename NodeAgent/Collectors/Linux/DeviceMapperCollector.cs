@@ -25,6 +25,7 @@ internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper,
     private List<string> _healthyPools = [];
     private Dictionary<string, long> _unreadableSinceTicks = [];
     private long _lastTickWithoutTargets = -1;
+    private bool _mayHaveKnownVolumes = true;
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
@@ -32,8 +33,7 @@ internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper,
         if (response?.Items is { } devices)
         {
             AddPools(readings, [.. devices.OfType<ThinPoolStatus>()], tick);
-            var isStarting = tick < ActivationGracePeriodTicks;
-            MappedVolumeStatus.AddAll([.. devices.OfType<MappedVolumeStatus>()], readings, inventory, sysPath, isStarting);
+            AddVolumes(readings, [.. devices.OfType<MappedVolumeStatus>()], tick);
             var unreadable = devices.Where(device => device.Error is not null);
             SetErrors([.. unreadable.Select(device => new CollectorError($"{device.Type} {device.Name}", device.Error))]);
             return;
@@ -78,6 +78,16 @@ internal sealed class DeviceMapperCollector(string sysPath, HelperClient helper,
 
     /// <summary>Many hosts load a module without using it. Each target holds a reference. A built-in module has no count.</summary>
     private static bool IsInUse(string modulePath) => Directory.Exists(modulePath) && Sysfs.ReadNumber($"{modulePath}/refcnt") != 0;
+
+    private void AddVolumes(ReadingsBuilder readings, IReadOnlyList<MappedVolumeStatus> volumes, long tick)
+    {
+        if (volumes.Count > 0 || _mayHaveKnownVolumes)
+        {
+            var isStarting = tick < ActivationGracePeriodTicks;
+            MappedVolumeStatus.AddAll(volumes, readings, inventory, sysPath, isStarting);
+            _mayHaveKnownVolumes = volumes.Count > 0 || isStarting;
+        }
+    }
 
     private void AddPools(ReadingsBuilder readings, IReadOnlyList<ThinPoolStatus> pools, long tick)
     {

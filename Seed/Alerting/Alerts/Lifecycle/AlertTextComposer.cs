@@ -29,9 +29,15 @@ internal static class AlertTextComposer
         };
 
     /// <summary>Returns the text for a notification. A value that is back to normal would not explain why the alert fired.</summary>
-    public static string ComposeForNotification(AlertInfo alert) => GetParts(alert) is { Recovering: true } parts
-        ? Compose(new AlertTextParts { Summary = alert.FiredText, Recovering = true, RemediationNote = parts.RemediationNote })
-        : alert.Text;
+    public static string ComposeForNotification(AlertInfo alert)
+    {
+        var text = GetParts(alert) is { Recovering: true } parts
+            ? Compose(new AlertTextParts { Summary = alert.FiredText, Recovering = true, RemediationNote = parts.RemediationNote })
+            : alert.Text;
+
+        // Earlier notifications about the alert had that name.
+        return alert.FormerNode.Length > 0 ? $"{text} (formerly {alert.FormerNode})" : text;
+    }
 
     private static string FormatMeasurementTime(AlertTextParts parts) => parts.MeasuredMs > 0
         ? $"as of {TimestampFormat.Format(parts.MeasuredMs)} UTC{(parts.IsMeasuredLowerBound ? " or later" : "")}"

@@ -129,7 +129,6 @@ internal static class NotificationTextFormatter
         var labels = FormatPairs(alert.Labels);
         return $"{FormatState(alert)}{FormatPeriod(alert, zone)}, "
             + $"rule {TextSanitizer.ToSingleLine(alert.Rule, MaxNameLength)}, alert {TextSanitizer.ToSingleLine(alert.Id, MaxNameLength)}"
-            + (alert.FormerNode.Length == 0 ? "" : $", formerly {TextSanitizer.ToSingleLine(alert.FormerNode, MaxNameLength)}")
             + (labels.Length == 0 ? "" : $", {labels}");
     }
 

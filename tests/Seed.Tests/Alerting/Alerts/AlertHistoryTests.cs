@@ -37,7 +37,8 @@ public sealed class AlertHistoryTests
     {
         _scenario.AddSilence(TimeSpan.FromHours(1), rule: "x");
         var alert = Recover().GetAlert("a1");
-        Assert.Equal("no notifications sent", AlertFormatter.FormatReceivers(alert));
+        Assert.Equal("not sent: muted by ann (s1)", AlertFormatter.FormatReceivers(alert));
+        Assert.Equal("no notifications sent", AlertFormatter.FormatReceivers(new AlertInfo(alert) { SuppressionReason = "" }));
         Assert.Null(new AlertDto(alert).ToldUnknown);
 
         var upgraded = new AlertsState();

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerting.Notifications.Formatting;
-
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 public sealed class RenamedNodeAlertTests
@@ -9,7 +7,7 @@ public sealed class RenamedNodeAlertTests
     private readonly AlertScenario _scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("web-1", "web-2");
 
     [Fact]
-    public void An_open_alert_continues_and_its_recovery_has_the_new_name()
+    public void An_open_alert_continues_and_its_recovery_has_both_names()
     {
         _scenario.SetDiskUsage("web-1", 0.95).Advance(60);
         Rename("web-1", "shop");
@@ -20,10 +18,7 @@ public sealed class RenamedNodeAlertTests
 
         _scenario.SetDiskUsage("web-1", 0.1).Advance(600);
         Assert.Equal(2, _scenario.Notifications.Count);
-        Assert.Contains("shop", _scenario.Notifications[1].Title, StringComparison.Ordinal);
-        Assert.DoesNotContain("web-1", _scenario.Notifications[1].Title, StringComparison.Ordinal);
-        Assert.Contains("formerly web-1", NotificationTextFormatter.FormatBody(_scenario.Delivered[^1], 10), StringComparison.Ordinal);
-        Assert.Contains("formerly web-1", ChatMessageFormatter.Format(_scenario.Delivered[^1], 2000), StringComparison.Ordinal);
+        Assert.Equal("resolved: shop: space used on / recovered to 10% (formerly web-1)", _scenario.Delivered[^1].Title);
     }
 
     [Fact]
