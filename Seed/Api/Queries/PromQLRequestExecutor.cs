@@ -174,9 +174,16 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
         var includeAliases = request.Operation is not (PromQLOperation.Series or PromQLOperation.Catalog);
         var namesOnly = request.Selectors.Count == 0 && request is { Operation: PromQLOperation.LabelNames or PromQLOperation.Metadata }
             or { Operation: PromQLOperation.LabelValues, Label: LabelSet.NameLabel };
+        var oncePerName = request is { Operation: PromQLOperation.Metadata or PromQLOperation.Catalog }
+            or { Operation: PromQLOperation.LabelValues, Label: LabelSet.NameLabel };
         var selectors = request.Selectors.Select(PromQLQuery.ParseSelector).ToList();
-        querier.ListAsync(selectors, request.StartMs, includeAliases, visit, context, namesOnly)
-            .GetAwaiter().GetResult();
+        if (selectors.Count == 0 && request is { Operation: PromQLOperation.LabelValues, Label: SeriesNames.NodeLabel })
+        {
+            // Every schema has this series, and all series of a node have the same node label.
+            selectors.Add(PromQLQuery.ParseSelector(SeriesNames.Up));
+        }
+
+        querier.ListAsync(selectors, request.StartMs, includeAliases, visit, context, namesOnly, oncePerName).GetAwaiter().GetResult();
         _result.Series.Add(Truncate([.. labelSets.Order()]).Select(CreateSeries));
         if (request.Operation is not (PromQLOperation.Metadata or PromQLOperation.Catalog))
         {

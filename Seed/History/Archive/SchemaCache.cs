@@ -26,7 +26,7 @@ internal sealed class SchemaCache(Func<long> getMaxBytes)
 
     public void Add(MetricSchema schema)
     {
-        // A cached schema keeps its PromQL series alive, which can take twice as much memory as the schema itself.
+        // A cached schema keeps its SeriesMap alive, which can take twice as much memory as the schema itself.
         var bytes = 3 * schema.EstimateBytes();
         lock (_lock)
         {

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.History.Mapping;
@@ -10,10 +9,18 @@ internal sealed class SeriesMap
     private const string ApplicationAttribute = SeriesNames.ApplicationLabel;
     private const string NamespaceAttribute = "namespace";
 
-    // Maps are cached because similar hosts share a schema.
-    private static readonly ConditionalWeakTable<MetricSchema, SeriesMap> MapsBySchema = [];
+    private const long MaxCacheBytes = 256 << 20;
+
+    /// <summary>The approximate memory of a series with its labels and formulas.</summary>
+    private const long BytesPerSeries = 500;
+
+    /// <summary>The approximate memory of a dictionary entry and its array.</summary>
+    private const long BytesPerName = 100;
+
+    private static readonly SeriesMapCache SharedCache = new(() => Math.Min(MaxCacheBytes, SeedMemory.HeapBytes / 16));
 
     private readonly MetricSchema _schema;
+    private readonly SeriesMapCache _cache;
     private readonly ILookup<string, int> _columnsByName;
     private readonly Dictionary<string, MappedSeries[]> _derivedSeries;
     private readonly Dictionary<int, SeriesClock> _clocksByColumn;
@@ -22,11 +29,13 @@ internal sealed class SeriesMap
     private readonly HashSet<string> _podApplications = new(StringComparer.Ordinal);
 
     /// <summary>Series are created on first use, because most queries read a few of the thousands of columns.</summary>
-    private readonly ConcurrentDictionary<string, MappedSeries[]> _seriesByName = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, MappedSeries[]> _seriesByName =
+        new(concurrencyLevel: 1, capacity: 0, StringComparer.Ordinal);
 
-    private SeriesMap(MetricSchema schema)
+    public SeriesMap(MetricSchema schema, SeriesMapCache cache)
     {
         _schema = schema;
+        _cache = cache;
         _columnsByName = GetQueriedColumns(schema)
             .ToLookup(column => GetName(HistogramColumns.ToScraped(schema.Descriptors[column])), StringComparer.Ordinal);
         foreach (var up in _columnsByName["application_up"].Select(column => schema.Descriptors[column]))
@@ -48,18 +57,44 @@ internal sealed class SeriesMap
 
     public bool HasClocks => _clocksByColumn.Count > 0;
 
-    public static SeriesMap ForSchema(MetricSchema schema) => MapsBySchema.GetValue(schema, s => new SeriesMap(s));
+    public static SeriesMap ForSchema(MetricSchema schema) => SharedCache.Get(schema);
 
     /// <summary>Returns the series of a metric or alias. Their labels are distinct.</summary>
-    public IReadOnlyList<MappedSeries> Find(string name) =>
-        _seriesByName.TryGetValue(name, out var series) ? series
-        : _columnsByName.Contains(name) || _derivedSeries.ContainsKey(name) || NodeExporterAliases.Contains(name)
-            ? _seriesByName.GetOrAdd(name, CreateSeries(name))
-            : [];
+    public IReadOnlyList<MappedSeries> Find(string name)
+    {
+        if (_seriesByName.TryGetValue(name, out var series))
+        {
+            return series;
+        }
+
+        if (!_columnsByName.Contains(name) && !_derivedSeries.ContainsKey(name) && !NodeExporterAliases.Contains(name))
+        {
+            return [];
+        }
+
+        series = CreateSeries(name);
+        _cache.Reserve(BytesPerName + (BytesPerSeries * series.Length));
+        return _seriesByName.GetOrAdd(name, series);
+    }
+
+    public void EvictSeries() => _seriesByName.Clear();
 
     /// <summary>Returns the series of a node that satisfy all matchers.</summary>
     /// <param name="includeAliases">Whether to include aliases even if the matchers do not name them.</param>
-    public IEnumerable<MappedSeries> Select(ImmutableArray<LabelMatcher> matchers, SeriesTarget target, bool includeAliases = false)
+    public IEnumerable<MappedSeries> Select(ImmutableArray<LabelMatcher> matchers, SeriesTarget target, bool includeAliases = false) =>
+        Select(matchers, target, includeAliases, Find);
+
+    /// <summary>
+    /// Like <c>Select</c>, but caches the series only if the matchers name one metric. All series of a node take about as much memory as
+    /// the rest of its state.
+    /// </summary>
+    /// <param name="isKnown">Returns true for a metric name that may be skipped.</param>
+    public IEnumerable<MappedSeries> List(
+        ImmutableArray<LabelMatcher> matchers, SeriesTarget target, bool includeAliases, Func<string, bool> isKnown) =>
+        Select(matchers, target, includeAliases, name => isKnown(name) ? [] : _seriesByName.GetValueOrDefault(name) ?? CreateSeries(name));
+
+    private IEnumerable<MappedSeries> Select(
+        ImmutableArray<LabelMatcher> matchers, SeriesTarget target, bool includeAliases, Func<string, IEnumerable<MappedSeries>> find)
     {
         if (matchers.FirstOrDefault(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal }) is { } name)
         {
@@ -70,7 +105,7 @@ internal sealed class SeriesMap
         includeAliases |= nameMatchers.Any(m => m.Operator == MatchOperator.Regex && m.Value.Contains("node_", StringComparison.Ordinal));
         return (includeAliases ? Names.Union(NodeExporterAliases.Names, StringComparer.Ordinal) : Names)
             .Where(candidate => nameMatchers.All(m => m.Matches(candidate)))
-            .SelectMany(Find)
+            .SelectMany(find)
             .Where(series => target.Matches(series, matchers));
     }
 

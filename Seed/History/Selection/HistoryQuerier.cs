@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.History.Archive;
 using ClusterMonitor.Seed.History.Mapping;
@@ -68,6 +69,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
     /// <param name="selectors">The series must match at least one selector. Empty selects all series.</param>
     /// <param name="visit">Called for each series at least once, and from one thread at a time.</param>
     /// <param name="namesOnly">Whether series that differ only in their label values may be skipped.</param>
+    /// <param name="oncePerName">Whether one series of each metric is enough.</param>
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
     public async Task ListAsync(
         IReadOnlyList<ImmutableArray<LabelMatcher>> selectors,
@@ -75,7 +77,8 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         bool includeAliases,
         Action<SeriesTarget, MappedSeries> visit,
         QueryContext context,
-        bool namesOnly = false)
+        bool namesOnly = false,
+        bool oncePerName = false)
     {
         if (selectors.Count == 0)
         {
@@ -84,6 +87,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
         LoadRetiredTargets(fromMs, long.MaxValue);
         var gate = new Lock();
+        var knownNames = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         await ReadAsync(FindTargets(selectors), ListNode, context).ConfigureAwait(false);
 
         SeriesTarget ListNode(NodeHistoryReader node, SeriesTarget target)
@@ -93,13 +97,17 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             foreach (var map in schemas.Select(SeriesMap.ForSchema))
             {
                 context.CancellationToken.ThrowIfCancellationRequested();
-                var matches = selectors.SelectMany(matchers => map.Select(matchers, target, includeAliases))
+                var matches = selectors.SelectMany(matchers => map.List(matchers, target, includeAliases, knownNames.ContainsKey))
                     .Where(s => s.IsIn(matcher)).ToList();
                 lock (gate)
                 {
                     foreach (var series in matches)
                     {
                         visit(target, series);
+                        if (oncePerName)
+                        {
+                            knownNames.TryAdd(series.Name, true);
+                        }
                     }
                 }
             }

@@ -72,6 +72,9 @@ public sealed class PrometheusApiTests : UnifiedCliTestBase
 
         Assert.Null(JsonNode.Parse((await SendAsync("status/buildinfo")).Body)!["data"]!["features"]);
 
+        // Lists without a selector skip series that cannot add anything.
+        Assert.Equal(await SendAsync("label/node/values?match[]={__name__!=''}"), await SendAsync("label/node/values"));
+
         // Grafana posts a pattern with all selected nodes, which exceeds the body limit of other routes.
         var nodes = string.Join('|', Enumerable.Range(0, 10_000).Select(i => $"zebra-{i}"));
         using var form = new FormUrlEncodedContent([new("query", $"sum({Cpu}{{node=~'{nodes}'}})")]);
