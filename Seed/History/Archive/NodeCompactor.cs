@@ -75,6 +75,18 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     /// <summary>The limit for the encoded blocks of a batch. A batch that ends within an hour makes the next one merge it again.</summary>
     private static long MaxBatchBytes => Math.Min(16 << 20, SeedMemory.HeapBytes / 16);
 
+    /// <summary>
+    /// A large window survives into generation 1, where several of them would accumulate before the next collection. That matters only with
+    /// a small heap or limit. A collection takes longer with every node, so one per node would cost the square of the fleet's size.
+    /// </summary>
+    internal static bool ShouldCollectWindow(long valueCount, long heapBytes, long heapLimitBytes)
+    {
+        const int MinValues = 1 << 19;
+        const long SmallHeapBytes = 64 << 20;
+        const long SmallLimitBytes = 512 << 20;
+        return valueCount >= MinValues && (heapBytes < SmallHeapBytes || heapLimitBytes < SmallLimitBytes);
+    }
+
     /// <summary>Whether there are more blocks to compact after this batch.</summary>
     public bool HasMore => _hasMore;
 
@@ -311,13 +323,11 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         return detailRow;
     }
 
-    /// <summary>A large window survives into generation 1, where several of them would accumulate before the next collection.</summary>
     private static void ReleaseWindow(List<SampleRun> runs)
     {
-        const int MinCollectedValues = 1 << 19;
         var valueCount = runs.Sum(run => (long)run.Count * run.Schema.Count);
         runs.Clear();
-        if (valueCount >= MinCollectedValues)
+        if (ShouldCollectWindow(valueCount, GC.GetGCMemoryInfo().HeapSizeBytes, SeedMemory.HeapBytes))
         {
             GC.Collect(1);
         }

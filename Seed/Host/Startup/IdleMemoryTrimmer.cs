@@ -9,6 +9,9 @@ internal sealed class IdleMemoryTrimmer : IDisposable
     /// <summary>A larger heap is left to the garbage collector, because compaction pauses all threads.</summary>
     private const long MaxCompactedBytes = 32 << 20;
 
+    /// <summary>A seed that restarts with a large fleet would pause for seconds while its agents reconnect.</summary>
+    private const long MaxStartupHeapBytes = 128 << 20;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     private readonly ITimer _timer;
@@ -21,7 +24,7 @@ internal sealed class IdleMemoryTrimmer : IDisposable
 
     private void Trim()
     {
-        if (_lastCollectionCount is null)
+        if (_lastCollectionCount is null && GC.GetGCMemoryInfo().HeapSizeBytes < MaxStartupHeapBytes)
         {
             MemoryTrimmer.TrimAll();
         }
