@@ -1,8 +1,5 @@
 namespace ClusterMonitor.Seed.History;
 
-/// <summary>A live sample together with its schema and agent incarnation.</summary>
-internal readonly record struct LiveSampleEntry(ulong Incarnation, MetricSchema Schema, Sample Sample);
-
 /// <summary>
 /// Holds the live samples that are not yet covered by a stored block. They form the most recent part of the history and are sealed into
 /// blocks when the agent disconnects.
@@ -25,20 +22,22 @@ internal sealed class LiveSampleTail(MemoryBudget? budget, int blockSeconds = Bl
     /// <summary>A schema shares its descriptors with its predecessor, but has its own array and index.</summary>
     private const long SchemaBytesPerColumn = 48;
 
-    private readonly List<LiveSampleEntry> _entries = [];
+    private readonly PackedSamples _entries = new();
     private (ulong Incarnation, long FirstMs, long LastMs) _storedRange;
     private long _bytes;
 
-    /// <summary>The buffered samples, oldest first.</summary>
-    public IReadOnlyList<LiveSampleEntry> Entries => _entries;
+    public int Count => _entries.Count;
 
     /// <summary>The samples that have left the tail and have not arrived in a block yet, or null if there are none.</summary>
     public HistoryGap? Gap { get; private set; }
 
+    /// <summary>Returns a copy of the buffered samples, oldest first, that any thread may read.</summary>
+    public LiveSampleEntry[] ToArray() => _entries.ToArray();
+
     /// <summary>Adds a sample unless it is a duplicate or is already stored in a block.</summary>
     public void Add(LiveSampleEntry entry)
     {
-        var time = entry.Sample.TimeMs;
+        var time = entry.TimeMs;
         if (entry.Incarnation == _storedRange.Incarnation && time >= _storedRange.FirstMs && time <= _storedRange.LastMs)
         {
             return;
@@ -46,7 +45,7 @@ internal sealed class LiveSampleTail(MemoryBudget? budget, int blockSeconds = Bl
 
         for (var i = _entries.Count - 1; i >= 0 && i >= _entries.Count - 8; i--)
         {
-            if (_entries[i].Sample.TimeMs == time && _entries[i].Incarnation == entry.Incarnation)
+            if (_entries[i].TimeMs == time && _entries[i].Incarnation == entry.Incarnation)
             {
                 return;
             }
@@ -57,9 +56,9 @@ internal sealed class LiveSampleTail(MemoryBudget? budget, int blockSeconds = Bl
         var minEntries = MinEntries + BlockLength.GetSeconds(blockSeconds, entry.Schema.Count) - BlockLength.DefaultSeconds;
         while (_entries.Count > MaxEntries || (_entries.Count > minEntries && budget is { IsExceeded: true }))
         {
-            var droppedMs = _entries[0].Sample.TimeMs;
+            var droppedMs = _entries[0].TimeMs;
             Gap = new HistoryGap(droppedMs, droppedMs).Union(Gap);
-            _entries.RemoveAt(0);
+            _entries.Remove(_ => true, maxCount: 1);
             UpdateBudget();
         }
     }
@@ -68,7 +67,7 @@ internal sealed class LiveSampleTail(MemoryBudget? budget, int blockSeconds = Bl
     public int MarkStored(ulong incarnation, long firstMs, long lastMs)
     {
         _storedRange = (incarnation, firstMs, lastMs);
-        var count = _entries.RemoveAll(e => e.Incarnation == incarnation && e.Sample.TimeMs >= firstMs && e.Sample.TimeMs <= lastMs);
+        var count = _entries.Remove(e => e.Incarnation == incarnation && e.TimeMs >= firstMs && e.TimeMs <= lastMs);
         UpdateBudget();
         return count;
     }
@@ -84,13 +83,15 @@ internal sealed class LiveSampleTail(MemoryBudget? budget, int blockSeconds = Bl
 
     public void RemoveIncarnation(ulong incarnation)
     {
-        _entries.RemoveAll(e => e.Incarnation == incarnation);
+        _entries.Remove(e => e.Incarnation == incarnation);
+        _entries.TrimExcess();
         UpdateBudget();
     }
 
     public void Clear()
     {
-        _entries.Clear();
+        _entries.Remove(_ => true);
+        _entries.TrimExcess();
         UpdateBudget();
     }
 
@@ -99,36 +100,39 @@ internal sealed class LiveSampleTail(MemoryBudget? budget, int blockSeconds = Bl
     /// </summary>
     public List<BlockOffered> SealIntoBlocks(string nodeId, ulong incarnation)
     {
-        return [.. SplitIntoRuns(_entries.Where(e => e.Incarnation == incarnation)).Select(run => new BlockOffered
+        return [.. SplitIntoRuns(ToArray().Where(e => e.Incarnation == incarnation)).Select(run => new BlockOffered
         {
             NodeId = nodeId,
             Incarnation = incarnation,
-            FirstMs = run.Samples[0].TimeMs,
-            LastMs = run.Samples[^1].TimeMs,
-            Samples = run.Samples.Count,
+            FirstMs = run.Entries[0].TimeMs,
+            LastMs = run.Entries[^1].TimeMs,
+            Samples = run.Entries.Count,
             SchemaHash = run.Schema.Hash,
-            Block = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(SampleBlock.Encode(run.Schema, run.Samples)),
+            Block = UnsafeByteOperations.UnsafeWrap(SampleBlock.Encode(run.Schema, run.Entries.ConvertAll(e => e.ToSample()))),
         })];
     }
 
     /// <summary>Splits the samples wherever the incarnation or schema changes or the clock steps backward.</summary>
-    public static List<(ulong Incarnation, MetricSchema Schema, List<Sample> Samples)> SplitIntoRuns(IEnumerable<LiveSampleEntry> entries)
+    public static List<(ulong Incarnation, MetricSchema Schema, List<LiveSampleEntry> Entries)> SplitIntoRuns(
+        IEnumerable<LiveSampleEntry> entries)
     {
-        var runs = new List<(ulong Incarnation, MetricSchema Schema, List<Sample> Samples)>();
-        foreach (var (incarnation, schema, sample) in entries)
+        var runs = new List<(ulong Incarnation, MetricSchema Schema, List<LiveSampleEntry> Entries)>();
+        foreach (var entry in entries)
         {
             if (runs.Count == 0 || runs[^1] is var last
-                && (last.Incarnation != incarnation || last.Schema.Hash != schema.Hash || last.Samples[^1].TimeMs >= sample.TimeMs))
+                && (last.Incarnation != entry.Incarnation || last.Schema.Hash != entry.Schema.Hash
+                    || last.Entries[^1].TimeMs >= entry.TimeMs))
             {
-                runs.Add((incarnation, schema, []));
+                runs.Add((entry.Incarnation, entry.Schema, []));
             }
 
-            runs[^1].Samples.Add(sample);
+            runs[^1].Entries.Add(entry);
         }
 
         return runs;
     }
 
+    /// <summary>Counts the decoded size, because sealing the tail or sending it to another seed decodes all samples.</summary>
     private void UpdateBudget()
     {
         var bytes = 0L;

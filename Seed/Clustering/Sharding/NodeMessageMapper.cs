@@ -90,7 +90,7 @@ internal static class NodeMessageMapper
             FirstMs = h.FirstTimestampMs,
             LastMs = h.LastTimestampMs,
         }));
-        locations.Tail.Add(context.Tail.Where(e => e.Sample.TimeMs < request.ToMs).Select(e => ToProto(e.Incarnation, e.Schema, e.Sample)));
+        locations.Tail.Add(context.Tail.Where(e => e.TimeMs < request.ToMs).Select(e => ToProto(e.Incarnation, e.Schema, e.ToSample())));
         return locations;
     }
 

@@ -282,7 +282,7 @@ internal sealed class AgentProtocolHandler(
     /// <summary>Removes the samples of recovered blocks from the live tail.</summary>
     public void MarkBlocksStored(IReadOnlyList<BlockTimeRange> blocks)
     {
-        if (_sampleBuffer.Tail.Entries.Count > 0)
+        if (_sampleBuffer.Tail.Count > 0)
         {
             foreach (var block in blocks)
             {
@@ -306,7 +306,7 @@ internal sealed class AgentProtocolHandler(
         _backfill.OnContactLost();
 
         // While the agent sends a backlog, a live sample can outlast the registration of its schema.
-        foreach (var schema in _sampleBuffer.Tail.Entries.Select(entry => entry.Schema).Distinct())
+        foreach (var schema in _sampleBuffer.Tail.ToArray().Select(entry => entry.Schema).Distinct())
         {
             store.AddSchema(schema);
         }

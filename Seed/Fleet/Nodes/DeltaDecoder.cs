@@ -12,24 +12,25 @@ internal sealed class DeltaDecoder
     // Limits the CPU cost of a single block reference. Agents send references only for blocks of 10 samples.
     private const int MaxReferencedSamples = 30;
 
-    private DecodedSample? _previous;
+    // Keeping the message would make every garbage collection copy about twenty objects per node.
+    private (ulong Sequence, ulong SchemaHash, long[] Values)? _previous;
 
     /// <summary>Returns null if the message is a delta that is malformed or does not directly follow the last decoded message.</summary>
     public DecodedSample? Decode(LiveSample live)
     {
         if (!live.HasDelta)
         {
-            return _previous = new DecodedSample(live, live.SchemaHash, [.. live.Values]);
+            return Remember(live, live.SchemaHash, [.. live.Values]);
         }
 
-        if (_previous is not { } previous || live.Sequence != unchecked(previous.Message.Sequence + 1))
+        if (_previous is not { } previous || live.Sequence != unchecked(previous.Sequence + 1))
         {
             return null;
         }
 
         try
         {
-            return _previous = new DecodedSample(live, previous.SchemaHash, SampleDifferences.ReadSparse(live.Delta.Span, previous.Values));
+            return Remember(live, previous.SchemaHash, SampleDifferences.ReadSparse(live.Delta.Span, previous.Values));
         }
         catch (InvalidDataException)
         {
@@ -40,13 +41,14 @@ internal sealed class DeltaDecoder
     /// <summary>Rebuilds the referenced block from live samples. Returns null if that fails or the hash does not match.</summary>
     public static BlockOffered? RebuildBlock(BlockOffered reference, LiveSampleTail tail)
     {
-        var entries = tail.Entries.Where(
-            e => e.Incarnation == reference.Incarnation && e.Sample.TimeMs >= reference.FirstMs && e.Sample.TimeMs <= reference.LastMs);
-        if (LiveSampleTail.SplitIntoRuns(entries) is not [(_, var schema, { Count: <= MaxReferencedSamples } samples)])
+        var entries = tail.ToArray().Where(
+            e => e.Incarnation == reference.Incarnation && e.TimeMs >= reference.FirstMs && e.TimeMs <= reference.LastMs);
+        if (LiveSampleTail.SplitIntoRuns(entries) is not [(_, var schema, { Count: <= MaxReferencedSamples } run)])
         {
             return null;
         }
 
+        var samples = run.ConvertAll(entry => entry.ToSample());
         var bytes = SampleBlock.Encode(schema, samples);
         return reference.BlockHash.Span.SequenceEqual(SHA256.HashData(bytes))
             ? new BlockOffered(reference)
@@ -56,5 +58,11 @@ internal sealed class DeltaDecoder
                 BlockHash = Google.Protobuf.ByteString.Empty,
             }
             : null;
+    }
+
+    private DecodedSample Remember(LiveSample live, ulong schemaHash, long[] values)
+    {
+        _previous = (live.Sequence, schemaHash, values);
+        return new DecodedSample(live, schemaHash, values);
     }
 }

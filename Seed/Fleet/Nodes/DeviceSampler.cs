@@ -102,7 +102,7 @@ internal sealed class DeviceSampler(
         {
             Stop();
         }
-        else if (_unsealed.Entries.Count >= SamplesPerBlock)
+        else if (_unsealed.Count >= SamplesPerBlock)
         {
             SealBlock();
         }

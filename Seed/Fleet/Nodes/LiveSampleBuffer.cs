@@ -85,7 +85,7 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget, int blockSecond
         LatestSample = sample;
         Schema = schema;
         Counters = live.Counters;
-        CollectorErrors = live.FailedCollectors;
+        CollectorErrors = live.FailedCollectors.Count == 0 ? Array.Empty<string>() : live.FailedCollectors;
         return vitalsReader.Read(sample, GetPreviousSample());
     }
 

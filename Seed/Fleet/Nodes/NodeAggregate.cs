@@ -232,13 +232,13 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     {
         var index = _store.Index;
         var live = _protocolHandler.SampleBuffer;
-        var tail = live.Tail.Entries;
+        var tail = live.Tail.ToArray();
         var lookbackStartMs = fromMs < long.MinValue + CounterRate.MaxGapMs ? fromMs : fromMs - CounterRate.MaxGapMs;
         return new HistoryContext(
-            _nodeId, _store.Name, _store.Schemas.Log, live.Schema, index.Find(lookbackStartMs, toMs, _store.LastSequenceNr), [.. tail])
+            _nodeId, _store.Name, _store.Schemas.Log, live.Schema, index.Find(lookbackStartMs, toMs, _store.LastSequenceNr), tail)
         {
-            OldestTimestampMs = Math.Min(index.FirstTimestampMs, tail.Count == 0 ? long.MaxValue : tail.Min(e => e.Sample.TimeMs)),
-            NewestTimestampMs = Math.Max(index.LastTimestampMs, tail.Count == 0 ? long.MinValue : tail.Max(e => e.Sample.TimeMs)),
+            OldestTimestampMs = Math.Min(index.FirstTimestampMs, tail.Length == 0 ? long.MaxValue : tail.Min(e => e.TimeMs)),
+            NewestTimestampMs = Math.Max(index.LastTimestampMs, tail.Length == 0 ? long.MinValue : tail.Max(e => e.TimeMs)),
             NowMs = NowMs,
             Gap = FindHistoryGap(),
         };

@@ -39,8 +39,9 @@ internal sealed class ExtremaReader(
         {
             ReadRollups(cancellationToken);
             ReadJournal(cancellationToken);
-            foreach (var (incarnation, schema, samples) in LiveSampleTail.SplitIntoRuns(context.Tail))
+            foreach (var (incarnation, schema, entries) in LiveSampleTail.SplitIntoRuns(context.Tail))
             {
+                var samples = entries.ConvertAll(entry => entry.ToSample());
                 AddSamples(incarnation, schema, [.. samples.Select(s => s.TimeMs)], c => samples.Select(s => s.Values[c]).ToArray());
             }
         }

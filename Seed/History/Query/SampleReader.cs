@@ -53,7 +53,7 @@ internal sealed class SampleReader(
         || GetTailEntries(fromMs, toMs).Any();
 
     private IEnumerable<LiveSampleEntry> GetTailEntries(long fromMs, long toMs) =>
-        context.Tail.Where(e => e.Sample.TimeMs >= fromMs && e.Sample.TimeMs < toMs);
+        context.Tail.Where(e => e.TimeMs >= fromMs && e.TimeMs < toMs);
 
     /// <summary>Reads samples from the journal and the live tail.</summary>
     private List<SampleRun> ReadUnarchived(long fromMs, long toMs, CancellationToken cancellationToken)
@@ -79,25 +79,25 @@ internal sealed class SampleReader(
             }
         }
 
-        foreach (var (incarnation, schema, samples) in LiveSampleTail.SplitIntoRuns(GetTailEntries(fromMs, toMs)))
+        foreach (var (incarnation, schema, entries) in LiveSampleTail.SplitIntoRuns(GetTailEntries(fromMs, toMs)))
         {
             var union = context.GetUnion(schema);
             var columns = GetColumns(union);
-            runs.Add(new SampleRun(incarnation, IsSealedBySeed: true, union, ToUnionColumns(samples, schema, union, columns), columns));
+            runs.Add(new SampleRun(incarnation, IsSealedBySeed: true, union, ToUnionColumns(entries, schema, union, columns), columns));
         }
 
         return runs;
     }
 
-    private static SampleColumns ToUnionColumns(List<Sample> samples, MetricSchema schema, MetricSchema union, int[] columns)
+    private SampleColumns ToUnionColumns(List<LiveSampleEntry> entries, MetricSchema schema, MetricSchema union, int[] columns)
     {
         if (schema.Hash == union.Hash)
         {
-            return SampleColumns.Of(columns, samples);
+            return LiveSampleEntry.ToColumns(entries, columns, withProcesses);
         }
 
         var sources = Array.ConvertAll(columns, column => schema.IndexOf(union.Descriptors[column]));
-        return SampleRun.ReadColumns(sources, present => SampleColumns.Of(present, samples));
+        return SampleRun.ReadColumns(sources, present => LiveSampleEntry.ToColumns(entries, present, withProcesses));
     }
 
     /// <summary>

@@ -57,9 +57,9 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
             AddHours(Math.Max(run.FirstTimestampMs, fromMs), Math.Min(run.LastTimestampMs, toMs - 1));
         }
 
-        foreach (var entry in context.Tail.Where(e => e.Sample.TimeMs >= fromMs && e.Sample.TimeMs < toMs))
+        foreach (var entry in context.Tail.Where(e => e.TimeMs >= fromMs && e.TimeMs < toMs))
         {
-            AddHours(entry.Sample.TimeMs, entry.Sample.TimeMs);
+            AddHours(entry.TimeMs, entry.TimeMs);
         }
 
         return unarchivedHours;

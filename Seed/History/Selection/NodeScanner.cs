@@ -15,7 +15,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     private readonly HistoryContext _context = node.Context;
     private readonly IHistorySession _session = node.Session;
     private readonly long _firstLiveMs =
-        node.Context.Tail.Select(e => e.Sample.TimeMs).Append(node.Context.Gap?.FirstMs ?? long.MaxValue).Min();
+        node.Context.Tail.Select(e => e.TimeMs).Append(node.Context.Gap?.FirstMs ?? long.MaxValue).Min();
 
     /// <summary>Gets whether a scan skipped data that is unreadable or not stored yet.</summary>
     public bool IsIncomplete { get; private set; }

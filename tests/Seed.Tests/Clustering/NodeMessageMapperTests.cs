@@ -45,7 +45,7 @@ public sealed class NodeMessageMapperTests
         Assert.Equal(context.Schemas.Hashes, actual.Schemas.Hashes);
         Assert.Equal(context.Gap, actual.Gap);
         Assert.Equal(context.JournalRuns, actual.JournalRuns);
-        AssertSamplesEqual(TestSample, Assert.Single(actual.Tail).Sample);
+        AssertSamplesEqual(TestSample, Assert.Single(actual.Tail).ToSample());
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class LiveSampleTailTests
         _tail.MarkStored(7, NodeTestData.T0, NodeTestData.T0 + 9_000);
         Add(5);
 
-        Assert.Equal(NodeTestData.CreateSamples(10, 5).Select(s => s.TimeMs), _tail.Entries.Select(e => e.Sample.TimeMs));
+        Assert.Equal(NodeTestData.CreateSamples(10, 5).Select(s => s.TimeMs), _tail.ToArray().Select(e => e.TimeMs));
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class LiveSampleTailTests
             tail.Add(new LiveSampleEntry(7, NodeTestData.Schema, sample));
         }
 
-        Assert.Equal((70, null), (tail.Entries.Count, tail.Gap));
+        Assert.Equal((70, null), (tail.Count, tail.Gap));
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class LiveSampleTailTests
     {
         Add(1);
         Add(1);
-        Assert.Single(_tail.Entries);
+        Assert.Single(_tail.ToArray());
     }
 
     [Fact]
@@ -73,8 +73,8 @@ public sealed class LiveSampleTailTests
     public void Retains_at_most_ten_minutes_of_samples()
     {
         Add(0, 1000);
-        Assert.Equal(LiveSampleTail.MaxEntries, _tail.Entries.Count);
-        Assert.Equal(NodeTestData.T0 + 999_000, _tail.Entries[^1].Sample.TimeMs);
+        Assert.Equal(LiveSampleTail.MaxEntries, _tail.Count);
+        Assert.Equal(NodeTestData.T0 + 999_000, _tail.ToArray()[^1].TimeMs);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class LiveSampleTailTests
             }
         }
 
-        Assert.All(tails, tail => Assert.Equal(25, tail.Entries.Count));
+        Assert.All(tails, tail => Assert.Equal(25, tail.Count));
         Assert.All(tails, tail => Assert.Equal(new HistoryGap(NodeTestData.T0, NodeTestData.T0 + 274_000), tail.Gap));
     }
 }

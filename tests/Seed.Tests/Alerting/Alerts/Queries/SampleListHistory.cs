@@ -33,8 +33,8 @@ internal sealed class SampleListHistory(Func<string, List<LiveSampleEntry>> getS
         var schemas = SchemaLog.Create(samples.Select(entry => entry.Schema));
         return new HistoryContext(id, id, schemas, samples.Count > 0 ? samples[^1].Schema : null, [], samples)
         {
-            OldestTimestampMs = samples.Count > 0 ? samples[0].Sample.TimeMs : long.MaxValue,
-            NewestTimestampMs = samples.Count > 0 ? samples[^1].Sample.TimeMs : long.MinValue,
+            OldestTimestampMs = samples.Count > 0 ? samples[0].TimeMs : long.MaxValue,
+            NewestTimestampMs = samples.Count > 0 ? samples[^1].TimeMs : long.MinValue,
             NowMs = nowMs,
         };
     }
