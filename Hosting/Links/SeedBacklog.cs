@@ -61,6 +61,9 @@ public sealed class SeedBacklog
     /// <summary>Gets a value indicating whether the seed is behind but still completing work, as opposed to being blocked.</summary>
     public bool IsCatchingUp => Load.IsBehind && IsCompletingWork;
 
+    /// <summary>Gets a value indicating whether the seed is behind and its input is waiting now, as opposed to recently.</summary>
+    public bool HasBacklog => Queue.IsBusy && Load.IsBehind;
+
     /// <summary>Gets or sets the interval at which agents are told that the seed is behind.</summary>
     public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromSeconds(10);
 

@@ -88,8 +88,9 @@ internal sealed class ClusterListener : ReceiveActor
 
     private void StartJoins()
     {
-        // A join would time out while the seed is behind. The agent repeats its request, and is monitored in the meantime.
-        while (!_isCreatingCluster && !_links.Backlog.Load.IsBehind && _joins.Peek() is { } agent)
+        // A join would time out behind a backlog. The agent repeats its request, and is monitored in the meantime. Waiting until the seed
+        // has recovered could take forever, because each long garbage collection restarts the recovery period.
+        while (!_isCreatingCluster && !_links.Backlog.HasBacklog && _joins.Peek() is { } agent)
         {
             if (_clusters.AssignCluster(agent.Path.Address) is { } cluster)
             {

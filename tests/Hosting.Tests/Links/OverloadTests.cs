@@ -219,6 +219,18 @@ public sealed class OverloadTests : IDisposable
         Assert.False(shedder.ShouldDropHello());
     }
 
+    [Fact]
+    public async Task Backlog_ends_before_the_seed_has_recovered()
+    {
+        await FallBehindAsync(3_000);
+        Assert.True(_backlog.HasBacklog);
+
+        await CatchUpAsync();
+
+        Assert.False(_backlog.HasBacklog);
+        Assert.True(_backlog.Load.IsBehind);
+    }
+
     private Task BlockAsync()
     {
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

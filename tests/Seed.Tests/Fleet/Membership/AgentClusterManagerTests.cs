@@ -32,6 +32,24 @@ public sealed class AgentClusterManagerTests
     }
 
     [Fact]
+    public async Task Agent_joins_between_the_delays_of_a_seed_that_never_recovers()
+    {
+        await using var seed = await TlsTestSeed.StartAsync();
+        var (cluster, backlog) = (Cluster.Get(seed.System), PeerLinkManager.Get(seed.System).Backlog);
+        seed.System.ActorOf(Props.Create(() => new ClusterListener(TimeProvider.System)));
+        var agent = Cluster.Get(seed.StartPeer(seed.Folder.LocalAgentCertificate, PeerRoles.Agent));
+        backlog.RecordDelayedConnection(SeedBacklog.MaxDelayMs + 1);
+
+        agent.JoinSeedNodes([cluster.SelfAddress]);
+
+        await TlsTestSeed.WaitAsync(() =>
+        {
+            backlog.RecordDelayedConnection(SeedBacklog.MaxDelayMs + 1);
+            return cluster.State.Members.Where(m => m.Address == agent.SelfAddress);
+        });
+    }
+
+    [Fact]
     public async Task A_quarantine_is_no_evidence_about_an_agent_without_a_link()
     {
         await using var seed = await TlsTestSeed.StartAsync();
