@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-from cluster import ROOT, Cluster, program, until
+from cluster import ROOT, Cluster, until
 from rival_queries import Server
 
 BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks")
@@ -31,6 +31,11 @@ def option(name: str, default: int) -> int:
     return int(sys.argv[sys.argv.index(name) + 1]) if name in sys.argv else default
 
 
+def path_option(name: str, default: str) -> str:
+    """Return the value of an option that names a file."""
+    return sys.argv[sys.argv.index(name) + 1] if name in sys.argv else default
+
+
 def start_fleet(cluster: Cluster, nodes: int) -> None:
     """Start the agents and wait until all are up."""
     cluster.load("--nodes", str(nodes), prefix=("chrt", "-i", "0"))
@@ -40,7 +45,7 @@ def start_fleet(cluster: Cluster, nodes: int) -> None:
 def save_board(cluster: Cluster) -> None:
     """Store the board as `benchmark`."""
     panels = [{"title": f"Panel {index}", "type": kind, "width": 8, "query": query} for index, (kind, query) in enumerate(PANELS)]
-    command = [program("Seed"), "--unified-cli", "config", "set", "boards", "benchmark", "-"]
+    command = [cluster.seed_program, "--unified-cli", "config", "set", "boards", "benchmark", "-"]
     command += ["--seed", f"{cluster.host}:{cluster.port}", "--data", cluster.data]
     subprocess.run(command, input=json.dumps({"panels": panels}), text=True, check=True, stdout=sys.stderr)
 

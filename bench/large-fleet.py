@@ -1,28 +1,33 @@
 #!/usr/bin/env python3
 """Run a large fleet through a seed restart, a locked database and a compaction with an open board, and verify its history.
 
-usage: bench/large-fleet.py [--nodes 5000] [--minutes 75] [--lock 120] [--block 60] [--overload 10] [--logs DIR]
-                            [--no-publish | --built Release]
+usage: bench/large-fleet.py [--nodes 5000] [--minutes 50] [--compact-in 66] [--overload 10] [--lock 120] [--block 60] [--baseline PROGRAM]
+                            [--logs DIR] [--no-publish | --built Release]
 
-Fifty of the nodes are full agents, and the others are light agents. The seed restarts after a fifth of the run, and its database is locked
-after two fifths. Further agents are killed at random times. A run of at least an hour continues until the first, partial hour of all nodes
-has been compacted, and for ten minutes into the compaction of the first whole hour. The fleet is then doubled for --overload minutes, and
-the seed must report that it is behind. Either part is skipped if its length is 0.
+Fifty of the nodes are full agents with 200 series, and the others are light agents with 150 to 250. When all have joined, the boards, the
+explorer and the label lists are requested. Three parts follow, each of which is skipped if its option is 0:
 
-The exit code is 1 if a running node is reported as failed, a kill is not notified, a sample is lost or wrong, or compaction is too slow to
-finish in an hour. It is 2 if the agents were so short of CPU time that the run is void.
+--minutes     The seed restarts after a fifth of this time, and its database is locked after two fifths. One agent is killed during the
+              restart, and others at random times.
+--compact-in  The clock of all programs is set so that the compaction of a whole hour is due this many minutes after the start. If that is
+              less than 66, the light agents deliver the earlier samples as a backlog. The run waits for the end of the pass.
+--overload    The fleet is doubled for this many minutes, and the seed must report that it is behind.
+
+--baseline runs the seed of release 0.5.0 instead, with the garbage collector settings that its manual recommends.
+
+The exit code is 1 if a running node is reported as failed, a node is not a cluster member within five minutes of being up, a kill is not
+notified, a sample is lost or wrong, or compaction takes more than an hour. It is 2 if the agents were so short of CPU time that the run is
+void.
 """
 
 import collections
 import contextlib
 import json
 import os
-import random
 import shutil
 import sqlite3
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Iterator
 from datetime import datetime
@@ -30,114 +35,75 @@ from pathlib import Path
 from typing import Any
 
 import dashboard
-from boards import BENCHMARKS, PANELS, option, save_board
-from cluster import BUILT, Cluster, cpu_seconds, percentile, private_mib, publish
+from boards import BENCHMARKS, PANELS, option, path_option, save_board
+from clock_offset import HOUR, OffsetClock
+from cluster import BUILT, Cluster, percentile, publish
+from kills import VICTIM_PREFIX, Killer, Victim
 from rival_queries import Server, start_seed
+from usage import UsageMeter
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "faults"))
 from faults.seeds import Mailbox
 
 FULL_AGENTS = 50  # Light agents have none of an agent's timeouts.
+MEAN_SERIES = 200
 MEAN_KILL_INTERVAL_SECONDS = 240
-NOTIFICATION_TIMEOUT_SECONDS = 300
-MEMORY_WINDOW_MINUTES = 10
 AGENT_GEN0_SIZE = "DOTNET_GCgen0size=0x8000000"  # Fewer collections leave more CPU time for the seed.
 FAILED_STATES = {"unreachable", "down"}
-# See "Capacity planning" in docs/dev/performance.md.
-LARGE_FLEET_NODES = 2000
-LARGE_FLEET_GC_SETTINGS = ["DOTNET_GCgen0size=0x8000000", "DOTNET_GCGen0MaxBudget=0x10000000", "DOTNET_gcConcurrent=1"]
-HOUR = 3600
+# From "Capacity planning" in the manual of release 0.5.0.
+BASELINE_GC_MIN_NODES = 2001
+BASELINE_GC_SETTINGS = ["DOTNET_GCgen0size=0x8000000", "DOTNET_GCGen0MaxBudget=0x10000000", "DOTNET_gcConcurrent=1"]
 COMPACTION_DELAY_SECONDS = 360  # The default of history.compact-after.
-COMPACTION_RATE_SECONDS = 600
+MAX_ACK_AGE_SECONDS = 90  # The longest block, and a margin for the age of the light agents' record.
 LIST_RUNS = 5
 RAW_TIER = 1
 REFRESH_SECONDS = 5
+POLL_SECONDS = 10
 START_TIMEOUT_SECONDS = 900
-UNWATCHED_SECONDS = 120
+JOIN_TIMEOUT_SECONDS = 300
 MAX_SUM_ERROR = 0.5  # A logged value is at least 100.
-
-
-def get_compaction_time(hour: int) -> int:
-    """Return the time at which the compaction of an hour is due."""
-    return (hour + 1) * HOUR + COMPACTION_DELAY_SECONDS
-
-
-class Killer(threading.Thread):
-    """Starts one more agent at a time, kills it at a random time, and waits for the notification."""
-
-    def __init__(self, cluster: Cluster, mailbox: Mailbox, mean_interval: float) -> None:
-        """Prepare the thread."""
-        super().__init__(daemon=True)
-        self.cluster = cluster
-        self.mailbox = mailbox
-        self.mean_interval = mean_interval
-        self.stopping = threading.Event()
-        self.delays: dict[str, float | None] = {}
-
-    def run(self) -> None:
-        """Kill agents until the run ends."""
-        while not self.stopping.is_set():
-            name = f"victim{len(self.delays)}"
-            log = Path(self.cluster.dir, f"samples-{name}")
-            log.touch()
-            options = ["--nodes", "1", "--prefix", name, "--random-seed", str(100 + len(self.delays)), "--samples", str(log)]
-            process = self.cluster.load(*options)
-
-            # The first acknowledgment shows that the seed knows the node.
-            while "\nA " not in log.read_text() and not self.stopping.wait(1):
-                pass
-            if self.stopping.wait(random.uniform(0, 2 * self.mean_interval)):
-                return
-            process.kill()
-            self.delays[name] = self.wait_for_notification(f"{name}-0001")
-            print(f"{name} was killed; notified after {self.delays[name]} s", flush=True)
-
-    def wait_for_notification(self, node: str) -> float | None:
-        """Return the seconds until a notification names the node, or None if none does."""
-        began = time.monotonic()
-        while (elapsed := time.monotonic() - began) < NOTIFICATION_TIMEOUT_SECONDS:
-            if any(node in json.dumps(notification) for notification in self.mailbox.got):
-                return round(elapsed, 1)
-            time.sleep(0.5)
-        return None
-
-    def finish(self) -> list[str]:
-        """Stop killing, and return the kills that were not notified."""
-        self.stopping.set()
-        self.join()
-        return [f"the kill of {name} was not notified" for name, delay in self.delays.items() if delay is None]
+LISTINGS = [
+    "/api/v1/boards",
+    "/api/v1/explorer/completions?field=metric",
+    "/api/v1/explorer/completions?field=stored-metric",
+    "/api/v1/explorer?metric=system.memory.utilization",
+    "/prometheus/api/v1/labels",
+    "/prometheus/api/v1/label/__name__/values",
+    "/prometheus/api/v1/label/node/values",
+]
 
 
 class Run:
-    """A seed with its agents, and the figures of each minute."""
+    """A seed with its agents."""
 
-    def __init__(self, cluster: Cluster, nodes: int) -> None:
+    def __init__(self, cluster: Cluster, nodes: int, compact_in_seconds: int) -> None:
         """Start the seed and the agents."""
         self.cluster = cluster
         self.nodes = nodes
+        self.clock = OffsetClock(cluster.dir, COMPACTION_DELAY_SECONDS - compact_in_seconds)
+        self.compacted_hour_start = round((self.clock.now() + compact_in_seconds - COMPACTION_DELAY_SECONDS) / HOUR - 1) * HOUR
+        self.meter = UsageMeter(cluster.dir)
         self.database = os.path.join(cluster.data, "seed", "journal.db")
-        self.gc_log = os.path.join(cluster.dir, "gc.log")
         self.sample_log = os.path.join(cluster.dir, "samples")
         self.light_records: list[Path] = []
-        self.memory_mib: list[float] = []
         self.slowest_board = 0.0
         self.failed_boards = 0
         self.incomplete_boards = 0
         self.mailbox = Mailbox()
+        baseline = path_option("--baseline", "")
+        cluster.seed_program = baseline or cluster.seed_program
+        self.gc_settings = BASELINE_GC_SETTINGS if baseline and nodes >= BASELINE_GC_MIN_NODES else []
         cluster.seed("--no-agent")
-        save_board(cluster)
         cluster.end()
         Path(cluster.data, "rules.conf").write_text(f'receivers.ops {{ type = webhook, url = "{self.mailbox.address}" }}\n')
-        hook = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks.dll")
-        gc_settings = LARGE_FLEET_GC_SETTINGS if nodes > LARGE_FLEET_NODES else []
-        # Linux divides CPU time evenly between sessions, so the many threads of the agents cannot starve the seed.
-        self.seed_prefix = ["setsid", "env", *gc_settings, f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_GC_LOG={self.gc_log}"]
         with self.logging_collections():
             self.seed: Server = start_seed(cluster)
-        cluster.load("--nodes", str(FULL_AGENTS), "--prefix", "full", "--samples", self.sample_log)
-        self.add_light_agents(nodes - FULL_AGENTS)
-        self.wait_until_up("start")
-        self.up_time = time.time()
+        self.meter.seed_pid = self.seed.pid
+        self.start = self.meter.read()
+        full = cluster.load("--nodes", str(FULL_AGENTS), "--metrics", str(MEAN_SERIES), "--prefix", "full", "--samples", self.sample_log)
+        self.meter.agent_pids.append(full.pid)
+        self.backlog_seconds = max(0, int(self.clock.now()) - self.compacted_hour_start) if compact_in_seconds else 0
+        self.add_light_agents(nodes - FULL_AGENTS, self.backlog_seconds)
 
     @property
     def seed_process(self) -> subprocess.Popen[bytes]:
@@ -145,52 +111,101 @@ class Run:
         process: subprocess.Popen[bytes] = next(process for process in self.cluster.started if process.pid == self.seed.pid)
         return process
 
-    def add_light_agents(self, count: int) -> None:
+    def add_light_agents(self, count: int, backlog_seconds: int = 0) -> None:
         """Start a process of light agents."""
         number = len(self.light_records)
         self.light_records.append(Path(self.cluster.dir, f"light{number}.json"))
-        options = ["--nodes", str(count), "--prefix", f"light{number}", "--random-seed", str(2 + number)]
-        self.cluster.load("--light", *options, "--samples", str(self.light_records[-1]), prefix=("env", AGENT_GEN0_SIZE))
+        options = ["--nodes", str(count), "--metrics", str(MEAN_SERIES), "--prefix", f"light{number}", "--random-seed", str(2 + number)]
+        options += ["--backlog", str(backlog_seconds), "--samples", str(self.light_records[-1])]
+        self.meter.agent_pids.append(self.cluster.load("--light", *options, prefix=("env", AGENT_GEN0_SIZE)).pid)
 
     def read_light_records(self) -> list[dict[str, Any]]:
         """Return the latest record of each process of light agents."""
         return [json.loads(path.read_text()) for path in self.light_records]
 
-    def count_states(self) -> collections.Counter[str]:
-        """Return the number of nodes in each state, without those that are killed."""
-        return collections.Counter(state for name, state in self.cluster.states().items() if not name.startswith("victim"))
+    def read_up_nodes(self) -> set[str]:
+        """Return the nodes that are up, without the victims."""
+        return {name for name, state in self.cluster.states().items() if state == "up" and not name.startswith(VICTIM_PREFIX)}
+
+    def read_members(self) -> set[str]:
+        """Return the nodes that the seed lists as members of its clusters."""
+        try:
+            return {member.get("node") for member in json.loads(self.seed.get("/api/v1/members")) if member["status"] == "up"}
+        except OSError as error:
+            print(f"failed to list the members: {error}", flush=True)
+            return set()
 
     @contextlib.contextmanager
     def logging_collections(self) -> Iterator[None]:
         """Make a seed that starts in this context log its garbage collections."""
-        self.cluster.prefix = self.seed_prefix
+        hook = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks.dll")
+        variables = [*self.gc_settings, f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_GC_LOG={self.meter.create_gc_log()}"]
+        # Linux divides CPU time evenly between sessions, so the many threads of the agents cannot starve the seed.
+        self.cluster.prefix = ["setsid", "env", *variables]
         yield
         self.cluster.prefix = []
 
-    def wait_until_up(self, event: str) -> None:
-        """Wait until all nodes are up."""
+    def wait_until_joined(self, event: str) -> list[str]:
+        """Wait until all nodes are up and are cluster members, and return an error if some take too long to become members."""
         began = time.monotonic()
-        while (states := self.count_states())["up"] < self.nodes:
-            print(f"{time.monotonic() - began:.0f} s after the {event}: {dict(states)}", flush=True)
-            if time.monotonic() - began > START_TIMEOUT_SECONDS:
+        up_times: dict[str, float] = {}
+        join_delays: dict[str, float] = {}
+        while True:
+            time.sleep(POLL_SECONDS)
+            self.meter.sample_memory()
+            up, members, elapsed = self.read_up_nodes(), self.read_members(), time.monotonic() - began
+            for node in up:
+                up_times.setdefault(node, elapsed)
+            for node in up & members:
+                join_delays.setdefault(node, elapsed - up_times[node])
+            print(f"{elapsed:.0f} s after the {event}: {len(up)} nodes up, {len(up & members)} members", flush=True)
+            delays = [join_delays.get(node, elapsed - up_time) for node, up_time in up_times.items()]
+            late = sum(delay > JOIN_TIMEOUT_SECONDS for delay in delays)
+            if len(up_times) == self.nodes and (len(join_delays) == self.nodes or late):
+                break
+            if len(up_times) < self.nodes and elapsed > START_TIMEOUT_SECONDS:
                 sys.exit("not all nodes are up")
-            time.sleep(10)
-        print(f"all nodes up {time.monotonic() - began:.0f} s after the {event}", flush=True)
+        print(f"all nodes up {max(up_times.values()):.0f} s after the {event}; longest wait for membership {max(delays):.0f} s", flush=True)
+        return [f"after the {event}, {late} nodes were not members within {JOIN_TIMEOUT_SECONDS} s of being up"] if late else []
 
-    def restart(self) -> None:
-        """Stop the seed gracefully, and start it again."""
+    def wait_for_backlog(self) -> None:
+        """Wait until the seed has stored the earlier samples of the light agents."""
+        deadline = time.monotonic() + START_TIMEOUT_SECONDS
+        while min(agent["acked_second"] for agent in self.read_light_records()[0]["agents"]) < self.clock.now() - MAX_ACK_AGE_SECONDS:
+            if time.monotonic() > deadline:
+                sys.exit("the seed has not stored the backlog")
+            time.sleep(REFRESH_SECONDS)
+            self.meter.sample_memory()
+
+    def request_listings(self) -> list[str]:
+        """Save the board, request what a browser and Grafana list, and return the requests that failed."""
+        save_board(self.cluster)
+        errors = []
+        for path in LISTINGS:
+            began = time.monotonic()
+            try:
+                print(f"{path}: {len(self.seed.get(path))} bytes in {time.monotonic() - began:.1f} s", flush=True)
+            except OSError as error:
+                errors.append(f"{path}: {error}")
+        return errors
+
+    def restart(self, victim: Victim) -> list[str]:
+        """Stop the seed gracefully, kill the victim, and start the seed again."""
         self.seed_process.terminate()
-        self.seed_process.wait()
+        os.waitid(os.P_PID, self.seed.pid, os.WEXITED | os.WNOWAIT)
+        self.meter.record_seed_exit()
+        print(f"killing {victim.node} while the seed is stopped", flush=True)
+        victim.kill()
         with self.logging_collections():
-            self.seed.pid = self.cluster.start_seed("--no-agent").pid
-        self.wait_until_up("restart")
+            self.meter.seed_pid = self.seed.pid = self.cluster.start_seed("--no-agent").pid
+        return self.wait_until_joined("restart")
 
     def lock(self, seconds: int) -> None:
         """Hold the write lock of the database."""
         with contextlib.closing(sqlite3.connect(self.database, timeout=60, isolation_level=None)) as database:
             database.execute("BEGIN IMMEDIATE")
             print(f"locking the database for {seconds} s", flush=True)
-            self.watch(time.time() + seconds)
+            self.watch(self.clock.now() + seconds)
 
     def refresh_board(self) -> None:
         """Request all panels, as a browser does."""
@@ -209,48 +224,59 @@ class Run:
             print(f"board errors: {errors}", flush=True)
 
     def watch(self, end: float) -> None:
-        """Keep the board open until a time, and print the seed's usage every minute."""
-        while (began := time.time()) < end:
-            cpu = cpu_seconds(self.seed.pid)
-            while time.time() < min(end, began + 60):
-                self.refresh_board()
-                time.sleep(REFRESH_SECONDS - time.time() % REFRESH_SECONDS)
-            cores = (cpu_seconds(self.seed.pid) - cpu) / (time.time() - began)
-            self.memory_mib.append(private_mib(self.seed.pid))
-            compacted = self.count_compacted(int(time.time() - COMPACTION_DELAY_SECONDS) // HOUR - 1)
-            usage = f"{cores:.2f} cores, {self.memory_mib[-1]:.0f} MiB, {compacted} nodes compacted"
-            print(f"{time.strftime('%H:%M:%S')}: {usage}, load average {os.getloadavg()[0]:.1f}", flush=True)
+        """Keep the board open until a time, and print the usage of every whole minute."""
+        minute = self.meter.read()
+        while self.clock.now() < end:
+            self.refresh_board()
+            self.meter.sample_memory()
+            time.sleep(REFRESH_SECONDS - time.time() % REFRESH_SECONDS)
+            if time.monotonic() - minute.seconds >= 60 - REFRESH_SECONDS / 2:
+                print(f"{self.format_time()}: {self.meter.describe(minute)}", flush=True)
+                minute = self.meter.read()
 
-    def measure_without_board(self) -> None:
-        """Print the seed's usage while nobody is watching."""
-        cpu = cpu_seconds(self.seed.pid)
-        time.sleep(UNWATCHED_SECONDS)
-        cores = (cpu_seconds(self.seed.pid) - cpu) / UNWATCHED_SECONDS
-        print(f"without the board: {cores:.2f} cores, {private_mib(self.seed.pid):.0f} MiB", flush=True)
+    def format_time(self) -> str:
+        """Return the time of day in the seed's log."""
+        return time.strftime("%H:%M:%S", time.gmtime(self.clock.now()))
 
-    def count_compacted(self, hour: int) -> int:
-        """Return the number of nodes whose raw samples of an hour are in the archive. Hours are counted from the Unix epoch."""
+    def read_compacted(self) -> tuple[int, float]:
+        """Return the number of nodes that have most of the measured hour in the archive, and the node-hours of their samples."""
         # The previous pass archives the first seconds of the hour, because blocks span the boundary.
-        min_samples = min(HOUR, (hour + 1) * HOUR - self.up_time) // 2
-        query = "SELECT COUNT(*) FROM history_row WHERE tier = ? AND start_ms = ? AND samples >= ?"
+        query = "SELECT COUNT(*), TOTAL(samples) FROM history_row WHERE tier = ? AND start_ms = ? AND samples >= ?"
         with contextlib.closing(sqlite3.connect(f"file:{self.database}?mode=ro", uri=True)) as database:
-            return int(database.execute(query, (RAW_TIER, hour * HOUR * 1000, min_samples)).fetchone()[0])
+            nodes, samples = database.execute(query, (RAW_TIER, self.compacted_hour_start * 1000, HOUR // 2)).fetchone()
+        return nodes, samples / HOUR
 
-    def wait_for_compaction(self, hour: int) -> list[str]:
-        """Wait until an hour of all nodes is archived, and return an error if the next pass is due first."""
-        while (compacted := self.count_compacted(hour)) < self.nodes:
-            if time.time() > get_compaction_time(hour + 1):
-                return [f"only {compacted} nodes were compacted in an hour"]
-            self.watch(time.time() + 60)
+    def measure_compaction(self) -> list[str]:
+        """Watch the pass that compacts the whole hour, and return an error if the next pass is due before it ends."""
+        due = self.compacted_hour_start + HOUR + COMPACTION_DELAY_SECONDS
+        with self.meter.phase("before compaction"):
+            self.watch(due)
+
+        # Full agents have no backlog, so they may have missed most of the hour.
+        expected = self.nodes if self.backlog_seconds < HOUR // 3 else self.nodes - FULL_AGENTS
+        start, (compacted, start_hours) = self.meter.read(), self.read_compacted()
+        if compacted >= expected:
+            return ["the pass ended before it could be measured; increase --compact-in"]
+        with self.meter.phase("compaction"):
+            while compacted < expected and self.clock.now() < due + HOUR:
+                previous = compacted
+                self.watch(self.clock.now() + POLL_SECONDS - REFRESH_SECONDS / 2)
+                compacted, hours = self.read_compacted()
+                if compacted * 10 // expected > previous * 10 // expected:
+                    print(f"{self.format_time()}: {compacted} nodes compacted; so far {self.meter.describe(start)}", flush=True)
+        if compacted < expected:
+            return [f"only {compacted} nodes were compacted in an hour"]
+        end = self.meter.read()
+        print(f"the pass ended at {self.format_time()}, {(self.clock.now() - due) / 60:.1f} minutes after it was due", flush=True)
+
+        # The difference to the time after the pass includes the collections and database writes that compaction causes.
+        with self.meter.phase("after compaction"):
+            self.watch(self.clock.now() + max(60, (end.seconds - start.seconds) / 10))
+        after = self.meter.read()
+        other_cores = (after.seed_cpu_seconds - end.seed_cpu_seconds) / (after.seconds - end.seconds)
+        seconds = end.seed_cpu_seconds - start.seed_cpu_seconds - other_cores * (end.seconds - start.seconds)
+        print(f"compaction: {seconds * 1000 / (hours - start_hours):.0f} ms of CPU time per node-hour", flush=True)
         return []
-
-    def measure_compaction_rate(self, hour: int) -> list[str]:
-        """Watch the start of an hour's compaction, and return an error if the pass is too slow to end before the next one."""
-        due = get_compaction_time(hour)
-        self.watch(due + COMPACTION_RATE_SECONDS)
-        per_hour = self.count_compacted(hour) * HOUR / (time.time() - due)
-        print(f"compaction of a whole hour: {per_hour / 60:.0f} nodes per minute", flush=True)
-        return [] if per_hour >= self.nodes else [f"compaction manages only {per_hour:.0f} nodes per hour"]
 
     def read_sent_sums(self, end: int) -> dict[tuple[str, int], float]:
         """Return the sum of the values that each node sent in each minute. A minute is identified by its end."""
@@ -274,7 +300,7 @@ class Run:
 
     def verify_samples(self) -> list[str]:
         """Compare the history with what the agents sent. The last minutes are excluded, because their blocks may still be open."""
-        end = int(time.time()) // 60 * 60 - 120
+        end = int(self.clock.now()) // 60 * 60 - 120
         sent = self.read_sent_sums(end)
         start = min(minute for _, minute in sent)
         stored: dict[tuple[str, int], float] = {}
@@ -294,7 +320,12 @@ class Run:
         result.check_returncode()
         events = [json.loads(line) for line in result.stdout.splitlines()]
         print(f"events: {dict(collections.Counter(event.get('to', 'other') for event in events))}", flush=True)
-        return [json.dumps(event) for event in events if event.get("to") in FAILED_STATES and not event["node"].startswith("victim")]
+        return [json.dumps(event) for event in events if event.get("to") in FAILED_STATES and not event["node"].startswith(VICTIM_PREFIX)]
+
+    def verify_members(self) -> list[str]:
+        """Return an error if a node that is up is not a cluster member."""
+        missing = self.read_up_nodes() - self.read_members()
+        return [f"{len(missing)} nodes are not members at the end, such as {min(missing)}"] if missing else []
 
     def read_backlog_periods(self) -> dict[str, int]:
         """Return the start and length of each period that the seed has logged as behind and caught up."""
@@ -306,7 +337,7 @@ class Run:
             elif "The seed has caught up" in line and start:
                 periods[f"{start:%H:%M:%S}"] = round((datetime.fromisoformat(line.split()[0]) - start).total_seconds())
                 start = None
-        return periods | ({f"{start:%H:%M:%S}": round(time.time() - start.timestamp())} if start else {})
+        return periods | ({f"{start:%H:%M:%S}": round(self.clock.now() - start.timestamp())} if start else {})
 
     def measure_clients(self) -> None:
         """Print how long `node list` and the keys of the dashboard take."""
@@ -326,13 +357,14 @@ class Run:
         while screen.read():
             pass
 
+    def report_usage(self) -> None:
+        """Print the usage since the agents were started."""
+        print(f"== total: {self.meter.describe(self.start)}")
+        reports = self.meter.read_gc_reports()
+        print(f"longest GC pause: {max(report['longest_pause_ms'] for report in reports)} ms; last report: {reports[-1]}", flush=True)
+
     def report(self) -> None:
-        """Print the garbage collector's figures, and the most frequent warnings of the seed."""
-        with open(self.gc_log, encoding="utf-8") as file:
-            reports = [json.loads(line) for line in file]
-        print(f"longest garbage collection pause: {max(report['longest_pause_ms'] for report in reports)} ms; last report: {reports[-1]}")
-        first, last = max(self.memory_mib[:MEMORY_WINDOW_MINUTES]), max(self.memory_mib[-MEMORY_WINDOW_MINUTES:])
-        print(f"peak private memory: {first:.0f} MiB in the first and {last:.0f} MiB in the last {MEMORY_WINDOW_MINUTES} minutes")
+        """Print the figures of the agents and the board, and the most frequent warnings of the seed."""
         for record in self.read_light_records():
             print(f"light agents: {record | {'agents': len(record['agents'])}}")
         print(f"seconds for which the seed was behind: {self.read_backlog_periods()}")
@@ -345,24 +377,47 @@ class Run:
 
 
 def run_faults(run: Run, seconds: int) -> list[str]:
-    """Take the fleet through the faults, and return what went wrong."""
-    run.measure_without_board()
-    killer = Killer(run.cluster, run.mailbox, min(MEAN_KILL_INTERVAL_SECONDS, seconds / 10))
-    killer.start()
-    began = time.time()
-    run.watch(began + seconds / 5)
-    run.restart()
+    """Take the fleet through the restart and the lock, and return what went wrong."""
+    began = run.clock.now()
+    victim = Victim(run.cluster, run.mailbox, 0)
+    with run.meter.phase("before the restart"):
+        run.watch(began + seconds / 5)
+        while not victim.is_known():
+            if run.clock.now() > began + seconds / 5 + START_TIMEOUT_SECONDS:
+                sys.exit(f"the seed has not stored a block of {victim.node}")
+            run.watch(run.clock.now() + REFRESH_SECONDS)
+    with run.meter.phase("restart"):
+        errors = run.restart(victim)
+    errors += run.request_listings()
     run.watch(began + 2 * seconds / 5)
-    run.lock(option("--lock", 120))
-    run.watch(began + seconds)
-    errors = []
-    if seconds >= HOUR:
-        first_hour = int(began) // HOUR
-        errors += run.wait_for_compaction(first_hour)
-        errors += run.measure_compaction_rate(first_hour + 1)
-    errors += killer.finish() + run.verify_states() + run.verify_samples()
+    with run.meter.phase("lock"):
+        run.lock(option("--lock", 120))
+    with run.meter.phase("after the lock"):
+        run.watch(began + seconds)
+    return errors + victim.verify()
+
+
+def run_fleet(run: Run, fault_seconds: int, has_compaction: bool) -> list[str]:
+    """Run the parts with a fleet of the normal size, and return what went wrong."""
+    with run.meter.phase("start"):
+        errors = run.wait_until_joined("start")
+        if has_compaction:
+            run.wait_for_backlog()
+    with run.meter.phase("listings"):
+        errors += run.request_listings()
+    killer = Killer(run.cluster, run.mailbox, min(MEAN_KILL_INTERVAL_SECONDS, fault_seconds / 10))
+    if fault_seconds:
+        killer.start()
+        errors += run_faults(run, fault_seconds)
+    if has_compaction:
+        errors += run.measure_compaction()
+    run.report_usage()
+    if fault_seconds:
+        errors += killer.finish()
+    errors += run.verify_members() + run.verify_states() + run.verify_samples()
     print(f"{len(errors)} errors so far", flush=True)
-    run.measure_clients()
+    if fault_seconds:
+        run.measure_clients()
     return errors
 
 
@@ -370,7 +425,9 @@ def run_overload(run: Run, seconds: int) -> list[str]:
     """Double the fleet, and return what went wrong."""
     run.mailbox.got.clear()
     run.add_light_agents(run.nodes)
-    run.watch(time.time() + seconds)
+    with run.meter.phase("overload"):
+        run.watch(run.clock.now() + seconds)
+    run.report_usage()
     print(f"notifications: {[notification['title'] for notification in run.mailbox.got]}", flush=True)
     is_reported = any("seed-lag" in json.dumps(notification) for notification in run.mailbox.got)
     return run.verify_states() + ([] if is_reported else ["no notification that the seed is behind"])
@@ -398,16 +455,18 @@ def main() -> None:
     os.environ["MONITOR_SEED_HISTORY_BLOCK_LENGTH"] = f"{option('--block', 60)}s"
     with Cluster() as cluster:
         try:
-            run = Run(cluster, option("--nodes", 5000))
-            parts = [(run_faults, option("--minutes", 75)), (run_overload, option("--overload", 10))]
-            exit_codes = [conclude(run, part(run, minutes * 60)) for part, minutes in parts if minutes > 0]
+            compact_in, overload = option("--compact-in", 66), option("--overload", 10)
+            run = Run(cluster, option("--nodes", 5000), compact_in * 60)
+            exit_code = conclude(run, run_fleet(run, option("--minutes", 50) * 60, compact_in > 0))
+            if overload:
+                exit_code = max(exit_code, conclude(run, run_overload(run, overload * 60)))
         finally:
             if "--logs" in sys.argv:
                 logs = sys.argv[sys.argv.index("--logs") + 1]
                 os.makedirs(logs, exist_ok=True)
                 for log in Path(cluster.dir).glob("*.log"):
                     shutil.copy(log, logs)
-    sys.exit(max(exit_codes, default=0))
+    sys.exit(exit_code)
 
 
 if __name__ == "__main__":

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Compare the cost of live monitoring: seeds with 10 s and 60 s blocks beside Prometheus and VictoriaMetrics, in one run.
 
-usage: bench/live.py [--nodes 300] [--warm 120] [--seconds 180] [--baseline SEED] [--no-publish | --built Release]
+usage: bench/live.py [--nodes 300] [--warm 120] [--seconds 180] [--baseline SEED | --prometheus-only] [--no-publish | --built Release]
 
 Each system stores 120 series per node and second. A seed receives them over TLS from agents with distinct schemas, and evaluates the
 default rules. The peers scrape mock targets without TLS, compression or rules. No system compacts during the run. --baseline adds the
-seed program of another release.
+seed program of another release. --prometheus-only runs nothing else, which is enough to compare the speed of two machines.
 """
 
 import asyncio
@@ -60,7 +60,7 @@ def serve(listeners: list[socket.socket]) -> None:
     loop.run_forever()
 
 
-def start_peers(cluster: Cluster, ports: list[int]) -> list[Server]:
+def start_peers(cluster: Cluster, ports: list[int], prometheus_only: bool) -> list[Server]:
     """Start Prometheus and VictoriaMetrics with the same scrape configuration."""
     config = os.path.join(cluster.dir, "prometheus.yml")
     job = {"job_name": "node", "scrape_interval": "1s", "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in ports]}]}
@@ -70,6 +70,8 @@ def start_peers(cluster: Cluster, ports: list[int]) -> list[Server]:
     prometheus = cluster.start(
         "prometheus", f"--config.file={config}", f"--storage.tsdb.path={cluster.dir}/prometheus", f"--web.listen-address=127.0.0.1:{first}"
     )
+    if prometheus_only:
+        return [Server("Prometheus", prometheus.pid, first)]
     victoria = cluster.start(
         "victoria-metrics", f"-promscrape.config={config}", f"-storageDataPath={cluster.dir}/vm", f"-httpListenAddr=127.0.0.1:{second}"
     )
@@ -126,14 +128,17 @@ def measure(servers: list[Server], nodes: int, seconds: int) -> None:
 def main() -> None:
     """Run all systems at the same time, so that they share the load of the machine."""
     nodes = option("--nodes", 300)
-    publish("Seed", "Tui", "Load")
+    prometheus_only = "--prometheus-only" in sys.argv
+    block_lengths = [] if prometheus_only else [10, 60]
+    if not prometheus_only:
+        publish("Seed", "Tui", "Load")
     listeners = [socket.create_server(("127.0.0.1", 0)) for _ in range(nodes)]
     multiprocessing.Process(target=serve, args=(listeners,), daemon=True).start()
     with contextlib.ExitStack() as stack:
-        servers = [start_fleet(stack.enter_context(Cluster()), nodes, block_seconds) for block_seconds in (10, 60)]
+        servers = [start_fleet(stack.enter_context(Cluster()), nodes, block_seconds) for block_seconds in block_lengths]
         if "--baseline" in sys.argv:
             servers.append(start_fleet(stack.enter_context(Cluster()), nodes, 10, sys.argv[sys.argv.index("--baseline") + 1]))
-        servers += start_peers(stack.enter_context(Cluster()), [listener.getsockname()[1] for listener in listeners])
+        servers += start_peers(stack.enter_context(Cluster()), [listener.getsockname()[1] for listener in listeners], prometheus_only)
         time.sleep(option("--warm", 120))
         measure(servers, nodes, option("--seconds", 180))
 

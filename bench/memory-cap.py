@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Run a seed under a memory limit through a compaction, a backup and its largest queries, with an open board and a dashboard.
 
-usage: sudo bench/memory-cap.py [--limit 256] [--nodes 50] [--no-publish | --built Release]
+usage: sudo bench/memory-cap.py [--limit 256] [--nodes 50] [--cores N] [--baseline PROGRAM] [--no-publish | --built Release]
 
 The limit, in MiB, applies to a control group without swap, like MemoryMax= of a systemd service. The nodes have a day of history. The exit
 code is 1 if the seed exits, a node's state changes, or a request fails for a reason other than a query limit.
+
+--cores restricts the seed to that many cores. --baseline runs the seed of another build instead.
 """
 
 import contextlib
@@ -19,7 +21,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from boards import BENCHMARKS, open_board, option, save_board, start_fleet
+from boards import BENCHMARKS, open_board, option, path_option, save_board, start_fleet
 from cluster import BUILT, Cluster, private_mib, program, publish, until
 from memory_limit import control_group, start_limited_seed
 from rival_queries import Server
@@ -116,6 +118,7 @@ def main() -> None:
     if not BUILT and "--no-publish" not in sys.argv:
         subprocess.run(["dotnet", "build", BENCHMARKS, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
     with control_group(option("--limit", 256)) as group, Cluster() as cluster:
+        cluster.seed_program = path_option("--baseline", cluster.seed_program)
         cluster.seed("--no-agent")
         start_fleet(cluster, nodes)
         save_board(cluster)
@@ -128,7 +131,7 @@ def main() -> None:
             MONITOR_SEED_BACKUP_DIRECTORY=f"{cluster.dir}/backups",
             MONITOR_SEED_BACKUP_EVERY="1m",
         )
-        seed = start_limited_seed(cluster, group)
+        seed = start_limited_seed(cluster, group, cores=option("--cores", 0))
         try:
             print(json.dumps(measure(cluster, seed, nodes)))
         finally:

@@ -14,7 +14,7 @@ import time
 import urllib.parse
 from collections.abc import Callable
 
-from cluster import Cluster, cpu_seconds, free_port, program, until
+from cluster import Cluster, cpu_seconds, free_port, until
 
 HOUR = 3600
 JOURNAL_SECONDS = 38 * 60
@@ -191,7 +191,7 @@ def start_seed(cluster: Cluster) -> Server:
     """Start the seed with its web server."""
     port = free_port()
     os.environ["MONITOR_SEED_WEB_PORT"] = str(port)
-    command = [program("Seed"), "web", "token", f"benchmark-{port}", "--data", cluster.data]
+    command = [cluster.seed_program, "web", "token", f"benchmark-{port}", "--data", cluster.data]
     token = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
     seed = Server("ClusterMonitor", cluster.seed("--no-agent").pid, port, "/prometheus", {"Authorization": f"Bearer {token}"})
     seed.wait("/prometheus/api/v1/labels")

@@ -16,18 +16,12 @@ import contextlib
 import json
 import os
 import statistics
-import sys
 import time
 
-from boards import option
+from boards import option, path_option
 from cluster import ROOT, Cluster, cpu_seconds, free_port, private_mib, program, publish, until
 
 HOOK = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net10.0", "Benchmarks.dll")
-
-
-def get_path(name: str, default: str) -> str:
-    """Return the value of an option."""
-    return sys.argv[sys.argv.index(name) + 1] if name in sys.argv else default
 
 
 def start(cluster: Cluster, seed_program: str, nodes: int, *variables: str) -> int:
@@ -53,7 +47,7 @@ def main() -> None:
     """Print a JSON line for each kind of seed."""
     nodes, seconds = option("--nodes", 100), option("--seconds", 120)
     publish("Seed", "Tui", "Load")
-    current, baseline = get_path("--seed", program("Seed")), get_path("--baseline", "")
+    current, baseline = path_option("--seed", program("Seed")), path_option("--baseline", "")
     variants: dict[str, tuple[str, int, list[str]]] = {"idle": (current, 0, []), "live": (current, nodes, [])}
     if baseline:
         variants |= {"live, baseline": (baseline, nodes, []), "idle, baseline": (baseline, 0, [])}

@@ -27,7 +27,7 @@ internal sealed class LightAgent(LoadOptions options, int number, SharedSamples 
 
     public ulong Incarnation { get; } = AgentIdentity.NewIncarnation(Random.Shared);
 
-    public long StartedMs { get; } = time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long StartedMs { get; } = time.GetUtcNow().AddSeconds(-options.BacklogSeconds).ToUnixTimeMilliseconds();
 
     /// <summary>Gets the current connection, or null if there is none.</summary>
     public LightSession? Session => _session;

@@ -58,6 +58,8 @@ internal sealed class LightFleet(LoadOptions options, TimeProvider time)
             _feeds.Add(new SharedSamples(number, options.Metrics + (options.Metrics * ((number % 5) - 2) / 8)));
         }
 
+        _firstSecond = (NowMs / 1000) + 1 - options.BacklogSeconds;
+        var firstLiveSecond = FillBacklog();
         for (var number = 1; number <= options.Nodes; number++)
         {
             _agents.Add(new LightAgent(options, number, _feeds[number % FeedCount], time));
@@ -71,7 +73,10 @@ internal sealed class LightFleet(LoadOptions options, TimeProvider time)
         using var dials = new SemaphoreSlim(MaxConcurrentDials);
         var connections = _agents.Select(agent => agent.RunAsync(dialer, tls, dials, cancellationToken)).ToList();
         await Task.Factory.StartNew(
-            () => SendUntilCanceled(cancellationToken), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => SendUntilCanceled(firstLiveSecond, cancellationToken),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
 
         var record = WriteRecord();
         await Task.WhenAll(_agents.Select(agent => agent.Session?.LeaveAsync() ?? Task.CompletedTask));
@@ -79,12 +84,26 @@ internal sealed class LightFleet(LoadOptions options, TimeProvider time)
         return JsonSerializer.Serialize(record with { Agents = [] }, JsonOptions);
     }
 
-    private void SendUntilCanceled(CancellationToken cancellationToken)
+    /// <summary>Takes the samples of all past seconds in blocks of the maximum length, and returns the next second.</summary>
+    private long FillBacklog()
     {
-        _firstSecond = (NowMs / 1000) + 1;
+        var second = _firstSecond;
+        for (; second * 1000 <= NowMs; second++)
+        {
+            foreach (var feed in _feeds)
+            {
+                feed.Advance(second, BlockLength.MaxSeconds);
+            }
+        }
+
+        return second;
+    }
+
+    private void SendUntilCanceled(long firstSecond, CancellationToken cancellationToken)
+    {
         _lastRoundStartMs = NowMs;
         _lastRecord = (NowMs, Environment.CpuUsage.TotalTime);
-        for (var second = _firstSecond; !cancellationToken.IsCancellationRequested; second++)
+        for (var second = firstSecond; !cancellationToken.IsCancellationRequested; second++)
         {
             WaitUntil(second * 1000, cancellationToken);
             foreach (var feed in _feeds)
