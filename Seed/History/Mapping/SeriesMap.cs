@@ -22,7 +22,7 @@ internal sealed class SeriesMap
     private readonly MetricSchema _schema;
     private readonly SeriesMapCache _cache;
     private readonly ILookup<string, int> _columnsByName;
-    private readonly Dictionary<string, MappedSeries[]> _derivedSeries;
+    private readonly string[] _derivedNames;
     private readonly Dictionary<int, SeriesClock> _clocksByColumn;
 
     /// <summary>The applications that run in Kubernetes pods.</summary>
@@ -46,10 +46,9 @@ internal sealed class SeriesMap
             }
         }
 
-        _derivedSeries = CreateUpSeries().Concat(CreateSummarySeries()).GroupBy(series => series.Name, StringComparer.Ordinal)
-            .ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
+        _derivedNames = [.. CreateDerivedSeries(_ => true).Select(series => series.Name).Distinct(StringComparer.Ordinal)];
         _clocksByColumn = CreateClocks().ToDictionary(clock => clock.Column);
-        Names = [.. _columnsByName.Select(group => group.Key).Union(_derivedSeries.Keys, StringComparer.Ordinal)];
+        Names = [.. _columnsByName.Select(group => group.Key).Union(_derivedNames, StringComparer.Ordinal)];
     }
 
     /// <summary>Gets the metric names, without the <see cref="NodeExporterAliases"/>.</summary>
@@ -67,7 +66,7 @@ internal sealed class SeriesMap
             return series;
         }
 
-        if (!_columnsByName.Contains(name) && !_derivedSeries.ContainsKey(name) && !NodeExporterAliases.Contains(name))
+        if (!_columnsByName.Contains(name) && !_derivedNames.Contains(name) && !NodeExporterAliases.Contains(name))
         {
             return [];
         }
@@ -131,7 +130,7 @@ internal sealed class SeriesMap
 
     private MappedSeries[] CreateSeries(string name) =>
     [
-        .. _derivedSeries.GetValueOrDefault(name, [])
+        .. (_derivedNames.Contains(name) ? CreateDerivedSeries(candidate => candidate == name) : [])
             .Concat(_columnsByName[name].Select(column => CreateSeries(name, column)))
             .Concat(NodeExporterAliases.CreateSeries(name, _schema))
             .DistinctBy(series => series.Labels)
@@ -168,6 +167,9 @@ internal sealed class SeriesMap
         return MappedSeries.FromColumn(labels, _schema, column) with { ReplicaSuffix = source[job.Length..] };
     }
 
+    private IEnumerable<MappedSeries> CreateDerivedSeries(Func<string, bool> includesName) =>
+        CreateUpSeries().Where(series => includesName(series.Name)).Concat(CreateSummarySeries(includesName));
+
     private IEnumerable<MappedSeries> CreateUpSeries()
     {
         foreach (var name in new[] { SeriesNames.Up, "clustermonitor_node_up" })
@@ -186,17 +188,17 @@ internal sealed class SeriesMap
     }
 
     /// <summary>Creates the series of the /metrics endpoint. Those without a unit suffix are the same as the stored series.</summary>
-    private IEnumerable<MappedSeries> CreateSummarySeries()
+    private IEnumerable<MappedSeries> CreateSummarySeries(Func<string, bool> includesName)
     {
         foreach (var summary in SummaryColumn.All.Where(c => c.Unit is "1" or "By/s"))
         {
-            if (summary.ColumnsOf(_schema) is not { Length: > 0 } columns)
+            var isRate = summary.Unit != "1";
+            var name = summary.Metric.Replace('.', '_') + (isRate ? "_bytes_per_second" : "_ratio");
+            if (!includesName(name) || summary.ColumnsOf(_schema) is not { Length: > 0 } columns)
             {
                 continue;
             }
 
-            var isRate = summary.Unit != "1";
-            var name = summary.Metric.Replace('.', '_') + (isRate ? "_bytes_per_second" : "_ratio");
             var value = new ColumnFormula([.. columns.Select(c => isRate ? ColumnTerm.Rate(_schema, c) : ColumnTerm.Value(_schema, c))])
             {
                 Aggregation = summary.IsHighest ? TermAggregation.Max : TermAggregation.SumOfKnown,
