@@ -44,23 +44,22 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
-    private readonly UnboundedDequeMessageQueue _messages = new();
+    // A node has ten actors, and the lock-free queue of Akka takes more than a kilobyte for each of them even if it is empty.
+    private readonly Queue<Envelope> _messages = new();
     private readonly Lock _lock = new();
     private readonly Dictionary<object, int> _countsBySource = [];
+    private Stack<Envelope>? _unstashed;
+    private volatile int _count;
     private long _bytes;
     private TimeSpan _nextReportTime;
 
-    public bool HasMessages => _messages.HasMessages;
+    public bool HasMessages => _count > 0;
 
-    public int Count => _messages.Count;
+    public int Count => _count;
 
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
-        if (GetCost(envelope) is not { } cost || TryAdd(cost))
-        {
-            _messages.Enqueue(receiver, envelope);
-        }
-        else if (TryStartReportInterval())
+        if (!TryAdd(envelope, GetCost(envelope)) && TryStartReportInterval())
         {
             system.EventStream.Publish(new SamplesShed(receiver.Path));
         }
@@ -68,27 +67,43 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 
     public void EnqueueFirst(Envelope envelope)
     {
-        if (GetCost(envelope) is { } cost)
+        var cost = GetCost(envelope);
+        lock (_lock)
         {
-            lock (_lock)
+            if (cost is not null)
             {
-                Add(cost);
+                Add(cost.Value);
             }
-        }
 
-        _messages.EnqueueFirst(envelope);
+            (_unstashed ??= new()).Push(envelope);
+            _count++;
+        }
     }
 
     public bool TryDequeue(out Envelope envelope)
     {
-        if (!_messages.TryDequeue(out envelope))
+        if (_count == 0)
         {
+            envelope = default;
             return false;
         }
 
-        if (GetCost(envelope) is { } cost)
+        lock (_lock)
         {
-            Remove(cost);
+            if (_unstashed is { Count: > 0 })
+            {
+                envelope = _unstashed.Pop();
+            }
+            else if (!_messages.TryDequeue(out envelope))
+            {
+                return false;
+            }
+
+            _count--;
+            if (GetCost(envelope) is { } cost)
+            {
+                Remove(cost);
+            }
         }
 
         return true;
@@ -129,17 +144,23 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 
     private static long EstimateBytes(IMessage message) => ParsedSizeFactor * message.CalculateSize();
 
-    private bool TryAdd(Cost cost)
+    private bool TryAdd(Envelope envelope, Cost? optionalCost)
     {
         lock (_lock)
         {
-            if (_countsBySource.TryGetValue(cost.Source, out var count)
-                && (count >= cost.MaxQueued || (cost.Bytes is not null && _bytes >= getMaxBytes())))
+            if (optionalCost is { } cost)
             {
-                return false;
+                if (_countsBySource.TryGetValue(cost.Source, out var count)
+                    && (count >= cost.MaxQueued || (cost.Bytes is not null && _bytes >= getMaxBytes())))
+                {
+                    return false;
+                }
+
+                Add(cost);
             }
 
-            Add(cost);
+            _messages.Enqueue(envelope);
+            _count++;
             return true;
         }
     }
@@ -152,13 +173,10 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 
     private void Remove(Cost cost)
     {
-        lock (_lock)
+        _bytes -= cost.Bytes ?? 0;
+        if (_countsBySource.Remove(cost.Source, out var count) && count > 1)
         {
-            _bytes -= cost.Bytes ?? 0;
-            if (_countsBySource.Remove(cost.Source, out var count) && count > 1)
-            {
-                _countsBySource.Add(cost.Source, count - 1);
-            }
+            _countsBySource.Add(cost.Source, count - 1);
         }
     }
 
