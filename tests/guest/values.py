@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from machine import Guest
-from report import TestFailure, require
+from report import TestFailure, require, wait_until
 from seed import Seed
 
 MIB = 2**20
@@ -148,7 +148,12 @@ def verify_names(guest: Guest, seed: Seed) -> str:
     controllers = guest.run("ls /sys/class/nvme").split()
     sensors = sorted(seed.query("hw_temperature", "sensor"))
     require(sensors == [f"{controller} Composite" for controller in controllers], f"the sensors of {controllers} are named {sensors}")
-    containers = sorted(seed.query("container_memory_working_set", "container"))
-    missing = {"web", "sidecar", "exporter", "shop", "cache", "queue", "blog"} - {name.split("/")[-1] for name in containers}
-    require(not missing, f"{sorted(missing)} are not among the containers {containers}")
+    expected = {"web", "sidecar", "exporter", "shop", "cache", "queue", "blog"}
+
+    def find_containers() -> list[str] | None:
+        names = sorted(seed.query("container_memory_working_set", "container"))
+        return names if expected <= {name.split("/")[-1] for name in names} else None
+
+    # A container is reported from one minute after it starts.
+    containers = wait_until(f"the containers {sorted(expected)}", find_containers, 180, interval=10)
     return ", ".join([*sensors, *containers])
