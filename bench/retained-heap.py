@@ -3,9 +3,10 @@
 
 usage: bench/retained-heap.py [--nodes 250] [--baseline PROGRAM] [--no-publish | --built Release]
 
-The nodes are light agents with distinct schemas. Each step runs once and is followed by a full garbage collection. Its figure is the growth
-of the live heap divided by the number of nodes, so it includes fixed costs, and a cache counts toward the first step that fills it.
---baseline first measures another build of the seed. The exit code is 1 if a listing of this build leaves more than 15 KB per node.
+The nodes are light agents with distinct schemas of 150 to 250 series. Each step runs once and is followed by a full garbage collection. Its
+figure is the growth of the live heap divided by the number of nodes, so it includes fixed costs, and a cache counts toward the first step
+that fills it. --baseline first measures another build of the seed. The exit code is 1 if a listing of this build leaves more than 15 KB per
+node.
 """
 
 import functools
@@ -24,7 +25,8 @@ from cluster import BUILT, Cluster, program, publish, until
 from rival_queries import Server, start_seed
 
 MAX_LISTING_KB = 15
-SETTLE_SECONDS = 40  # Live tails and rule windows fill, and the seed trims its heap after 30 s.
+MEAN_SERIES = 200
+SETTLE_SECONDS = 80  # Live tails and rule windows fill, and the seed trims its heap after 30 s.
 READINGS = 3
 NODE = "light-0001"
 
@@ -129,7 +131,7 @@ def measure(seed_program: str, nodes: int) -> dict[str, float]:
         cluster.prefix = ["env", f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_HEAP_LOG={log}"]
         seed = start_seed(cluster)
         cluster.prefix = []
-        cluster.load("--light", "--nodes", str(nodes), "--prefix", "light")
+        cluster.load("--light", "--nodes", str(nodes), "--metrics", str(MEAN_SERIES), "--prefix", "light")
         until(f"{nodes} nodes up", lambda: list(cluster.states().values()).count("up") == nodes, 600, 3)
         time.sleep(SETTLE_SECONDS)
         before = read_live_bytes(seed, log)
