@@ -15,6 +15,11 @@ import sys
 import tempfile
 import time
 
+# Most scripts read their options by name and would ignore this one. Those that use argparse print their own help.
+if {"-h", "--help"} & set(sys.argv[1:]) and not hasattr(sys.modules["__main__"], "argparse"):
+    print(sys.modules["__main__"].__doc__)
+    sys.exit()
+
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BIN = os.path.join(ROOT, "artifacts", "bench")
 PROJECTS = {"Seed": "Seed", "NodeAgent": "NodeAgent", "Tui": "Tui", "Load": "tests/Load"}

@@ -184,6 +184,9 @@ class Block:
 
 
 def main():
+    if {"-h", "--help"} & set(sys.argv[1:]):
+        print(__doc__)
+        return
     with open(sys.argv[1], "rb") as f:
         block = Block(f.read())
     columns = [values for values, _ in block.columns]

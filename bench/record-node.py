@@ -85,6 +85,9 @@ def busiest(ticks_before):
 
 
 def main():
+    if {"-h", "--help"} & set(sys.argv[1:]):
+        print(__doc__)
+        return
     out, seconds = sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 7200
     names, ticks = None, busiest({})[0]
     second = int(time.time()) + 1

@@ -202,6 +202,8 @@ def test_unreadable_shutdown(cleanup: contextlib.ExitStack) -> None:
 
 
 if __name__ == "__main__":
+    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
+        sys.exit(__doc__)
     for test in (test_single_device, test_mirrored_metadata, test_degraded_mirror, test_hung_disk, test_shutdown, test_unreadable_shutdown):
         with contextlib.ExitStack() as stack:
             test(stack)

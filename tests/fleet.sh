@@ -10,6 +10,8 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# shellcheck source=bench/help.sh
+source "$here/bench/help.sh"
 packages=${PACKAGES:-$here/artifacts/packages}
 needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl,cloud-init,ansible-core,python3-apt,xz-utils,haproxy,postgresql
 (($#)) || set -- single standby shared recipes

@@ -7,6 +7,8 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# shellcheck source=bench/help.sh
+source "$here/bench/help.sh"
 packages=${PACKAGES:-$here/artifacts/packages}
 origin=${1:-packages}
 new_address=10.99.0.2

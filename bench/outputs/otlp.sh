@@ -3,6 +3,7 @@
 #   otlp.sh UI-PORT HTTP-PORT GRPC-PORT   on loopback, without a login, until it is ended
 # Its nodes are listed at http://127.0.0.1:UI-PORT/api/telemetry/resources.
 set -euo pipefail
+source "$(dirname "${BASH_SOURCE[0]}")/../help.sh"
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 version=13.6.5
 tools=$root/artifacts/aspire/aspire.dashboard.sdk.linux-x64/$version/tools

@@ -5,6 +5,7 @@
 #   rabbitmq.sh ctl FOLDER PORT …   rabbitmqctl
 # It takes the server from PATH (Debian's rabbitmq-server, or `micromamba create -p DIR -c conda-forge rabbitmq-server` and PATH=DIR/bin:$PATH).
 set -euo pipefail
+source "$(dirname "${BASH_SOURCE[0]}")/../help.sh"
 action=$1 folder=$(realpath -m "$2") port=$3
 shift 3
 

@@ -70,6 +70,17 @@ public sealed class DocumentTests
     }
 
     [Fact]
+    public void The_benchmark_index_lists_every_script()
+    {
+        var index = Repository.Read("bench/README.md");
+        Violations.AssertNone(
+            from file in Repository.Files
+            where file.StartsWith("bench/", StringComparison.Ordinal) && Path.GetExtension(file) is ".py" or ".sh"
+            where !index.Contains($"`{file["bench/".Length..]}`", StringComparison.Ordinal)
+            select file);
+    }
+
+    [Fact]
     public void Every_page_starts_with_a_title() =>
         Violations.AssertNone(GetPages().Where(page => !GetFirstLine(page).StartsWith("# ", StringComparison.Ordinal)));
 
