@@ -1,18 +1,13 @@
-using System.Text.RegularExpressions;
-
 namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>The initial values of a rule on a metric, which the dashboard and the web UI share. Unused values are empty.</summary>
-internal sealed partial record RuleSuggestion(string Above, string Average, string For)
+internal sealed record RuleSuggestion(string Above, string Average, string For)
 {
     /// <summary>Long enough that a short peak raises no alert.</summary>
     public const string Duration = "5m";
 
     /// <summary>Leaves room for a suffix such as "-999" if the name is in use.</summary>
     private const int MaxNameLength = 59;
-
-    [GeneratedRegex("[^a-z0-9_]+")]
-    private static partial Regex NonWordRegex { get; }
 
     /// <param name="value">The current value, or NaN if it is unknown.</param>
     public static RuleSuggestion Create(string metric, double value, string unit) =>
@@ -35,8 +30,7 @@ internal sealed partial record RuleSuggestion(string Above, string Average, stri
             "query" => title.Length > 0 ? title : "query",
             _ => $"{type} {subject}",
         };
-        var name = NonWordRegex.Replace(words.ToLowerInvariant(), "-").Trim('-', '_');
-        return name[..Math.Min(name.Length, MaxNameLength)];
+        return EntryName.FromTitle(words, MaxNameLength, punctuation: "_");
     }
 
     /// <summary>Returns 90% for a ratio, and otherwise about twice the value. A sum of ratios can exceed 100%.</summary>

@@ -1,4 +1,4 @@
-using System.Text;
+using ClusterMonitor.Client.Configuration;
 using Hocon;
 
 namespace ClusterMonitor.Client.Fleet;
@@ -102,21 +102,6 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         TimeOnly.TryParseExact(text, "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out time);
 
     /// <summary>Converts text such as <c>web-* first sunday</c> to a name such as <c>web-first-sunday</c>.</summary>
-    private static string CreateSlug(string text)
-    {
-        var name = new StringBuilder();
-        foreach (var character in text.ToLowerInvariant())
-        {
-            if (char.IsAsciiLetterOrDigit(character))
-            {
-                name.Append(character);
-            }
-            else if (name.Length > 0 && name[^1] != '-')
-            {
-                name.Append('-');
-            }
-        }
-
-        return name.ToString().Trim('-') is { Length: > 0 } slug ? slug : "all";
-    }
+    private static string CreateSlug(string text) =>
+        EntryName.FromTitle(text, int.MaxValue, punctuation: "") is { Length: > 0 } name ? name : "all";
 }

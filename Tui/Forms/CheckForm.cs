@@ -72,7 +72,7 @@ internal sealed class CheckForm : EntryForm
     {
         var target = Settings.Find(TypeField.Text)!;
         var text = target.Field.Text.Trim();
-        return Settings.GetText("title") is { Length: > 0 } title && title.Any(char.IsAsciiLetterOrDigit) ? title.ToLowerInvariant()
+        return Settings.GetText("title") is { Length: > 0 } title && title.Any(char.IsAsciiLetterOrDigit) ? title
             : _original is not null ? $"{_original.Name}-copy"
             : target.IsFlag ? "job"
             : text.Length > 0 && CheckCatalog.Find(TypeField.Text) is { } type

@@ -30,7 +30,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
         AssertNoBrowserErrors();
 
         await FillAsync(("$name", "memory!"));
-        await WaitForTextAsync(".field:has([name='$name']) .error", "Name: must be 1 to 64 characters");
+        await WaitForTextAsync(".field:has([name='$name']) .error", "Name: must be 1 to 64 ASCII letters");
         await FillAsync(("$name", "memory"), ("clear", "50"));
         await WaitForTextAsync(".field:has([name=clear]) .error", "Resolve below: must be at or below the threshold");
         await FillAsync(("clear", "0"));

@@ -21,7 +21,7 @@ internal sealed record Board(
         var fields = new ConfigBlock(body, name);
         if (!NodeName.IsValid(name))
         {
-            throw fields.CreateInvalidNameError(NodeName.ExpectedFormat);
+            throw fields.CreateInvalidNameError($"{NodeName.ExpectedFormat}; {EntryName.TitleHint}");
         }
 
         var section = fields.GetSection("variables");

@@ -1,13 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Api.Boards;
 using ClusterMonitor.Seed.Configuration.Kinds;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>Converts the JSON model of a Grafana dashboard to a board, and records every feature that is dropped.</summary>
-internal sealed partial class GrafanaConverter(GrafanaResources resources, QueryRewriter rewriter)
+internal sealed class GrafanaConverter(GrafanaResources resources, QueryRewriter rewriter)
 {
     private const int MaxNameLength = 63;
 
@@ -39,14 +38,10 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         }
     }
 
-    [GeneratedRegex("[^a-z0-9]+")]
-    private static partial Regex NameSeparator();
-
     private ConvertedEntry ConvertDashboard(JsonElement dashboard, string source, string name)
     {
         var title = dashboard.At("title").Text() is { Length: > 0 } text ? text : Path.GetFileNameWithoutExtension(source);
-        var slug = NameSeparator().Replace(title.ToLowerInvariant(), "-").Trim('-');
-        slug = slug.Length > 0 ? slug[..Math.Min(slug.Length, MaxNameLength)].TrimEnd('-') : "grafana";
+        var slug = EntryName.FromTitle(title, MaxNameLength, punctuation: "") is { Length: > 0 } derived ? derived : "grafana";
         if (name.Length == 0)
         {
             name = new BoardsKind().DefaultEntries.ContainsKey(slug) ? $"{slug}-grafana" : slug;

@@ -1,10 +1,9 @@
 using System.Security.Cryptography;
-using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
-/// <summary>Derives entry names, which are limited to ASCII, from titles.</summary>
-internal static partial class ImportNames
+/// <summary>Names imported entries, and identifies them by their titles.</summary>
+internal static class ImportNames
 {
     private const int MaxSlugLength = 40;
 
@@ -24,20 +23,5 @@ internal static partial class ImportNames
     public static string GetName(string title, string noun, string id) => ToSlug(title, $"{noun}-{ToSlug(id, "0", maxLength: 6)}");
 
     public static string ToSlug(string title, string fallback, int maxLength = MaxSlugLength) =>
-        SeparatorRegex().Replace(RemoveDiacritics(title.ToLowerInvariant()), "-").TrimStart('-', '.', '_') is { Length: > 0 } slug
-            ? slug[..Math.Min(slug.Length, maxLength)].TrimEnd('-', '.')
-            : fallback;
-
-    /// <summary>Unicode normalization is not available in globalization-invariant mode.</summary>
-    private static string RemoveDiacritics(string text)
-    {
-        const string Accented = "àáâãäåçèéêëìíîïñòóôõöùúûüýÿāăąćĉċčďēĕėęěĝğġģĥĩīĭįĵķĺļľńņňōŏőŕŗřśŝşšţťũūŭůűųŵŷźżžșțøłđı";
-        const string Plain = "aaaaaaceeeeiiiinooooouuuuyyaaaccccdeeeeegggghiiiijklllnnnooorrrssssttuuuuuuwyzzzstoldi";
-        return string.Concat(text.Replace("ß", "ss", StringComparison.Ordinal)
-            .Where(c => char.GetUnicodeCategory(c) != UnicodeCategory.NonSpacingMark)
-            .Select(c => Accented.IndexOf(c, StringComparison.Ordinal) is var index and >= 0 ? Plain[index] : c));
-    }
-
-    [GeneratedRegex("[^a-z0-9._]+")]
-    private static partial Regex SeparatorRegex();
+        EntryName.FromTitle(title, maxLength) is { Length: > 0 } name ? name : fallback;
 }

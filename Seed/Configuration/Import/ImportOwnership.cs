@@ -49,6 +49,14 @@ internal sealed class ImportOwnership(ConfigService service, string format)
         return names[origin.TitleHash].Where(name => origins[name] == origin);
     }
 
+    /// <summary>
+    /// Finds a board that was imported before origins were stored. Its name lacks the accented letters of its title, so it differs from
+    /// the derived name.
+    /// </summary>
+    public string? FindBoardWithoutOrigin(HoconObject imported, ImportOrigin origin) =>
+        GetPreviousNames(BoardFormat.Kind, origin with { SourceId = "" })
+            .FirstOrDefault(name => HasSimilarPanels(imported, ConfigService.ReadBody(service.Snapshot.Find(BoardFormat.Kind, name)!)));
+
     /// <exception cref="ConfigError">A user or another source created the stored entry.</exception>
     public void EnsureOwned(PlannedEntry entry, HoconObject imported, HoconObject stored)
     {

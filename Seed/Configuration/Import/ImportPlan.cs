@@ -123,6 +123,11 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
 
         if (report.Kind != BoardFormat.Kind || request.Name.Length == 0)
         {
+            if (report.Kind == BoardFormat.Kind && converted.Body is { } board)
+            {
+                report.Name = _ownership.FindBoardWithoutOrigin(board, origin) ?? report.Name;
+            }
+
             report.Name = GetUniqueName(report.Kind, report.Name, "2", origin);
         }
 

@@ -44,7 +44,8 @@ internal static class ChecksFileCommand
         var name = requestedName ?? target.GetDefaultName();
         if (!CheckReader.IsValidName(name))
         {
-            throw new UsageError($"invalid check name \"{name}\"; use --name to set a name of up to 64 letters, digits, '-', '_' or '.'");
+            throw new UsageError(
+                $"invalid check name \"{name}\"; use --name to set a name of up to 64 ASCII letters, digits, '-', '_' or '.'");
         }
 
         var folder = run.GetDataFolder();

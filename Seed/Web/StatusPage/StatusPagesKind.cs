@@ -26,7 +26,9 @@ internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : I
             if (!NameRegex().IsMatch(name))
             {
                 throw ConfigBlock.CreateInvalidNameError(
-                    body.Origin, $"invalid status page name \"{name}\":", "1 to 64 letters, digits, - or _");
+                    body.Origin,
+                    $"invalid status page name \"{name}\":",
+                    $"1 to 64 ASCII letters, digits, '-' or '_'; {EntryName.TitleHint}");
             }
 
             StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false));

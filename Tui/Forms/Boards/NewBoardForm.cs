@@ -12,7 +12,9 @@ internal sealed class NewBoardForm : SettingsForm
     private readonly FormField _name = new("Name", "", "Used in links and commands, such as web-servers")
     {
         IsRequired = true,
-        Validate = text => OptionValidators.ValidateNodeName(FieldText.ToEntryName(text)),
+        Validate = text => NodeName.IsValid(FieldText.ToEntryName(text))
+            ? null
+            : $"must be {NodeName.ExpectedFormat}; enter other text as the title",
     };
 
     private readonly FormField _title = new("Title", "", "Shown in the list of boards") { Default = "the name" };

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Hocon;
 
@@ -8,7 +7,7 @@ namespace ClusterMonitor.Tui.Forms.Config;
 /// Adds or edits an entry whose types and fields come from a catalog. The form opens with the catalog of this program, and is replaced if
 /// the seed serves a different one.
 /// </summary>
-internal abstract partial class EntryForm : ConfigChangeForm
+internal abstract class EntryForm : ConfigChangeForm
 {
     private const int MaxNameLength = 63;
 
@@ -217,16 +216,10 @@ internal abstract partial class EntryForm : ConfigChangeForm
     protected static IEnumerable<string> FindUnmatchedNodes(AppState state, IEnumerable<string> terms) => UnmatchedNameWarnings.ForSelector(
         "node", NodeSelector.Parse([.. terms]), state.LiveFleet.Rows, row => row.Name, row => row.Identity.Labels);
 
-    private static string ToName(string words)
-    {
-        var name = InvalidNameRegex().Replace(words, "-").Trim('-', '.', '_');
-        return name[..Math.Min(name.Length, MaxNameLength)];
-    }
-
     /// <summary>Returns the suggested name, with a numeric suffix if it is known to be in use.</summary>
     private string GenerateName()
     {
-        var stem = ToName(SuggestName());
+        var stem = EntryName.FromTitle(SuggestName(), MaxNameLength);
         var name = stem;
         for (var number = 2; _isNameTaken.GetValueOrDefault(name); number++)
         {
@@ -249,7 +242,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
         var request = new PutConfig
         {
             Kind = Kind.Name,
-            Name = Name.Length > 0 && _name.Error.Length == 0 ? Name : ToName(Kind.Noun),
+            Name = Name.Length > 0 && _name.Error.Length == 0 ? Name : EntryName.FromTitle(Kind.Noun, MaxNameLength),
             Body = ConfigJson.Serialize(CreateBody(field => field.Error.Length > 0 || field.FindError().Length > 0)),
             DryRun = true,
         };
@@ -341,7 +334,4 @@ internal abstract partial class EntryForm : ConfigChangeForm
         state.Form = form;
         return (form, form.CopyChanges(this));
     }
-
-    [GeneratedRegex("[^A-Za-z0-9._]+")]
-    private static partial Regex InvalidNameRegex();
 }

@@ -55,13 +55,42 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
         ImportRule("a.yml", "up == 0");
         ImportBoard("a", "Серверы");
         ImportGatus("Почта");
-        Store.Update("test", all => all.GetAll("import-origins").Values.Select(entry => new ConfigChange(entry.Kind, entry.Name, null)));
+        DeleteOrigins();
 
         Assert.Equal("updated", ImportRule("a.yml", "up < 1").Change);
         Assert.Equal("created", ImportBoard("b", "Базы").Change);
         Assert.Equal("updated", ImportBoard("a", "Серверы", "node_load1").Change);
         Assert.All(ImportGatus("Почта").Entries, entry => Assert.Equal("unchanged", entry.Change));
     }
+
+    [Fact]
+    public void Checks_and_boards_derive_the_same_name_from_an_accented_title() =>
+        Assert.Equal(["foo-bab", "foo-bab"], [ImportGatus("Foö Bäb").Entries[2].Name, ImportBoard("a", "Foö Bäb").Name]);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Board_whose_name_lacks_the_accented_letters_keeps_its_name(bool hasOrigin)
+    {
+        var earlier = GrafanaConverterTests.ConvertFile(CreateDashboard("a", "Foö Bäb", "up"));
+        earlier.Entry.Name = "fo-b-b";
+        Assert.Equal("fo-b-b", Apply("grafana", earlier).Name);
+        if (!hasOrigin)
+        {
+            DeleteOrigins();
+        }
+
+        var entry = ImportBoard("a", "Foö Bäb", "node_load1");
+
+        Assert.Equal(("fo-b-b", "updated"), (entry.Name, entry.Change));
+    }
+
+    [Theory]
+    [InlineData("checks", "My Shop", "tcp = \"shop.example:443\"")]
+    [InlineData("boards", "Магазин", "panels = []")]
+    [InlineData("status-pages", "Магазин", "title = Shop")]
+    public void Invalid_name_is_rejected_with_a_hint_to_set_a_title(string kind, string name, string body) =>
+        Assert.Matches("ASCII.*set a title", Assert.Throws<ConfigError>(() => Put(kind, name, body)).Message);
 
     [Theory]
     [InlineData("slack: { webhook-url: 'https://a.example/' }", "slack: { webhook-url: 'https://a.example/secret' }", "url", true)]
@@ -90,6 +119,9 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
         };
     }
 
+    private static string CreateDashboard(string uid, string title, string query) =>
+        $$"""{"uid": "{{uid}}", "title": "{{title}}", "panels": [{"type": "stat", "targets": [{"expr": "{{query}}"}]}]}""";
+
     private ImportReport ImportGatus(string title) => Import("gatus", new ImportFile
     {
         Name = "config.yaml",
@@ -107,11 +139,11 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
         return Apply("prometheus-rules", entries[0]);
     }
 
-    private ImportedEntry ImportBoard(string uid, string title, string query = "up")
-    {
-        var text = $$"""{"uid": "{{uid}}", "title": "{{title}}", "panels": [{"type": "stat", "targets": [{"expr": "{{query}}"}]}]}""";
-        return Apply("grafana", GrafanaConverterTests.ConvertFile(text));
-    }
+    private ImportedEntry ImportBoard(string uid, string title, string query = "up") =>
+        Apply("grafana", GrafanaConverterTests.ConvertFile(CreateDashboard(uid, title, query)));
+
+    private void DeleteOrigins() =>
+        Store.Update("test", all => all.GetAll("import-origins").Values.Select(entry => new ConfigChange(entry.Kind, entry.Name, null)));
 
     private ImportedEntry Apply(string format, ConvertedEntry entry)
     {

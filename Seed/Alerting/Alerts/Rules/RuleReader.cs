@@ -27,8 +27,7 @@ internal static class RuleReader
 
         if (name.Length is 0 or > MaxNameLength || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
         {
-            throw fields.CreateInvalidNameError(
-                $"1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'", "rule name");
+            throw fields.CreateInvalidNameError($"1 to {MaxNameLength} ASCII letters, digits, '-', '_' or '.'", "rule name");
         }
 
         if (name == Rule.ReceiverFailureRuleName)

@@ -41,7 +41,7 @@ internal static class CheckReader
             throw ConfigBlock.CreateInvalidNameError(
                 value.Origin,
                 $"invalid check name \"{name}\":",
-                $"1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'");
+                $"1 to {MaxNameLength} ASCII letters, digits, '-', '_' or '.'; {EntryName.TitleHint}");
         }
 
         if (value is HoconScalar address)
