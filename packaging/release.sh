@@ -34,15 +34,11 @@ build_previous_release() {
     dotnet build "$scratch/previous/Seed" -c Release --nologo -v q
 }
 
-write_checksums() { (cd "$packages" && sha256sum -- * >"$scratch/SHA256SUMS"); }
-
-verify_checksums() { (cd "$packages" && sha256sum --check --quiet "$scratch/SHA256SUMS"); }
+verify_checksums() { (cd "$packages" && sha256sum --check --quiet SHA256SUMS); }
 
 stage_build() {
   check 'the tools for the tests' install_release_tools
-  check 'the packages for Linux' packaging/build.sh --programs "$scratch/programs" --out "$packages"
-  check 'the installers for Windows' packaging/build.sh --only windows --only windows-seed --programs "$scratch/programs" --out "$packages"
-  check 'the checksums' write_checksums
+  check 'the downloads' packaging/build-downloads.sh "v$version" localhost/clustermonitor "$packages"
 }
 
 stage_packages() { check 'the packages, images, archive and tools' tests/packages.sh --packages "$packages"; }
@@ -83,6 +79,7 @@ out=$(realpath -m "${1:-$root/artifacts/release}")
 [[ ! -e $out ]] || fail "$out already exists; remove it or choose another directory"
 [[ -z $(git -C "$root" status --porcelain) ]] || fail 'the working tree has uncommitted changes; commit or stash them'
 
+version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$root/Directory.Build.props")
 scratch=$(mktemp -d)
 packages=$scratch/packages
 trap 'end_lanes; rm -rf --one-file-system "$scratch"' EXIT
@@ -105,5 +102,4 @@ fi
 
 finish
 mkdir -p "$(dirname "$out")"
-mv "$scratch/SHA256SUMS" "$packages/"
 mv "$packages" "$out"

@@ -10,7 +10,7 @@ stage_tools() {
 }
 
 stage_lint() {
-  check 'scripts: ESLint, tsc, ruff, mypy, ShellCheck' .ci/lint-scripts
+  check 'scripts: ESLint, tsc, ruff, mypy, ShellCheck, actionlint' .ci/lint-scripts
   check 'C# formatting' dotnet format whitespace . --folder --verify-no-changes
 }
 

@@ -32,9 +32,10 @@ public sealed class ScriptLintTests : IDisposable
         Write("tests/unused.py", "import os");
         Write("bench/untyped.py", "def untyped(value):\n    return value");
         Write("packaging/unquoted", "#!/bin/sh\necho $1");
+        Write(".github/workflows/empty.yml", "on: push");
         (exitCode, output) = await RunAsync(Path.Combine(RepositoryPaths.Root, ".ci/lint-scripts"), _workTree);
         Assert.Equal(1, exitCode);
-        Assert.All(["ESLint", "tsc", "ruff", "mypy", "ShellCheck"], linter => Assert.Contains($"FAIL  {linter}", output));
+        Assert.All(["ESLint", "tsc", "ruff", "mypy", "ShellCheck", "actionlint"], linter => Assert.Contains($"FAIL  {linter}", output));
         Assert.All(["no-unused-vars", "TS7006", "F401", "no-untyped-def", "SC2086"], rule => Assert.Contains(rule, output));
     }
 
