@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ClusterMonitor.EndToEnd;
 
 /// <summary>Tests that the web UI, the commands and the metrics report what a receiver has accepted.</summary>
@@ -15,6 +17,12 @@ public sealed class DeliveryTests : WebUiTestBase
         await SendAsync("PUT", "config/receivers/chat", $$"""{"type": "webhook", "url": "{{chat.Url}}"}""");
         await SendAsync("PUT", "config/receivers/pager", $$"""{"type": "webhook", "url": "{{pager.Url}}"}""");
         await SendAsync("PUT", "config/checks/db", """{"tcp": "127.0.0.1:1", "every": "1s"}""");
+
+        // Wait for this alert first, because the page's filter can also match the alert about the failing receiver.
+        await Wait.ForAsync(
+            "both deliveries",
+            () => Fleet.RunSeedCommandAsync("--unified-cli", "alert", "list"),
+            alerts => Regex.IsMatch(alerts, @"db is down.* \[pager: retrying since .*; chat: delivered at "));
 
         // The host's own alerts depend on the machine that runs the test.
         const string AlertsPage = "alerts?filter=service-down+db+down";
@@ -36,8 +44,6 @@ public sealed class DeliveryTests : WebUiTestBase
         Assert.Matches(@"chat +enabled .* delivered [\d:]+.*\npager +failing .* failing since [\d:]+; owed: \d+ alert", receivers);
         var json = await Fleet.RunSeedCommandAsync("--unified-cli", "receiver", "list", "--json");
         Assert.Matches("\"delivery\":.\"name\":\"pager\",\"last_delivery\":null,\"error\":\"[^\"]*HTTP 500", json);
-        var alerts = await Fleet.RunSeedCommandAsync("--unified-cli", "alert", "list");
-        Assert.Matches(@"db is down.* \[pager: retrying since .*; chat: delivered at ", alerts);
 
         _isPagerDown = false;
         await SendAsync("POST", "receivers/pager/test");
