@@ -9,7 +9,7 @@ internal sealed class IdleMemoryTrimmer : IDisposable
     /// <summary>A larger heap is left to the garbage collector, because compaction pauses all threads.</summary>
     private const long MaxCompactedBytes = 32 << 20;
 
-    /// <summary>A seed that restarts with a large fleet would pause for seconds while its agents reconnect.</summary>
+    /// <summary>A larger heap is not compacted after startup, because the pause would delay reconnecting agents.</summary>
     private const long MaxStartupHeapBytes = 128 << 20;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
