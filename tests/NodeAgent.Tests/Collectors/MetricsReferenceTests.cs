@@ -148,14 +148,14 @@ public sealed class MetricsReferenceTests : IDisposable
 
         foreach (var (source, descriptors) in new (string, IEnumerable<MetricDescriptor>)[]
         {
-            ("containers", CgroupCollector.CreateDescriptors("shop/web").Append(CgroupCollector.CreateHealthDescriptor("shop/web"))),
-            ("containers", [CgroupCollector.CreateCrashDescriptor("shop/web")]),
+            ("containers", ContainerSeries.CreateDescriptors("shop/web").Append(ContainerSeries.CreateHealthDescriptor("shop/web"))),
+            ("containers", [ContainerSeries.CreateCrashDescriptor("shop/web")]),
             ("containers", [ReasonMetrics.ForContainer([("container", "shop/web"), ("namespace", "shop")], "x", "x")]),
             ("vmstat", [VmstatCollector.CreateOomKillDescriptor("host"), OomKilledUnits.CreateDescriptor("x")]),
             ("vmstat", [ReasonMetrics.ForUnit("x", "x", "x")]),
             ("systemd", [ReasonMetrics.ForUnit("x", "x", "x")]),
-            ("containers", CgroupCollector.CreateNetworkDescriptors("shop/web")),
-            ("units", CgroupCollector.CreateDescriptors("x", isUnit: true)),
+            ("containers", ContainerSeries.CreateNetworkDescriptors("shop/web")),
+            ("units", ContainerSeries.CreateDescriptors("x", isUnit: true)),
             ("disk-writers", [RecentWrites.Describe(new("unit", "x", "sda")), RecentWrites.Describe(new("container", "x", "sda"))]),
             ("systemd", UnitCollector.CreateDescriptors(["x"], ["x"], ["x"])),
             ("log-rules", [LogRuleMetrics.Describe(new LogWatch())]),

@@ -23,11 +23,6 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     // The time that a container runtime has to remove the cgroup of an OOM-killed pod container.
     private const int PodExitTimeoutTicks = 10;
 
-    private const int SeriesPerContainer = 8;
-
-    private static readonly MetricDescriptor OmittedMetric =
-        MetricDescriptor.Of("system.containers.omitted", "{container}", MetricKind.Gauge, 0);
-
     private readonly ContainerStatusReader? _statusReader =
         watched is null ? new ContainerStatusReader(root, new CgroupTree($"{root}/sys"), names.Poller) : null;
     private readonly CgroupTree _tree = new($"{root}/sys");
@@ -36,14 +31,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
     // The watch list already limits the units, and each of them can also have a canonical name.
     private readonly ContainerSelector _selector = new(watched is null ? ContainerSelector.MaxContainers : 2 * WatchList.MaxNames);
+    private readonly ContainerSeries _series = new(isUnit: watched is not null);
     private readonly List<TrackedContainer> _containers = [];
     private readonly byte[] _buffer = new byte[16 * 1024];
     private ImmutableArray<TrackedContainer> _reportedContainers = [];
     private ImmutableArray<TrackedContainer> _unreportedPodContainers = [];
-    private ImmutableArray<TrackedContainer> _containersWithNetwork = [];
-    private ImmutableArray<TrackedContainer> _containersWithHealthCheck = [];
-    private ImmutableArray<TrackedContainer> _containersWithCrash = [];
-    private ImmutableArray<MetricDescriptor> _reasonDescriptors = [];
     private ImmutableArray<string> _units = [];
     private (long All, long Open, long DetectedAtTick) _oomKills = (MetricValue.Missing, 0, -1);
     private IReadOnlyList<CollectorError> _statusErrors = [];
@@ -51,14 +43,13 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private string? _deniedPath;
     private bool _hasOmittedUnhealthy;
     private bool _isLogAccessDenied;
-    private bool _hasOmittedMetric;
     private double _elapsedSeconds;
     private long _nextDiscoveryTick;
     private long _lastSeriesChangeSeconds;
 
     public string Name => watched is null ? CollectorNames.Containers : CollectorNames.Units;
 
-    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
+    public ImmutableArray<MetricDescriptor> Descriptors => _series.Descriptors;
 
     public IReadOnlyList<CollectorError> Errors { get; private set; } = [];
 
@@ -141,55 +132,12 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
     }
 
-    public void Write(Span<long> values)
-    {
-        var index = 0;
-        foreach (var container in _reportedContainers)
-        {
-            var usage = container.Usage;
-            values[index++] = container.CpuMicroseconds;
-            values[index++] = usage.ThrottledMicroseconds;
-            values[index++] = usage.WorkingSetBytes;
-            values[index++] = usage.MemoryLimitBytes;
-            values[index++] = usage.BytesRead;
-            values[index++] = usage.BytesWritten;
-            values[index++] = container.Restarts;
-            values[index++] = container.OomKills;
-        }
-
-        foreach (var container in _containersWithNetwork)
-        {
-            values[index++] = container.NetworkUsage.BytesReceived;
-            values[index++] = container.NetworkUsage.BytesSent;
-        }
-
-        foreach (var container in _containersWithHealthCheck)
-        {
-            values[index++] = container.UnhealthyGaugeValue;
-        }
-
-        foreach (var container in _containersWithCrash)
-        {
-            values[index++] = container.CrashedGaugeValue;
-        }
-
-        values.Slice(index, _reasonDescriptors.Length).Fill(1);
-        index += _reasonDescriptors.Length;
-        if (_hasOmittedMetric)
-        {
-            values[index] = _selector.OmittedCount;
-        }
-    }
+    public void Write(Span<long> values) => _series.Write(values, _selector.OmittedCount);
 
     // Restarts and OOM kills are events, so they are attributed to the second in which they are detected.
     public bool IsSlow(int column) => Descriptors[column].Name.Split('.')[^1] is "throttled_time" or "io";
 
-    public ReadingTime GetReadingTime(int column)
-    {
-        var networkColumn = column - (_reportedContainers.Length * SeriesPerContainer);
-        var container = networkColumn < 0 ? _reportedContainers[column / SeriesPerContainer] : _containersWithNetwork[networkColumn / 2];
-        return new ReadingTime(container.UsageReadAtMs);
-    }
+    public ReadingTime GetReadingTime(int column) => _series.GetReadingTime(column);
 
     public void Dispose()
     {
@@ -201,57 +149,6 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         _vmstatFile.Dispose();
         names.Poller.StopWatching();
     }
-
-    /// <summary>Creates the metric descriptors for a container or a systemd unit.</summary>
-    internal static IEnumerable<MetricDescriptor> CreateDescriptors(string name, bool isUnit = false)
-    {
-        yield return CreateDescriptor("cpu.time", "s", MetricKind.Counter, -6);
-        yield return CreateDescriptor("cpu.throttled_time", "s", MetricKind.Counter, -6);
-        yield return CreateDescriptor("memory.working_set", "By", MetricKind.Gauge, 0);
-        yield return CreateDescriptor("memory.limit", "By", MetricKind.Gauge, 0);
-        yield return CreateDescriptor("disk.io", "By", MetricKind.Counter, 0, ("direction", "read"));
-        yield return CreateDescriptor("disk.io", "By", MetricKind.Counter, 0, ("direction", "write"));
-        yield return CreateDescriptor("restarts", "{restart}", MetricKind.Counter, 0);
-        yield return CreateDescriptor("oom_kills", "{process}", MetricKind.Counter, 0);
-
-        MetricDescriptor CreateDescriptor(
-            string metric, string unit, MetricKind kind, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
-                isUnit
-                    ? MetricDescriptor.Of($"systemd.unit.{metric}", unit, kind, scale, [("unit", name), .. extraAttributes])
-                    : MetricDescriptor.Of($"container.{metric}", unit, kind, scale, [.. GetAttributes(name), .. extraAttributes]);
-    }
-
-    /// <summary>Creates the additional descriptors for a container that has its own network.</summary>
-    internal static IEnumerable<MetricDescriptor> CreateNetworkDescriptors(string name) =>
-    [
-        MetricDescriptor.Of("container.network.io", "By", MetricKind.Counter, 0, [.. GetAttributes(name), ("direction", "receive")]),
-        MetricDescriptor.Of("container.network.io", "By", MetricKind.Counter, 0, [.. GetAttributes(name), ("direction", "transmit")]),
-    ];
-
-    /// <summary>Creates the additional descriptor for a container that has a health check.</summary>
-    internal static MetricDescriptor CreateHealthDescriptor(string name) =>
-        MetricDescriptor.Of("container.unhealthy", "1", MetricKind.Gauge, 0, GetAttributes(name));
-
-    /// <summary>Creates the additional descriptor for a container that has crashed at least once.</summary>
-    internal static MetricDescriptor CreateCrashDescriptor(string name) =>
-        MetricDescriptor.Of("container.crashed", "1", MetricKind.Gauge, 0, GetAttributes(name));
-
-    private static IEnumerable<MetricDescriptor> CreateReasonDescriptors(TrackedContainer container)
-    {
-        if (container.CrashReason is { } crashReason)
-        {
-            yield return ReasonMetrics.ForContainer(GetAttributes(container.Name!), ReasonMetrics.FailureFault, crashReason);
-        }
-
-        if (container.OomReason is { } oomReason)
-        {
-            yield return ReasonMetrics.ForContainer(GetAttributes(container.Name!), ReasonMetrics.OomFault, oomReason);
-        }
-    }
-
-    private static (string Key, string Value)[] GetAttributes(string name) => ContainerNameResolver.GetNamespace(name) is { } podNamespace
-        ? [("container", name), ("namespace", podNamespace)]
-        : [("container", name)];
 
     /// <summary>Users own the cgroups that systemd delegates to them, and can make them private.</summary>
     private static bool IsSystemCgroup(string path) => !path.Contains("/user@", StringComparison.Ordinal);
@@ -421,14 +318,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
                             c.RecentCpuMicroseconds)
                         { WasRecentlyUnhealthy = c.WasRecentlyUnhealthy(NowSeconds) }),
             NowSeconds);
-
-        // The gauge remains once it has appeared, so that a host near the limit does not keep changing its schema.
-        if (_selector.OmittedCount > 0 && !_hasOmittedMetric)
-        {
-            _hasOmittedMetric = true;
-            hasChanged = true;
-        }
-
+        hasChanged |= _series.AddOmittedGaugeIfNeeded(_selector.OmittedCount);
         if (hasChanged)
         {
             // A container is reported under its fallback name until the selection changes, even if its real name has been resolved.
@@ -445,32 +335,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             AssignNetworks();
         }
 
-        if (!hasChanged && _reportedContainers.Count(c => c.HasNetwork) == _containersWithNetwork.Length
-            && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length
-            && _reportedContainers.Count(c => c.HasCrashed) == _containersWithCrash.Length
-            && _reportedContainers.SelectMany(CreateReasonDescriptors).SequenceEqual(_reasonDescriptors))
+        if (hasChanged || _series.HasOptionalSeriesChanged())
         {
-            return;
+            _series.Rebuild(_reportedContainers);
+            _lastSeriesChangeSeconds = NowSeconds;
         }
-
-        _containersWithNetwork = [.. _reportedContainers.Where(c => c.HasNetwork)];
-        _containersWithHealthCheck = [.. _reportedContainers.Where(c => c.HasHealthCheck)];
-        _containersWithCrash = [.. _reportedContainers.Where(c => c.HasCrashed)];
-        _reasonDescriptors = [.. _reportedContainers.SelectMany(CreateReasonDescriptors)];
-        Descriptors =
-        [
-            .. _reportedContainers.SelectMany(c => CreateDescriptors(c.Name!, watched is not null)),
-            .. _containersWithNetwork.SelectMany(c => CreateNetworkDescriptors(c.Name!)),
-            .. _containersWithHealthCheck.Select(c => CreateHealthDescriptor(c.Name!)),
-            .. _containersWithCrash.Select(c => CreateCrashDescriptor(c.Name!)),
-            .. _reasonDescriptors,
-        ];
-        if (_hasOmittedMetric)
-        {
-            Descriptors = Descriptors.Add(OmittedMetric);
-        }
-
-        _lastSeriesChangeSeconds = NowSeconds;
     }
 
     private void AssignNetworks()
