@@ -11,13 +11,15 @@ public sealed class SampleAllocationTests
 {
     private const int Seconds = 600;
 
+    // Collectors allocate paths, so the length of the root must not depend on the location of the clone. Tests run in the output directory.
+    private const string FixtureRoot = "/proc/self/cwd/Fixtures/vm-6.18";
+
     private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
 
     [Fact]
     public void Collecting_and_queuing_a_sample_allocates_at_most_6000_bytes()
     {
-        var fixtureRoot = Path.GetDirectoryName(Collectors.ProcFixture.GetProcPath("vm-6.18"))!;
-        using var collectors = new CollectorSet(CollectorCatalog.CreateAll(new LinuxMachine(fixtureRoot, _clock)), _clock, _ => { });
+        using var collectors = new CollectorSet(CollectorCatalog.CreateAll(new LinuxMachine(FixtureRoot, _clock)), _clock, _ => { });
         var state = Samples.CreateAgentState(collectors);
         var sampler = new Sampler(state, _clock);
         long sentBytes = 0;
