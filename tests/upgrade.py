@@ -44,6 +44,12 @@ def extract_packaged_seed(packages, directory):
     return Path(directory, "usr", "lib", "clustermonitor", "Seed", "Seed")
 
 
+def count_outages(messages):
+    return collections.Counter(
+        (message["kind"], alert["node"])
+        for message in list(messages) for alert in message["alerts"] if alert["rule"] == "node-unreachable")
+
+
 class Release:
     def __init__(self, program):
         self.command = [str(program), "--unified-cli"]
@@ -113,7 +119,8 @@ class Seed:
 class Scenario:
     def __init__(self, cluster, old, new, store):
         self.cluster, self.old, self.new = cluster, old, new
-        self.mailbox = Mailbox()
+        self.mailbox, self.failing_mailbox = Mailbox(), Mailbox()
+        self.failing_mailbox.is_failing = True
         self.first, self.second = Seed(cluster, "a", store), Seed(cluster, "b", store)
         self.agents = {}
 
@@ -121,14 +128,9 @@ class Scenario:
         options = ["--token", self.first.create_token("agent"), "--name", name, "--data", str(Path(self.cluster.dir, name))]
         self.agents[name] = self.cluster.start(*release.command, "agent", "join", self.first.address, *options, log=f"{name}.log")
 
-    def count_outage_notifications(self):
-        return collections.Counter(
-            (message["kind"], alert["node"])
-            for message in list(self.mailbox.got) for alert in message["alerts"] if alert["rule"] == "node-unreachable")
-
     def kill_agent(self, name):
         self.agents[name].kill()
-        until(f"a notification about {name}", lambda: ("firing", name) in self.count_outage_notifications(), TIMEOUT_SECONDS)
+        until(f"a notification about {name}", lambda: ("firing", name) in count_outages(self.mailbox.got), TIMEOUT_SECONDS)
 
     def wait_for_complete_history(self, seed):
         end = int(time.time())
@@ -142,6 +144,7 @@ class Scenario:
         self.old.run("seed", "join", self.first.address, "--token", token, *self.second.options, "--no-run")
         self.second.start(self.old)
         self.first.run("receiver", "add", "webhook", "--no-test", "--url", self.mailbox.address)
+        self.first.run("receiver", "add", "webhook", "--no-test", "--url", self.failing_mailbox.address, "--name", "failing")
         names = ["steady", "dies-before", "dies-during"]
         for name in names:
             self.join_agent(self.old, name)
@@ -152,6 +155,7 @@ class Scenario:
         self.first.run("check", "add", self.mailbox.address.split("/")[2], "every=5s", "--name", "before")
         self.first.wait_for_check("before")
         self.kill_agent("dies-before")
+        until("a failed delivery", lambda: ("firing", "dies-before") in count_outages(self.failing_mailbox.refused), TIMEOUT_SECONDS)
         self.end_second = int(time.time())
         self.wait_for_complete_history(self.first)
         self.history = self.first.read_history("steady", self.start_second, self.end_second - 1)
@@ -201,14 +205,21 @@ class Scenario:
         for seed in (self.first, self.second):
             self.wait_for_complete_history(seed)
 
+    def pending_notifications_are_delivered(self):
+        self.failing_mailbox.is_failing = False
+        expected = {("firing", "dies-before"), ("firing", "dies-during"), ("firing", "late")}
+        until("the pending notifications", lambda: count_outages(self.failing_mailbox.got).keys() >= expected, TIMEOUT_SECONDS)
+
     def an_upgraded_agent_keeps_its_identity(self):
         data = str(Path(self.cluster.dir, "dies-before"))
         self.cluster.start(*self.new.command, "agent", "run", "--name", "dies-before", "--data", data, log="dies-before.log")
-        until("the recovery", lambda: ("resolved", "dies-before") in self.count_outage_notifications(), TIMEOUT_SECONDS)
+        mailboxes = [self.mailbox, self.failing_mailbox]
+        until("the recovery", lambda: all(("resolved", "dies-before") in count_outages(box.got) for box in mailboxes), TIMEOUT_SECONDS)
 
     def each_outage_was_reported_once(self):
         expected = [("firing", "dies-before"), ("firing", "dies-during"), ("firing", "late"), ("resolved", "dies-before")]
-        assert self.count_outage_notifications() == collections.Counter(expected), self.count_outage_notifications()
+        for mailbox in (self.mailbox, self.failing_mailbox):
+            assert count_outages(mailbox.got) == collections.Counter(expected), count_outages(mailbox.got)
 
 
 STEPS = [
@@ -220,6 +231,7 @@ STEPS = [
     Scenario.mixed_seeds_report_an_outage,
     Scenario.the_upgraded_seed_takes_over,
     Scenario.no_sample_is_missing_after_the_upgrade,
+    Scenario.pending_notifications_are_delivered,
     Scenario.an_upgraded_agent_keeps_its_identity,
     Scenario.each_outage_was_reported_once,
 ]

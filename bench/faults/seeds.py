@@ -92,11 +92,14 @@ class Mailbox:
     def __init__(self):
         box = self
         self.got = []
+        self.refused = []
+        self.is_failing = False
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
-                box.got.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-                self.send_response(204)
+                messages, status = (box.refused, 503) if box.is_failing else (box.got, 204)
+                messages.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                self.send_response(status)
                 self.end_headers()
 
             def log_message(self, *_):
