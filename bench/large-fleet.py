@@ -323,8 +323,11 @@ class Run:
         return [json.dumps(event) for event in events if event.get("to") in FAILED_STATES and not event["node"].startswith(VICTIM_PREFIX)]
 
     def verify_members(self) -> list[str]:
-        """Return an error if a node that is up is not a cluster member."""
-        missing = self.read_up_nodes() - self.read_members()
+        """Return an error unless all nodes are up and are cluster members."""
+        up = self.read_up_nodes()
+        if len(up) < self.nodes:
+            return [f"only {len(up)} nodes are reported as up at the end"]
+        missing = up - self.read_members()
         return [f"{len(missing)} nodes are not members at the end, such as {min(missing)}"] if missing else []
 
     def read_backlog_periods(self) -> dict[str, int]:
