@@ -10,6 +10,11 @@ internal sealed class HelperClient(string root, TimeProvider time)
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(70);
 
+    // While a slow host boots, the helper competes with every other service for CPU time and disk access.
+    private static readonly TimeSpan StartupPeriod = TimeSpan.FromMinutes(5);
+
+    private readonly long _createdAt = time.GetTimestamp();
+
     /// <summary>Gets whether the helper socket exists. The socket is absent if the helper is not installed.</summary>
     public bool IsAvailable => File.Exists(root + SocketPath);
 
@@ -17,6 +22,23 @@ internal sealed class HelperClient(string root, TimeProvider time)
     /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
     public Task<IReadOnlyList<string>> RequestAsync(string task, params IEnumerable<string> arguments) =>
         ReadResponseAsync(task, arguments, isInterruptible: true);
+
+    /// <summary>Runs a task that has no side effects, and repeats it if it times out shortly after the client was created.</summary>
+    /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
+    public async Task<IReadOnlyList<string>> RequestWithStartupRetriesAsync(string task)
+    {
+        while (true)
+        {
+            try
+            {
+                return await RequestAsync(task).ConfigureAwait(false);
+            }
+            catch (IOException e) when (IsTimeout(e) && time.GetElapsedTime(_createdAt) < StartupPeriod)
+            {
+                // A timeout that persists is thrown after the startup period.
+            }
+        }
+    }
 
     /// <summary>
     /// Runs a task that can block in the kernel after its first response line. The timeout applies only to that line, because a blocked
@@ -59,6 +81,9 @@ internal sealed class HelperClient(string root, TimeProvider time)
 
         throw new IOException("the helper response was truncated; run `journalctl -u 'clustermonitor-helper@*'` on the node for details");
     }
+
+    private static bool IsTimeout(IOException error) =>
+        error is HelperException { Reason: HelperServer.TimeoutReason } or { InnerException: OperationCanceledException };
 
     private async Task<IReadOnlyList<string>> ReadResponseAsync(string task, IEnumerable<string> arguments, bool isInterruptible)
     {

@@ -13,6 +13,7 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
     public const string DoneStatus = "done";
     public const string RefusedPrefix = "refused: ";
     public const string FailedPrefix = "failed: ";
+    public const string TimeoutReason = "the task timed out";
 
     /// <summary>The largest request is that of a log rule with a wildcard, which contains a position for each log.</summary>
     private const int MaxRequestBytes = 32 * 1024;
@@ -82,7 +83,7 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         catch (OperationCanceledException) when (!disconnectCts.IsCancellationRequested)
         {
             log($"Task {task.Name} timed out");
-            return $"{FailedPrefix}the task timed out";
+            return FailedPrefix + TimeoutReason;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

@@ -32,7 +32,7 @@ internal sealed class CachedHelperQuery<T>(HelperClient helper, string task, Fun
     {
         try
         {
-            return ([.. helper.RequestAsync(task).GetAwaiter().GetResult().Select(parse)], null);
+            return ([.. helper.RequestWithStartupRetriesAsync(task).GetAwaiter().GetResult().Select(parse)], null);
         }
         catch (HelperException e) when (e.IsRejection)
         {

@@ -107,6 +107,51 @@ public sealed class HelperTests : IDisposable
         Assert.Equal("helper request timed out after 70s", error.Message);
     }
 
+    [Theory]
+    [InlineData(70, null, null)]
+    [InlineData(60, "failed: the task timed out", null)]
+    [InlineData(300, null, "helper request timed out after 70s")]
+    [InlineData(300, "failed: the task timed out", "the helper failed: the task timed out")]
+    [InlineData(1, "failed: no such device", "the helper failed: no such device")]
+    public async Task Request_is_repeated_only_after_a_timeout_during_startup(int seconds, string? firstStatus, string? expectedError)
+    {
+        Directory.CreateDirectory($"{_root}/run");
+        using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        listener.Bind(new UnixDomainSocketEndPoint($"{_root}/run/clustermonitor-helper"));
+        listener.Listen();
+        var time = new ManualTimerProvider();
+        var client = new HelperClient(_root, time);
+
+        var response = client.RequestWithStartupRetriesAsync("disks");
+        using var first = await AcceptRequestAsync();
+        time.Seconds = seconds;
+        if (firstStatus is null)
+        {
+            time.FireLatestTimer();
+        }
+        else
+        {
+            await first.SendAsync(Encoding.UTF8.GetBytes(firstStatus + "\n"));
+        }
+
+        if (expectedError is not null)
+        {
+            Assert.Equal(expectedError, (await Assert.ThrowsAnyAsync<IOException>(() => response)).Message);
+            return;
+        }
+
+        using var second = await AcceptRequestAsync();
+        await second.SendAsync(" sda\ndone\n"u8.ToArray());
+        Assert.Equal(["sda"], await response);
+
+        async Task<Socket> AcceptRequestAsync()
+        {
+            var connection = await listener.AcceptAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            await connection.ReceiveAsync(new byte[100]);
+            return connection;
+        }
+    }
+
     [Fact]
     public async Task Cancels_the_task_when_the_agent_disconnects()
     {
@@ -169,6 +214,22 @@ public sealed class HelperTests : IDisposable
         }
 
         return [.. EngineReport.Parse(await requestTask).Containers.Select(c => c with { Socket = "" })];
+    }
+
+    private sealed class ManualTimerProvider : TimeProvider
+    {
+        private ITimer? _latestTimer;
+
+        public long Seconds { get; set; }
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => Seconds;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            _latestTimer = base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+
+        public void FireLatestTimer() => _latestTimer!.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
     private sealed class ImmediateTimeProvider : TimeProvider
