@@ -180,7 +180,12 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     };
 
     public CheckState ToState() => new(
-        Check.Name, history.State, history.Transitions.LastOrDefault()?.TimeMs ?? 0, Reason, HostNode?.NodeId ?? "", Check.IsDevice)
+        Check.Name,
+        history.State,
+        StateStartFinder.Find(history) ?? history.Transitions.LastOrDefault()?.TimeMs ?? 0,
+        Reason,
+        HostNode?.NodeId ?? "",
+        Check.IsDevice)
     {
         ReasonParts = ReasonParts.Parts,
         Title = Check.Title,
@@ -188,7 +193,13 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     };
 
     public CheckState ToStateAt(long timeMs) => history.GetTransitionAt(timeMs) is { } change
-        ? ToState() with { State = change.To, SinceMs = change.TimeMs, Reason = change.Reason, ReasonParts = [] }
+        ? ToState() with
+        {
+            State = change.To,
+            SinceMs = StateStartFinder.Find(history, timeMs) ?? change.TimeMs,
+            Reason = change.Reason,
+            ReasonParts = [],
+        }
         : ToState() with { State = AvailabilityState.AvailabilityUnknown, SinceMs = 0, Reason = "", ReasonParts = [] };
 
     /// <summary>Returns the check's state at the given time as a fleet node.</summary>
@@ -204,12 +215,14 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     public ServiceInfo ToInfo(long nowMs, IEnumerable<PlaceSeen> excludedLocations, bool includeHistory)
     {
         var outages = includeHistory ? history.GetOutages(AvailabilityHistory.WindowsMs[^1], nowMs) : [];
+        var status = ToStatus(nowMs);
+        status.SinceMs = StateStartFinder.Find(history) ?? 0;
         return new ServiceInfo
         {
             Name = Check.Name,
             Kind = Check.Task.Kind,
             Target = Check.DisplayTarget,
-            Standing = ToStatus(nowMs),
+            Standing = status,
             ReasonParts = { ReasonParts.DependsOnScope ? ReasonParts.Parts : [] },
             IntervalMs = Check.Task.IntervalMs,
             Agree = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
