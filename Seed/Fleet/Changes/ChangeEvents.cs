@@ -56,6 +56,7 @@ internal static class ChangeEvents
                 .Distinct()
                 .Where(e => e.TimeMs >= fromMs && e.TimeMs <= toMs)
                 .Where(e => !IsStart(e) || !boots.Exists(boot => e.TimeMs - boot.TimeMs is > -60_000 and < BootDurationMs))
+                .Where(e => !IsStop(e) || !boots.Exists(boot => Math.Abs(e.TimeMs - boot.TimeMs) <= DuplicateToleranceMs))
                 .OrderByDescending(e => e.TimeMs)
                 .GroupBy(e => e.Text, StringComparer.Ordinal)
                 .Select(same => same.Count() == 1 ? same.First() : new ChangeEvent(same.First()) { Text = $"{same.Key} (repeatedly)" }),
@@ -64,6 +65,8 @@ internal static class ChangeEvents
 
     public static bool IsStart(ChangeEvent e) =>
         e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container && e.Text.Split(' ')[^1] is "started" or "restarted" or "appeared";
+
+    public static bool IsStop(ChangeEvent e) => e.Kind == ChangeEventKind.Unit && e.Text.EndsWith(" stopped", StringComparison.Ordinal);
 
     public static bool IsRecovery(ChangeEvent e) =>
         IsStart(e) || (e.Kind == ChangeEventKind.State && e.Text == FormatState(AvailabilityState.AvailabilityUp));

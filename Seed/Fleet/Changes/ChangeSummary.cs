@@ -61,7 +61,8 @@ internal static class ChangeSummary
     };
 
     private static bool IsCausedBy(ChangeEvent e, ChangeEvent cause) => e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container
-        && (cause.Kind == ChangeEventKind.OomKill || (cause.Kind == ChangeEventKind.Action && ChangeEvents.IsStart(e)))
+        && (cause.Kind == ChangeEventKind.OomKill
+            || (cause.Kind == ChangeEventKind.Action && (ChangeEvents.IsStart(e) || ChangeEvents.IsStop(e))))
         && Math.Abs(e.TimeMs - cause.TimeMs) <= ChangeEvents.DuplicateToleranceMs
         && GetWorkloadName(e) == GetWorkloadName(cause);
 
@@ -71,7 +72,7 @@ internal static class ChangeSummary
 
     /// <summary>Returns true if the event is a failure in the window that makes the metric change redundant.</summary>
     private static bool Explains(ChangeEvent e, MetricSelector metric, long fromMs) =>
-        e.TimeMs >= fromMs && metric.Metric == "systemd.units.failed" && e.Kind == ChangeEventKind.Unit && !ChangeEvents.IsStart(e);
+        e.TimeMs >= fromMs && metric.Metric == "systemd.units.failed" && e.Kind == ChangeEventKind.Unit && IsFailure(e);
 
     /// <summary>Appends a concurrent unit failure to a node-level OOM kill, because most units have no OOM kill metric.</summary>
     private static List<ChangeEvent> CombineOomKill(List<ChangeEvent> events)

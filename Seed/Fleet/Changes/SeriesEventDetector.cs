@@ -11,7 +11,7 @@ internal static class SeriesEventDetector
     /// <summary>Returns true for series that are reported only as events.</summary>
     public static bool IsEventSeries(MetricDescriptor metric) => metric.Name is "system.uptime" or "system.linux.memory.oom_kills"
         or "container.oom_kills" or "container.restarts" or "container.crashed" or "container.unhealthy"
-        or "systemd.unit.oom_kills" or "systemd.unit.restarts" or "systemd.unit.crashes" or "systemd.unit.failed";
+        or "systemd.unit.oom_kills" or "systemd.unit.restarts" or "systemd.unit.crashes" or "systemd.unit.failed" or "systemd.unit.active";
 
     public static bool HasAppeared(NodeExtrema history, SeriesExtrema series) =>
         history.GetTimeMs(series.FirstStep) > history.FirstMs + DiscoveryDelayMs;
@@ -36,6 +36,7 @@ internal static class SeriesEventDetector
             "container.crashed" or "systemd.unit.crashes" => OnIncrease(series.Max, "crashed"),
             "container.unhealthy" => OnIncrease(series.Max, "became unhealthy"),
             "systemd.unit.failed" => OnIncrease(series.Max, "failed"),
+            "systemd.unit.active" => FindStops(history, series).Select(step => Create(step, workloadKind, $"{noun} {subject} stopped")),
             "systemd.unit.cpu.time" => OnReset(),
             "container.cpu.time" => OnReset().Concat(OnPresence(workloadKind, $"container {subject}", "appeared", "disappeared")),
             "system.filesystem.limit" => OnPresence(ChangeEventKind.Mount, $"file system {subject}", "mounted", "unmounted"),
@@ -70,6 +71,21 @@ internal static class SeriesEventDetector
 
         ChangeEvent Create(int step, ChangeEventKind kind, string text) =>
             new() { TimeMs = history.GetTimeMs(step), Kind = kind, Subject = subject, Text = text };
+    }
+
+    /// <summary>Omits failures and restarts, which have their own events. A restarted unit is running again in the next step.</summary>
+    private static IEnumerable<int> FindStops(NodeExtrema history, SeriesExtrema active)
+    {
+        var failures = history.Series
+            .Where(s => s.Metric.Name is "systemd.unit.failed" or "systemd.unit.crashes")
+            .Where(s => s.Metric.Attribute("unit") == active.Metric.Attribute("unit"))
+            .ToList();
+        return GetDeltas(active.Min, double.NaN)
+            .Where(d => d.Delta < 0 && !IsPositive(active, d.Step + 1))
+            .Select(d => d.Step)
+            .Where(step => !failures.Exists(s => IsPositive(s, step) || IsPositive(s, step + 1)));
+
+        static bool IsPositive(SeriesExtrema series, int step) => step < series.Max.Length && series.Max[step] > 0;
     }
 
     /// <summary>A file system that hangs or fails has no size, but its state is reported for as long as it is mounted.</summary>

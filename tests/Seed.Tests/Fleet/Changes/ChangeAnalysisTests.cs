@@ -110,6 +110,36 @@ public sealed class ChangeAnalysisTests
         Assert.Equal([firstLine, Assert.Single(changes.Metrics).Text, lastLine], changes.Summary);
     }
 
+    [Theory]
+    [InlineData(245)]
+    [InlineData(Minutes - 1)]
+    public void A_stopped_unit_is_an_event(int minute)
+    {
+        AddGauge("systemd.unit.active", "1", m => m < minute ? 1 : 0, ("unit", "nginx.service"));
+        var changes = Analyze();
+        Assert.Equal([Event(minute, ChangeEventKind.Unit, "nginx.service", "unit nginx.service stopped")], changes.Events);
+        Assert.Equal(["unit nginx.service stopped"], changes.Summary);
+    }
+
+    [Fact]
+    public void Failures_restarts_reboots_and_units_that_never_ran_are_not_listed_as_stops()
+    {
+        AddGauge("system.uptime", "s", m => m < 230 ? 1e6 + (m * 60) : (m - 230) * 60);
+        AddGauge("systemd.unit.active", "1", m => m is 229 or 230 ? 0 : 1, ("unit", "rebooted.service"));
+        AddGauge("systemd.unit.active", "1", m => m == 245 ? 0 : 1, ("unit", "restarted.service"));
+        AddGauge("systemd.unit.active", "1", m => m < 245 ? None : 0, ("unit", "idle.service"));
+        AddGauge("systemd.unit.active", "1", m => m < 245 ? 1 : 0, ("unit", "db.service"));
+        AddGauge("systemd.unit.failed", "1", m => m < 245 ? None : 1, ("unit", "db.service"));
+        Assert.Equal(["unit db.service failed", "node rebooted"], Analyze().Events.Select(e => e.Text));
+    }
+
+    [Fact]
+    public void The_summary_omits_a_stop_that_an_action_caused()
+    {
+        AddGauge("systemd.unit.active", "1", m => m < 245 ? 1 : 0, ("unit", "nginx.service"));
+        Assert.Equal(["stop nginx"], Analyze(Event(245, ChangeEventKind.Action, "nginx", "stop nginx")).Summary);
+    }
+
     [Fact]
     public void A_failed_job_is_summarized_in_one_line()
     {
