@@ -31,6 +31,8 @@ internal sealed record RequestRouterDependencies(
     /// <summary>The retired nodes. If set, <see cref="Membership"/> must also resolve their names.</summary>
     public required RetiredNodeStore? RetiredNodes { get; init; }
 
+    public Func<AssignedNames> GetNodeNames { get; init; } = () => AssignedNames.Empty;
+
     public IActorRef? RetiredNodeResolver => RetiredNodes is null ? null : Membership;
 }
 
@@ -60,8 +62,9 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             "workloads");
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
-        Receive<ScopeQuery>(q =>
-            ScopeResolver.ResolveAsync(q, dependencies.Fleet, dependencies.Checks, dependencies.RetiredNodeResolver).PipeTo(Sender, Self));
+        Receive<ScopeQuery>(q => ScopeResolver
+            .ResolveAsync(q, dependencies.GetNodeNames(), dependencies.Fleet, dependencies.Checks, dependencies.RetiredNodeResolver)
+            .PipeTo(Sender, Self));
         Receive<TestCheckDraft>(draft => dependencies.Checks.Tell(draft, Sender));
         Receive<WorkloadsQuery>(q => q.Kind == WorkloadKind.WorkloadJobs, q =>
         {

@@ -65,7 +65,11 @@ internal sealed class ScopeMatcher(ResolvedScope? scope)
 /// <summary>Requests the nodes or checks that match a scope. The response is <see cref="ScopeMatches"/>.</summary>
 /// <param name="Key">The cache key for the predicate. For nodes, an empty key bypasses the cache.</param>
 /// <param name="Matches">Selects targets by name and labels. Can be called from any thread.</param>
-internal sealed record ScopeMatchQuery(string Key, Func<string, IReadOnlyDictionary<string, string>, bool> Matches);
+internal sealed record ScopeMatchQuery(string Key, Func<string, IReadOnlyDictionary<string, string>, bool> Matches)
+{
+    /// <summary>Gets a function that maps the ID and reported name of an active node to the name that is matched.</summary>
+    public Func<string, string, string> GetNodeName { get; init; } = static (_, name) => name;
+}
 
 /// <param name="NamesById">The names of the matching targets. The ID of a check is its name.</param>
 internal sealed record ScopeMatches(IReadOnlyDictionary<string, string> NamesById);

@@ -111,7 +111,7 @@ internal sealed class FleetTable
         if (query.Key.Length == 0 || !_matchesByScope.TryGetValue(query.Key, out var matches))
         {
             _matchesByScope[query.Key] = matches = new ScopeMatches(_rows.Values
-                .Where(r => r.Identity is { } identity && query.Matches(identity.Name, identity.Labels))
+                .Where(r => r.Identity is { } identity && query.Matches(query.GetNodeName(r.NodeId, identity.Name), identity.Labels))
                 .ToDictionary(r => r.NodeId, r => r.Identity!.Name, StringComparer.Ordinal));
         }
 

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.Tests.Alerting.Reports;
 
@@ -49,6 +50,26 @@ public sealed class RequestRouterTests : AkkaTestKit
             _router.Tell(new FleetPull(), TestActor);
             Assert.Equal(1, ExpectMsg<FleetFrame>().Seed.DashboardsConnected);
         });
+    }
+
+    [Fact]
+    public void Scope_follows_a_stored_rename_before_membership_applies_it()
+    {
+        var names = AssignedNames.Empty;
+        var dependencies = _dependencies with { GetNodeNames = () => names };
+        var router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
+        Assert.Empty(Resolve("shop"));
+
+        names = new AssignedNames(new Dictionary<string, AssignedName> { ["id-b"] = new("shop", [new NodeRename("b", "shop", 1)]) });
+        Assert.Equal(["id-b"], Resolve("shop"));
+        Assert.Equal(["id-s"], Resolve("*", "!shop"));
+        Assert.Empty(Resolve("b"));
+
+        ICollection<string> Resolve(params string[] terms)
+        {
+            router.Tell(new ScopeQuery { Nodes = { terms } }, TestActor);
+            return ExpectMsg<ResolvedScope>().Nodes.Keys;
+        }
     }
 
     [Fact]
