@@ -138,7 +138,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         return Add(newLines);
     }
 
-    /// <summary>Adds the acknowledgments and mutes in the response to <see cref="CreateActionsQuery"/>.</summary>
+    /// <summary>Adds the acknowledgments, mutes and renames in the response to <see cref="CreateActionsQuery"/>.</summary>
     /// <returns>The added entries, oldest first.</returns>
     public IReadOnlyList<EventLine> AppendCommands(AlertsAnswer response)
     {

@@ -42,7 +42,7 @@ internal sealed class AssignedNames(IReadOnlyDictionary<string, AssignedName> by
         {
             ["name"] = rename.To,
             ["previous"] = rename.From,
-            ["renames"] = new JsonArray([.. renames.Select(r => new JsonObject { ["from"] = r.From, ["to"] = r.To, ["time"] = r.TimeMs })]),
+            ["renames"] = new JsonArray([.. renames.Select(ToJson)]),
         };
         return new ConfigChange(Kind, nodeId, body.ToJsonString());
     }
@@ -82,9 +82,15 @@ internal sealed class AssignedNames(IReadOnlyDictionary<string, AssignedName> by
         // Releases before 0.6.0 store only the last rename.
         return block.Contains("renames")
             ? new AssignedName(name, [.. block.GetSections("renames").Select(ReadRename)])
-            : new AssignedName(name, [new NodeRename(block.GetString("previous"), name, entry.UpdatedMs)]);
+            : new AssignedName(name, [new NodeRename(block.GetString("previous"), name, entry.UpdatedMs, entry.Author)]);
     }
 
-    private static NodeRename ReadRename(ConfigBlock block) =>
-        new(block.GetString("from"), block.GetString("to"), long.Parse(block.GetString("time"), CultureInfo.InvariantCulture));
+    private static JsonObject ToJson(NodeRename rename) =>
+        new() { ["from"] = rename.From, ["to"] = rename.To, ["time"] = rename.TimeMs, ["who"] = rename.Who };
+
+    private static NodeRename ReadRename(ConfigBlock block) => new(
+        block.GetString("from"),
+        block.GetString("to"),
+        long.Parse(block.GetString("time"), CultureInfo.InvariantCulture),
+        block.GetOptionalString("who") ?? "");
 }

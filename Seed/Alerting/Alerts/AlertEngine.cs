@@ -349,6 +349,7 @@ internal sealed class AlertEngine
         _inhibitions)
     {
         CanFire = Evaluator.CanFire,
+        HasTarget = Evaluator.HasTarget,
     };
 
     /// <summary>Returns an event that records all <c>for</c> timers, including those that have only just started.</summary>
@@ -365,7 +366,7 @@ internal sealed class AlertEngine
     /// </summary>
     private IMessage CreateSilence(SetSilence set, ClockReading now)
     {
-        var response = Lifecycle.CreateSilence(set, now);
+        var response = Lifecycle.CreateSilence(set, now, Evaluator.HasTarget(set.Rule, set.Node));
         if (response is OperatorDone success)
         {
             success.Text += string.Concat(

@@ -7,6 +7,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts;
 internal static class AlertHistoryQuery
 {
     private const int DefaultLimit = 1_000;
+    private const int MaxRenames = 500;
 
     public static IMessage Execute(AlertsQuery query, AlertSuppressions suppressions)
     {
@@ -46,8 +47,25 @@ internal static class AlertHistoryQuery
             view.AuditEntries.Select(d => WithCurrentName(d, names)).Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || d.AlertId == query.Id)
                 && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
+        if (query.Id.Length == 0)
+        {
+            response.Deeds.Add(GetRenames(query, names, scope).OrderBy(entry => entry.Word.TimeMs).TakeLast(MaxRenames));
+        }
+
         return response;
     }
+
+    private static IEnumerable<AlertDeed> GetRenames(AlertsQuery query, AssignedNames names, ScopeMatcher scope) =>
+        from node in names.ByNodeId
+        where scope.ContainsNode(node.Key) && (query.Node.Length == 0 || MatchesNode(query.Node, node.Value.Name, node.Key))
+        from rename in node.Value.Renames
+        where rename.TimeMs >= query.FromMs && rename.TimeMs < query.ToMs
+        select new AlertDeed
+        {
+            Word = new AlertWord { Who = rename.Who, TimeMs = rename.TimeMs },
+            What = $"renamed {rename.From} to {rename.To}",
+            IsRename = true,
+        };
 
     /// <summary>The texts keep the name that the notifications had.</summary>
     private static AlertInfo WithCurrentName(AlertInfo alert, AssignedNames names) =>

@@ -37,7 +37,7 @@ internal sealed class RenameNodeHandler(
 
         var fleet = await NodeSelection.ReadAsync(router).ConfigureAwait(false);
         await ValidateAsync(node, request.Name, fleet).ConfigureAwait(false);
-        var rename = new NodeRename(node.Identity.Name, request.Name, time.GetUtcNow().ToUnixTimeMilliseconds());
+        var rename = new NodeRename(node.Identity.Name, request.Name, time.GetUtcNow().ToUnixTimeMilliseconds(), request.Who);
         var updater = new NodeReferenceUpdater(
             rename,
             fleet.Rows.Where(row => row.Id != node.NodeId),

@@ -52,7 +52,7 @@ internal sealed class JournalAuditImporter(
     {
         var alerts = journal.Alerts.ToLookup(alert => alert.Id, StringComparer.Ordinal);
         List<AuditEntry> entries = [.. journal.Deeds
-            .Where(entry => entry.Word.TimeMs < _startMs && !IsRuleAction(entry))
+            .Where(entry => entry.Word.TimeMs < _startMs && !IsRuleAction(entry) && !entry.IsRename)
             .Select(entry => JournalAuditMapper.MapCommand(entry, alerts[entry.AlertId].FirstOrDefault()))
             .Where(entry => !IsRecordedByPipeline(entry))];
         store.Import(SourceName, entries, new AuditPosition { Sequence = _startMs });

@@ -141,6 +141,15 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         return hasRule && hasSubject;
     }
 
+    /// <summary>Returns whether a rule and a node or check match the patterns of a silence. An empty pattern matches anything.</summary>
+    public bool HasTarget(string rulePattern, string nodePattern)
+    {
+        var ruleNames = Rules.Rules.Select(rule => rule.Name).Concat(Rules.DeclaredRuleNames).Append(Rule.ReceiverFailureRuleName);
+        var subjects = Subjects.Prepend(AlertSubject.Seed);
+        return (rulePattern.Length == 0 || ruleNames.Any(name => NamePattern.Matches(rulePattern, name)))
+            && (nodePattern.Length == 0 || subjects.Any(subject => NamePattern.MatchesHost(nodePattern, subject.Name)));
+    }
+
     /// <summary>Whether any node is in a maintenance window with an end time.</summary>
     public bool HasActiveMaintenance { get; private set; }
 

@@ -193,7 +193,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {texts}{note}", alerts);
     }
 
-    public IMessage CreateSilence(SetSilence request, ClockReading now)
+    public IMessage CreateSilence(SetSilence request, ClockReading now, bool hasTarget)
     {
         if (request.ForMs is <= 0 or > 366L * 86_400_000)
         {
@@ -218,6 +218,7 @@ internal sealed class AlertLifecycle(AlertsState state)
             Node = request.Node,
             AlertId = request.AlertId,
             Subject = alert is null ? null : Lifecycle.Silence.CreateSubject(alert),
+            HadTarget = hasTarget,
             FromMs = now.WallMs,
             UntilMs = now.WallMs + request.ForMs,
             Set = CreateAuditInfo(request.Who, request.Why, now),

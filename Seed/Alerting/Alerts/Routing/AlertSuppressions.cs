@@ -72,6 +72,9 @@ internal sealed class AlertSuppressions
     /// <summary>Returns whether the rule and the node or check of an alert still exist.</summary>
     public Func<AlertInfo, bool> CanFire { get; init; } = static _ => true;
 
+    /// <inheritdoc cref="Evaluation.RuleEvaluator.HasTarget"/>
+    public Func<string, string, bool> HasTarget { get; init; } = static (_, _) => true;
+
     public RuleSet Rules { get; }
 
     /// <summary>Gets the rules with only the routes that apply at the time of this snapshot.</summary>
@@ -83,12 +86,7 @@ internal sealed class AlertSuppressions
     public IReadOnlyList<(AlertInfo Alert, long DueMs)> PendingAlerts { get; }
 
     /// <summary>Returns the silences that can match an alert. The others are kept, because a node, check or rule can come back.</summary>
-    public IEnumerable<SilenceInfo> ListSilences() => ActiveSilences.Select(silence => silence.Info).Where(silence => silence switch
-    {
-        { Subject: { } subject } => State.Find(AlertsState.GetKey(subject)) is not null || CanFire(subject),
-        { AlertId.Length: > 0 } => State.OpenAlerts.ContainsKey(silence.AlertId),
-        _ => true,
-    });
+    public IEnumerable<SilenceInfo> ListSilences() => ActiveSilences.Where(CanMatch).Select(silence => silence.Info);
 
     public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, Suppression.None);
 
@@ -127,6 +125,15 @@ internal sealed class AlertSuppressions
         && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
 
     public string GetGroupId(string alertId) => State.Notifications.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
+
+    /// <summary>A silence that was created for a future node or rule is listed while it waits.</summary>
+    private bool CanMatch(Silence silence) => silence.Info switch
+    {
+        { Subject: { } subject } => State.Find(AlertsState.GetKey(subject)) is not null || CanFire(subject),
+        { AlertId.Length: > 0 } info => State.OpenAlerts.ContainsKey(info.AlertId),
+        { HadTarget: true } info => HasTarget(info.Rule, info.Node) || State.OpenAlerts.Values.Any(silence.Matches),
+        _ => true,
+    };
 
     private bool HasCurrentSuppression(AlertInfo view) =>
         Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause)

@@ -58,6 +58,30 @@ public sealed class AlertMuteTests
     }
 
     [Fact]
+    public void Mute_with_patterns_is_not_listed_while_its_node_is_removed()
+    {
+        _scenario.AddSilence(TimeSpan.FromHours(1), rule: "di*", node: "web-2");
+        _scenario.AddSilence(TimeSpan.FromHours(1), node: "web-*");
+        _scenario.AddSilence(TimeSpan.FromHours(1), node: "not-joined-yet");
+        _scenario.Advance(1).Restart(TimeSpan.FromSeconds(5)).Advance(60);
+        _scenario.Evaluator.RemoveNode(_scenario.Evaluator.Subjects.Single(node => node.Name == "web-2").Id);
+        Assert.Equal(["s1", "s3", "s4"], ListSilences().Select(silence => silence.Id).Order());
+
+        _scenario.AddNodes("web-2");
+        Assert.Contains(ListSilences(), silence => silence.Id == "s2");
+    }
+
+    [Fact]
+    public void Mute_with_patterns_is_not_listed_while_its_rule_does_not_exist()
+    {
+        _scenario.AddSilence(TimeSpan.FromHours(1), rule: "di*");
+        Assert.Equal(2, ListSilences().Count);
+
+        _scenario.ReloadRules(AlertScenario.Receivers + AlertScenario.Routes).Sweep().Advance(5);
+        Assert.Empty(ListSilences());
+    }
+
+    [Fact]
     public void Mute_of_an_earlier_release_is_not_listed_after_its_alert_resolves()
     {
         _scenario.Restart(TimeSpan.FromSeconds(5), snapshot: true, snapshot => snapshot.Silences[0].Subject = null).Advance(60);

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
@@ -57,7 +58,7 @@ internal sealed class RenameScenario
     /// <summary>Stores the rename. Membership applies it in <see cref="RegisterAll"/>.</summary>
     public void Rename(string id, string name)
     {
-        var updater = new NodeReferenceUpdater(new NodeRename(_names[id], name, _alerts.WallMs), [], isCheckName: false);
+        var updater = new NodeReferenceUpdater(new NodeRename(_names[id], name, _alerts.WallMs, "ann"), [], isCheckName: false);
         updater.GetChanges(_config, id, Kinds).ForEach(Store);
         _names[id] = name;
         _alerts.ReloadRules(LoadRules());
@@ -92,6 +93,13 @@ internal sealed class RenameScenario
     }
 
     public void Advance(int seconds) => _alerts.Advance(seconds, stepMs: 1000).Sweep();
+
+    public List<string> ListRenames(string node = "", ResolvedScope? scope = null, long fromMs = 0)
+    {
+        var query = new AlertsQuery { FromMs = fromMs, ToMs = long.MaxValue, Node = node, Scope = scope };
+        var history = (AlertsAnswer)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
+        return [.. new EventLog().AppendCommands(history).Select(line => $"{line.Name} {line.Reason}")];
+    }
 
     /// <summary>Describes what a rename must not change.</summary>
     public IEnumerable<string> Describe() =>

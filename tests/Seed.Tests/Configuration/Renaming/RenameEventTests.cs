@@ -1,0 +1,30 @@
+namespace ClusterMonitor.Seed.Tests.Configuration.Renaming;
+
+public sealed class RenameEventTests
+{
+    private readonly RenameScenario _scenario = new();
+
+    public RenameEventTests()
+    {
+        _scenario.AddNode("n1", "web-1");
+        _scenario.AddNode("n2", "db-1");
+        _scenario.Rename("n1", "shop-1");
+        _scenario.Advance(5);
+        _scenario.Rename("n2", "web-1");
+    }
+
+    [Fact]
+    public void Events_show_who_renamed_a_node()
+    {
+        Assert.Equal(["ann renamed web-1 to shop-1", "ann renamed db-1 to web-1"], _scenario.ListRenames());
+        Assert.Empty(_scenario.ListRenames(fromMs: long.MaxValue));
+    }
+
+    [Fact]
+    public void Rename_does_not_pass_to_a_later_node_with_the_old_name() =>
+        Assert.Equal(["ann renamed db-1 to web-1"], _scenario.ListRenames(node: "web-1"));
+
+    [Fact]
+    public void Rename_outside_the_scope_is_hidden() =>
+        Assert.Equal(["ann renamed web-1 to shop-1"], _scenario.ListRenames(scope: new ResolvedScope { Nodes = { ["n1"] = "shop-1" } }));
+}
