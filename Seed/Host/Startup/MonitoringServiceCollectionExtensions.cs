@@ -272,7 +272,6 @@ internal static class MonitoringServiceCollectionExtensions
     private static IServiceCollection AddRequestRouter(this IServiceCollection services) =>
         services.AddActor(SeedPaths.Router, (provider, options, context) =>
         {
-            var config = provider.GetRequiredService<ConfigStore>();
             var dependencies = new RequestRouterDependencies(
                 provider.GetActor(SeedPaths.Nodes),
                 provider.GetActor(SeedPaths.RetiredNodes),
@@ -286,7 +285,7 @@ internal static class MonitoringServiceCollectionExtensions
                 History = provider.GetRequiredService<INodeHistory>(),
                 Reports = provider.GetActor(SeedPaths.Reports),
                 RetiredNodes = provider.GetRequiredService<RetiredNodeStore>(),
-                GetNodeNames = () => AssignedNames.From(config.Current),
+                GetNodeNames = () => AssignedNames.From(provider.GetRequiredService<ConfigStore>().Current),
             };
             return Props.Create(() => new RequestRouter(dependencies));
         });
