@@ -110,6 +110,13 @@ internal sealed class EventSummarizer
         if (line is { To: AvailabilityUnknown, IsCheck: false })
         {
             AddMonitoringGap(line);
+            subject.GapRow = _lastGap?.Row;
+        }
+        else if (IsSettled(line.To) && _lastGap is var (gapRow, _) && subject.GapRow == gapRow)
+        {
+            var gap = _rows[gapRow];
+            _rows[gapRow] = gap with { Reason = $"resumed after {Durations.Say(line.TimeMs - gap.TimeMs)}; {gap.Reason}" };
+            _lastGap = null;
         }
 
         var previous = subject.State;
@@ -190,6 +197,9 @@ internal sealed class EventSummarizer
     {
         /// <summary>Gets or sets the last settled state.</summary>
         public AvailabilityState State { get; set; }
+
+        /// <summary>Gets or sets the index of the line for the last period in which the node was not monitored.</summary>
+        public int? GapRow { get; set; }
 
         public List<Outage> Outages { get; } = [];
     }

@@ -27,6 +27,15 @@ public sealed class EventSummarizerTests
 
         Assert.Equal(["10 unknown"], Summarize());
         Assert.Equal("2 nodes", CreateLog().Summary[0].Name);
+        Assert.StartsWith("resumed after 20s; ", CreateLog().Summary[0].Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_gap_in_monitoring_has_no_end_until_one_of_its_nodes_has_a_state()
+    {
+        AddStates(AvailabilityUp, AvailabilityUnknown, AvailabilityJoining);
+        _events.Services.Add(new StateChanged { NodeId = "shop", TimeMs = 15_000, From = AvailabilityUp, To = AvailabilityDown });
+        Assert.Empty(CreateLog().Summary[^1].Reason);
     }
 
     [Fact]
