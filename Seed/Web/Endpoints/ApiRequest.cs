@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
+using ClusterMonitor.Seed.Web.SignIn;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -94,7 +95,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     public Task<T> AskAsync<T>(IMessage query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
         ? throw new BadHttpRequestException(
             "this seed is draining or shutting down; use another seed", StatusCodes.Status503ServiceUnavailable)
-        : router.AskAsync<T>(new CallerRequest(Caller, query), RequestAborted, timeout);
+        : AskWithCurrentScopeAsync<T>(query, timeout);
 
     /// <summary>Sends a query that has this <see cref="Owner"/>, and cancels it on the seed if the client disconnects.</summary>
     /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
@@ -147,6 +148,26 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     private long ParseTimeMs(string name, string text) => TimeParser.TryParse(text, time, out var timestamp)
         ? timestamp.ToUnixTimeMilliseconds()
         : throw new UsageError($"\"{name}\" must be {TimeParser.ExpectedFormat}");
+
+    /// <summary>
+    /// Repeats a read if the scope has changed since authentication. Otherwise, a concurrent rename would pair the old name in the scope
+    /// with the new name of the node.
+    /// </summary>
+    private async Task<T> AskWithCurrentScopeAsync<T>(IMessage query, TimeSpan? timeout)
+    {
+        var caller = Caller;
+        var response = await router.AskAsync<T>(new CallerRequest(caller, query), RequestAborted, timeout).ConfigureAwait(false);
+        if (caller.Scope is not { } used
+            || !HttpMethods.IsGet(context.Request.Method)
+            || context.Features.Get<CurrentScopeReader>()?.Invoke() is not { } current
+            || current.Nodes.SequenceEqual(used.Nodes))
+        {
+            return response;
+        }
+
+        return await router.AskAsync<T>(new CallerRequest(caller with { Scope = current }, query), RequestAborted, timeout)
+            .ConfigureAwait(false);
+    }
 }
 
 internal static class SeedApiExtensions

@@ -18,6 +18,7 @@ namespace ClusterMonitor.Seed.Web.Live;
 internal sealed class LiveWebSocketHandler(
     LiveFeedRegistry feeds, IActorRef router, ConnectionLimiter limiter, Func<HttpContext, bool> isAuthenticated)
 {
+    private const string SignedOutReason = "signed out";
     private const int MaxRequestBytes = 1_000;
 
     /// <summary>
@@ -79,6 +80,15 @@ internal sealed class LiveWebSocketHandler(
             lastFrame = await WaitForUpdateAsync(lease.Feed, command, argument, lastFrame, context.RequestAborted).ConfigureAwait(false);
             var response = await CreateResponseAsync(lease.Feed, caller, command, argument, sentMetrics, context.RequestAborted)
                 .ConfigureAwait(false);
+
+            // After a rename, the response would pair the old name in the scope with the new name of the node.
+            if (caller.Scope is not null && !isAuthenticated(context))
+            {
+                await socket.CloseOutputAsync(WebSocketCloseStatus.PolicyViolation, SignedOutReason, context.RequestAborted)
+                    .ConfigureAwait(false);
+                return;
+            }
+
             await socket.SendAsync(response, WebSocketMessageType.Binary, endOfMessage: true, context.RequestAborted).ConfigureAwait(false);
             request = await ReceiveRequestAsync(context, socket, evicted).ConfigureAwait(false);
         }
@@ -102,7 +112,7 @@ internal sealed class LiveWebSocketHandler(
         }
 
         var (closeStatus, closeReason) = result.MessageType == WebSocketMessageType.Close ? (WebSocketCloseStatus.NormalClosure, null)
-            : result.EndOfMessage ? (WebSocketCloseStatus.PolicyViolation, "signed out")
+            : result.EndOfMessage ? (WebSocketCloseStatus.PolicyViolation, SignedOutReason)
             : (WebSocketCloseStatus.MessageTooBig, $"request exceeds {MaxRequestBytes} bytes");
         await socket.CloseOutputAsync(closeStatus, closeReason, context.RequestAborted).ConfigureAwait(false);
         return null;

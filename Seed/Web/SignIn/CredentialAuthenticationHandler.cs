@@ -51,6 +51,7 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
 
         _context.Features.Set(credential);
         _context.Features.Set(credential.Caller);
+        _context.Features.Set<CurrentScopeReader>(() => authenticator.FindCurrentCaller(credential)?.Scope);
         Claim[] claims = [new(ClaimTypes.Name, credential.Caller.Name), new(ClaimTypes.Role, credential.Caller.Role.Name)];
         return AuthenticateResult.Success(
             new AuthenticationTicket(new ClaimsPrincipal(new ClaimsIdentity(claims, SchemeName)), SchemeName));

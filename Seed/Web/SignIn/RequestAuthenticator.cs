@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.AspNetCore.Http;
@@ -6,6 +7,9 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>A request feature that reads the current scope of the caller. Returns null if it has none or is no longer valid.</summary>
+internal delegate ControlPlane.Auth.Scope? CurrentScopeReader();
 
 /// <summary>
 /// Authenticates requests against the cached accounts. The database is queried only for unknown secrets, which a CLI command or another
@@ -50,11 +54,14 @@ internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider t
     public ValueTask<WallLink?> FindWallLinkAsync(string secret) =>
         FindAsync([secret], static (snapshot, hash, _) => snapshot.WallLinks.Find(hash));
 
+    /// <summary>Returns the caller with its current rights, or null if the credential is no longer valid.</summary>
+    public Caller? FindCurrentCaller(Credential credential) => accounts.Current.FindCredential(credential.Hash, time.GetUtcNow())?.Caller;
+
     /// <summary>Returns true if the credential of a long-running request is still valid and has the same rights.</summary>
     public bool IsUnchanged(HttpContext context)
     {
         var original = context.Features.GetRequiredFeature<Credential>();
-        return accounts.Current.FindCredential(original.Hash, time.GetUtcNow())?.Caller is { } caller
+        return FindCurrentCaller(original) is { } caller
             && caller.Permissions == original.Caller.Permissions
             && AreEqual(caller.Scope, original.Caller.Scope);
 
