@@ -17,6 +17,7 @@ jobs:
       options: --privileged
     timeout-minutes: 120
     env:
+      DOTNET_CLI_TELEMETRY_OPTOUT: 1
       IMAGE: ghcr.io/${{ github.repository }}
     steps:
       - name: Install the prerequisites of the actions
