@@ -198,7 +198,7 @@ internal sealed class EventSummarizer
         /// <summary>Gets or sets the last settled state.</summary>
         public AvailabilityState State { get; set; }
 
-        /// <summary>Gets or sets the index of the line for the last period in which the node was not monitored.</summary>
+        /// <summary>Gets or sets the row index of the node's most recent monitoring gap.</summary>
         public int? GapRow { get; set; }
 
         public List<Outage> Outages { get; } = [];

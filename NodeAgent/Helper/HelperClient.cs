@@ -10,7 +10,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(70);
 
-    // While a slow host boots, the helper competes with every other service for CPU time and disk access.
+    // Requests can time out during boot, when the helper competes with other services for CPU and disk I/O.
     private static readonly TimeSpan StartupPeriod = TimeSpan.FromMinutes(5);
 
     private readonly long _createdAt = time.GetTimestamp();
@@ -23,7 +23,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
     public Task<IReadOnlyList<string>> RequestAsync(string task, params IEnumerable<string> arguments) =>
         ReadResponseAsync(task, arguments, isInterruptible: true);
 
-    /// <summary>Runs a task that has no side effects, and repeats it if it times out shortly after the client was created.</summary>
+    /// <summary>Runs a task, retrying on timeout during the startup period. The task must have no side effects.</summary>
     /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
     public async Task<IReadOnlyList<string>> RequestWithStartupRetriesAsync(string task)
     {
@@ -35,7 +35,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
             }
             catch (IOException e) when (IsTimeout(e) && time.GetElapsedTime(_createdAt) < StartupPeriod)
             {
-                // A timeout that persists is thrown after the startup period.
+                // Retry. Timeouts propagate to the caller once the startup period has elapsed.
             }
         }
     }

@@ -67,7 +67,7 @@ internal sealed class ScopeMatcher(ResolvedScope? scope)
 /// <param name="Matches">Selects targets by name and labels. Can be called from any thread.</param>
 internal sealed record ScopeMatchQuery(string Key, Func<string, IReadOnlyDictionary<string, string>, bool> Matches)
 {
-    /// <summary>Gets a function that maps the ID and reported name of an active node to the name that is matched.</summary>
+    /// <summary>Gets a function that returns the name to use for matching, given an active node's ID and reported name.</summary>
     public Func<string, string, string> GetNodeName { get; init; } = static (_, name) => name;
 }
 

@@ -73,7 +73,10 @@ internal static class SeriesEventDetector
             new() { TimeMs = history.GetTimeMs(step), Kind = kind, Subject = subject, Text = text };
     }
 
-    /// <summary>Omits failures and restarts, which have their own events. A restarted unit is running again in the next step.</summary>
+    /// <summary>
+    /// Returns the steps in which a unit stopped. Failures and restarts are excluded because they are reported as separate events.
+    /// A unit that is active again in the next step is treated as restarted.
+    /// </summary>
     private static IEnumerable<int> FindStops(NodeExtrema history, SeriesExtrema active)
     {
         var failures = history.Series

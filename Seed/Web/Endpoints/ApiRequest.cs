@@ -150,8 +150,8 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
         : throw new UsageError($"\"{name}\" must be {TimeParser.ExpectedFormat}");
 
     /// <summary>
-    /// Repeats a read if the scope has changed since authentication. Otherwise, a concurrent rename would pair the old name in the scope
-    /// with the new name of the node.
+    /// Sends a query, and retries it once for a GET request if the caller's node scope has changed since authentication. A concurrent
+    /// node rename can otherwise cause the response to be filtered by a stale scope.
     /// </summary>
     private async Task<T> AskWithCurrentScopeAsync<T>(IMessage query, TimeSpan? timeout)
     {

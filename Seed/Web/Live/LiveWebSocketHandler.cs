@@ -81,7 +81,7 @@ internal sealed class LiveWebSocketHandler(
             var response = await CreateResponseAsync(lease.Feed, caller, command, argument, sentMetrics, context.RequestAborted)
                 .ConfigureAwait(false);
 
-            // After a rename, the response would pair the old name in the scope with the new name of the node.
+            // Revalidate before sending, because a concurrent node rename can cause the response to be filtered by a stale scope.
             if (caller.Scope is not null && !isAuthenticated(context))
             {
                 await socket.CloseOutputAsync(WebSocketCloseStatus.PolicyViolation, SignedOutReason, context.RequestAborted)

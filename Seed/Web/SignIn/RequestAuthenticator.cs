@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
 
-/// <summary>A request feature that reads the current scope of the caller. Returns null if it has none or is no longer valid.</summary>
+/// <summary>
+/// A request feature that returns the caller's current scope, or null if the caller is unscoped or the credential is no longer valid.
+/// </summary>
 internal delegate ControlPlane.Auth.Scope? CurrentScopeReader();
 
 /// <summary>
@@ -54,7 +56,7 @@ internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider t
     public ValueTask<WallLink?> FindWallLinkAsync(string secret) =>
         FindAsync([secret], static (snapshot, hash, _) => snapshot.WallLinks.Find(hash));
 
-    /// <summary>Returns the caller with its current rights, or null if the credential is no longer valid.</summary>
+    /// <summary>Returns the caller with its current permissions and scope, or null if the credential is no longer valid.</summary>
     public Caller? FindCurrentCaller(Credential credential) => accounts.Current.FindCredential(credential.Hash, time.GetUtcNow())?.Caller;
 
     /// <summary>Returns true if the credential of a long-running request is still valid and has the same rights.</summary>

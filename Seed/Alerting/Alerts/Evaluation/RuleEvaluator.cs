@@ -141,7 +141,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         return hasRule && hasSubject;
     }
 
-    /// <summary>Returns whether a rule and a node or check match the patterns of a silence. An empty pattern matches anything.</summary>
+    /// <summary>Returns whether the patterns match an existing rule and an existing subject. An empty pattern matches anything.</summary>
     public bool HasTarget(string rulePattern, string nodePattern)
     {
         var ruleNames = Rules.Rules.Select(rule => rule.Name).Concat(Rules.DeclaredRuleNames).Append(Rule.ReceiverFailureRuleName);

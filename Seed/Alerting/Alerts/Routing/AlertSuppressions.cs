@@ -126,7 +126,7 @@ internal sealed class AlertSuppressions
 
     public string GetGroupId(string alertId) => State.Notifications.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
 
-    /// <summary>A silence that was created for a future node or rule is listed while it waits.</summary>
+    /// <summary>Returns whether a silence can match an alert. Always true if it was created before its target existed.</summary>
     private bool CanMatch(Silence silence) => silence.Info switch
     {
         { Subject: { } subject } => State.Find(AlertsState.GetKey(subject)) is not null || CanFire(subject),

@@ -4,13 +4,13 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 
-/// <summary>Finds the time at which a check entered its state, across unobserved periods such as seed restarts.</summary>
+/// <summary>Determines when a check entered its state, accounting for monitoring gaps such as seed restarts.</summary>
 internal static class StateStartFinder
 {
-    /// <summary>The longest gap whose end is accurate enough as the time of a change that occurred during it.</summary>
+    /// <summary>The maximum seed downtime for which a state change during the gap is attributed to the end of the gap.</summary>
     private const long ToleranceMs = 60_000;
 
-    /// <summary>Returns the start of the state that was in effect at <paramref name="timeMs"/>, or null if it is unknown.</summary>
+    /// <summary>Returns the start time of the state in effect at <paramref name="timeMs"/>, or null if it is unknown.</summary>
     public static long? Find(AvailabilityHistory history, long timeMs = long.MaxValue)
     {
         var transitions = history.Transitions;

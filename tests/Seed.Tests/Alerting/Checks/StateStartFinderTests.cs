@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Fleet.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Checks;
 
-/// <summary>Tests the time since which a check is shown to be in its state. Probes are 10 s apart.</summary>
+/// <summary>Tests the reported start time of a check's state. The probe interval is 10 seconds.</summary>
 public sealed class StateStartFinderTests
 {
     private const long MinuteMs = 60_000;
