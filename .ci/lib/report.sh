@@ -94,6 +94,8 @@ run_tests() {
     { echo "FAIL  $summary"; grep -vE '^\s*(Passed |Skipped |\[xUnit\.net )' "$output" | tail -n 150 || true; } | print_atomically
     label_failed_tests "$output" "$@"
     grep -A 4 '^  Failed ' "$output" | grep -vE '^(--| +(Error Message|Stack Trace):)' >>"$scratch/failures" || true
+    # The failure of an end-to-end test includes the logs of its programs, whose last warnings usually name the cause.
+    grep -E '[0-9]Z (WARN|ERROR) ' "$output" | tail -n 8 >>"$scratch/failures" || true
   fi
 }
 

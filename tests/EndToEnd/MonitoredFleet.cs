@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -10,6 +11,8 @@ namespace ClusterMonitor.EndToEnd;
 /// </summary>
 internal sealed class MonitoredFleet : IAsyncDisposable
 {
+    private static readonly ConcurrentDictionary<int, bool> AssignedPorts = [];
+
     private readonly List<ProgramRun> _programs = [];
     private StatusFeed? _statusFeed;
 
@@ -29,17 +32,23 @@ internal sealed class MonitoredFleet : IAsyncDisposable
 
     /// <summary>
     /// Returns an unused port below the Linux ephemeral range (32768 and up), so that the kernel does not assign it to another socket while
-    /// the seed restarts.
+    /// the seed restarts. No port is returned twice, because a port appears unused until its program has started.
     /// </summary>
     public static int GetFreePort()
     {
         while (true)
         {
-            using var listener = new TcpListener(IPAddress.Loopback, Random.Shared.Next(20_000, 32_000));
+            var port = Random.Shared.Next(20_000, 32_000);
+            if (!AssignedPorts.TryAdd(port, true))
+            {
+                continue;
+            }
+
+            using var listener = new TcpListener(IPAddress.Loopback, port);
             try
             {
                 listener.Start();
-                return ((IPEndPoint)listener.LocalEndpoint).Port;
+                return port;
             }
             catch (SocketException)
             {
