@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace ClusterMonitor.Seed.Web;
 
 /// <summary>
-/// Starts the web server in the background and retries while the port is in use or the certificate cannot be read, so that neither error
-/// stops monitoring.
+/// Starts the web server in the background and retries after a failure, so that an error such as a port in use or an unreadable certificate
+/// does not stop monitoring.
 /// </summary>
 /// <param name="start">Starts the server, or throws a <see cref="UserError"/> on failure.</param>
 internal sealed class WebServerStarter(
@@ -91,15 +91,17 @@ internal sealed class WebServerStarter(
                     folder.CommandLineOption);
                 return server;
             }
-            catch (UserError e)
+            catch (Exception e)
             {
                 if (e.Message != lastError)
                 {
                     lastError = e.Message;
-                    logger.LogWarning("Failed to start the web UI: {Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
+                    var unexpected = e is UserError ? null : e;
+                    logger.LogWarning(
+                        unexpected, "Failed to start the web UI: {Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
 
                     // Several seeds on a workstation can share the default loopback port, but remote users depend on this server.
-                    if (!IPAddress.IsLoopback(settings.Host))
+                    if (unexpected is not null || !IPAddress.IsLoopback(settings.Host))
                     {
                         ReportProblem($"the web UI is unavailable: {e.Message}");
                     }

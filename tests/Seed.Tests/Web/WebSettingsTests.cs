@@ -248,6 +248,29 @@ public sealed class WebSettingsTests : WebTestKit
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
+    [Fact]
+    public async Task An_unexpected_error_at_startup_is_reported_and_retried()
+    {
+        var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
+        var problems = Channel.CreateUnbounded<string>();
+        var attempts = 0;
+        await using var starter = new WebServerStarter(
+            () => attempts++ == 0 ? throw new InvalidOperationException("broken") : StartAsync(settings),
+            settings,
+            Folder,
+            TimeProvider.System,
+            TimeSpan.FromMilliseconds(20),
+            NullLogger<WebServerStarter>.Instance)
+        {
+            ReportProblem = text => problems.Writer.TryWrite(text),
+        };
+        await starter.StartAsync(CancellationToken.None);
+
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        Assert.Equal("the web UI is unavailable: broken", await problems.Reader.ReadAsync(timeout.Token));
+        Assert.Equal("", await problems.Reader.ReadAsync(timeout.Token));
+    }
+
     private Task<WebServer> StartAsync(WebSettings settings) =>
         WebServer.StartAsync(
             settings, ActorRefs.Nobody, Users, AuditLog, TimeProvider.System, statusPage: null, NullLogger<WebServer>.Instance);
