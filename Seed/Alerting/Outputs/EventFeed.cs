@@ -96,7 +96,8 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
             Progress = Progress with { Changes = Progress.Changes.SetItem(subject, checkpoint) };
         }
 
-        if (status is null || status.SinceMs < checkpoint.TimeMs
+        // A node that is down again after a monitoring gap has the time of its earlier state change.
+        if (status is null || (status.SinceMs < checkpoint.TimeMs && status.State != AvailabilityState.AvailabilityDown)
             || _lastSeenStatus.GetValueOrDefault(subject) == (status.SinceMs, status.State))
         {
             return;

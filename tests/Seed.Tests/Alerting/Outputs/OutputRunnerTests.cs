@@ -87,6 +87,23 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         Assert.Equal(["node:n-1", "alert:a0"], (await feed.ReadPendingAsync(CancellationToken.None)).Select(e => e.Subject));
     }
 
+    [Fact]
+    public async Task Reports_that_a_node_is_still_down_after_a_monitoring_gap()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.UtcNow);
+        var downMs = time.GetUtcNow().ToUnixTimeMilliseconds() - 60_000;
+        _eventStore.AddStateChange("n-1", AvailabilityDown, downMs);
+        _eventStore.AddStateChange("n-1", AvailabilityUnknown, downMs + 1_000);
+        _eventStore.AddStateChange("n-1", AvailabilityDown, downMs + 2_000);
+        var progress = OutputProgress.StartingAt(downMs);
+        progress = progress with { Changes = progress.Changes.Add("node:n-1", new ChangeCheckpoint(downMs + 1_000, 1)) };
+        _source.Tell(new NodeStatusChanged("n-1", null, new NodeStanding { State = AvailabilityDown, SinceMs = downMs }), null);
+        var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));
+        var feed = new EventFeed(_source, new OutputEventSources(actor, actor, actor), progress, time);
+
+        Assert.Equal([downMs + 2_000], (await feed.ReadPendingAsync(CancellationToken.None)).Select(e => e.TimeMs));
+    }
+
     private OutputRunner CreateRunner(IOutput output, SeedProblemRegistry? problems = null)
     {
         var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));
