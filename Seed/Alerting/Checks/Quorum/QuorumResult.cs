@@ -63,12 +63,12 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
 
         if (failing.Count + reporting.Count(v => v.IsUndecided) < quorum)
         {
-            return new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting));
+            return new(AvailabilityUp, FormatUpReason(service, failing, reporting));
         }
 
         return service.History.State switch
         {
-            AvailabilityUp => new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting)),
+            AvailabilityUp => new(AvailabilityUp, FormatUpReason(service, failing, reporting)),
             AvailabilityDown or AvailabilityExpectedOff when failing.Count > 0 => CreateDownResult(service, failing, nowMs),
             AvailabilityDown or AvailabilityExpectedOff => new(service.History.State, service.ReasonParts),
             AvailabilityUnknown => new(AvailabilityUnknown, "waiting for first result"),
@@ -169,7 +169,7 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
     }
 
     /// <summary>Describes a check that is up, including any failures below the quorum.</summary>
-    private static CheckReason FormatUpReason(Check check, List<LocationState> failing, List<LocationState> reporting)
+    private static CheckReason FormatUpReason(MonitoredService service, List<LocationState> failing, List<LocationState> reporting)
     {
         var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
         if (failing.Count == 0)
@@ -183,10 +183,12 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
         var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"
             : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "unreachable"
             : "failing";
+
+        // A check can recover before all locations have probed again, and that event must not read like a failure.
         return CheckReason.Concat(
-            summary,
+            service.History.State == AvailabilityDown ? $"recovered, but still {summary}" : summary,
             ListLocations(" from ", failing, ""),
-            $": {failing[0].GetFailureReason(check)}",
+            $": {failing[0].GetFailureReason(service.Check)}",
             healthyCount == 0 ? "" : CheckReason.FromCount($"; OK from {healthyCount} other{(healthyCount == 1 ? "" : "s")}"));
     }
 

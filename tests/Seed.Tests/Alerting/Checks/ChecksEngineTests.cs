@@ -26,6 +26,17 @@ public sealed class ChecksEngineTests
     }
 
     [Fact]
+    public void A_recovery_is_stated_before_the_locations_that_still_fail()
+    {
+        var scenario = new ChecksScenario(ShopConfig, "tokyo", "paris", "oslo").Fail(3);
+        scenario.Probe(location => location == "tokyo" ? "status 500" : null);
+
+        var recovery = scenario.Shop.History.Transitions[^1];
+        Assert.Equal(AvailabilityUp, recovery.To);
+        Assert.Matches("^recovered, but still (failing|unreachable) from tokyo: status 500; OK from 2 others$", recovery.Reason);
+    }
+
+    [Fact]
     public void Check_goes_down_when_a_quorum_of_locations_fails_twice_in_a_row()
     {
         var scenario = new ChecksScenario(ShopConfig, "tokyo", "paris", "oslo").ProbeSuccessfully(3);
