@@ -28,7 +28,7 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public string AgentVersion => _row.Identity.AgentVersion;
     public string Labels => MetricSelectors.FormatPairs(_row.Identity.Labels);
     public string State => _row.State.Word();
-    public DateTimeOffset? Since => Json.ToTimestamp(_row.Status.SinceMs);
+    public DateTimeOffset? Since => Json.ToTimestamp(_row.Status.GetStartMs());
     public string Reason => _row.Status.Reason;
 
     /// <summary>Gets the reason without the durations that were measured at the state change.</summary>

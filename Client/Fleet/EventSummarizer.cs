@@ -33,7 +33,8 @@ internal sealed class EventSummarizer
             summarizer.Add(line);
         }
 
-        foreach (var line in lines.Where(line => line.Correction is not null))
+        // The start of an outage can be backdated in several parts, each of which ends where the next one starts.
+        foreach (var line in lines.Where(line => line.Correction is not null).Reverse())
         {
             summarizer.AddCorrection(line);
         }
@@ -159,16 +160,24 @@ internal sealed class EventSummarizer
         _rows[row] = _rows[row] with { NodeId = "", Name = $"{count + 1} nodes", From = AvailabilityUnspecified };
     }
 
-    /// <summary>Keeps a correction as a line of its own only if it is the sole record of an outage.</summary>
+    /// <summary>
+    /// Moves a failure to the corrected start of its outage. A correction keeps its own line only if it is the sole record of an outage.
+    /// </summary>
     private void AddCorrection(EventLine line)
     {
         var correction = line.Correction!;
         var outages = GetSubject(line).Outages;
         if (IsFailure(correction.State))
         {
-            if (!outages.Exists(outage => outage.EndMs >= correction.FromMs && outage.StartMs - CorrectionToleranceMs <= correction.ToMs))
+            var corrected = outages.Find(
+                outage => outage.EndMs > correction.FromMs && GetStartMs(outage) - CorrectionToleranceMs <= correction.ToMs);
+            if (corrected is null)
             {
                 _rows.Add(line);
+            }
+            else if (corrected.Row is { } row && correction.FromMs < _rows[row].TimeMs)
+            {
+                _rows[row] = _rows[row] with { TimeMs = correction.FromMs };
             }
 
             return;
@@ -182,6 +191,8 @@ internal sealed class EventSummarizer
             }
         }
     }
+
+    private long GetStartMs(Outage outage) => outage.Row is { } row ? _rows[row].TimeMs : outage.StartMs;
 
     /// <param name="row">The index of the failure's line, or null if the outage began before the first event.</param>
     private sealed class Outage(long startMs, int? row)

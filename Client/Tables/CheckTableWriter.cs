@@ -22,7 +22,7 @@ internal static class CheckTableWriter
             [
                 s.Name,
                 CheckFilter.FormatState(s),
-                s.Standing.SinceMs > 0 ? clock.FormatShortTime(s.Standing.SinceMs, buffer).ToString() : "unknown",
+                clock.FormatShortTime(s.Standing.GetStartMs(), buffer).ToString(),
                 AvailabilityRatio.GetLastDay(s.Standing).FormatShort(buffer).ToString(),
                 FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
                 .. GetTitleCell(s.Title),
@@ -71,7 +71,7 @@ internal static class CheckTableWriter
     public static void WriteDetails(ProgramContext context, ServiceInfo check, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
-        var since = check.Standing.SinceMs > 0 ? clock.FormatLongTime(check.Standing.SinceMs, buffer).ToString() : "an unknown time";
+        var since = clock.FormatLongTime(check.Standing.GetStartMs(), buffer).ToString();
         context.Out.WriteLine(ControlCharEscaper.Escape(
             $"{check.Name} ({FormatTarget(check)}) has been {CheckFilter.FormatState(check)} since {since}: {check.Standing.Reason}"));
         if (check.Push is { } push)

@@ -28,7 +28,7 @@ internal static class ReportTableWriter
             [
                 row.Name,
                 row.DisplayStateName,
-                clock.FormatShortTime(row.Status.SinceMs, buffer).ToString(),
+                clock.FormatShortTime(row.Status.GetStartMs(), buffer).ToString(),
                 .. columns.Select(c => FormatValue(row, c, buffer)),
                 AvailabilityRatio.GetLastDay(row.Status).FormatShort(buffer).ToString(),
                 memberText,

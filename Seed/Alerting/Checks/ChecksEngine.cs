@@ -15,8 +15,6 @@ namespace ClusterMonitor.Seed.Alerting.Checks;
 /// <param name="mesh">The latency mesh, or null if the mesh is disabled.</param>
 internal sealed class ChecksEngine(ChecksState state, string seedName, string localNodeName, FailureLog failureLog, AgentMesh? mesh = null)
 {
-    public const string SeedOfflineReason = "no data: seed offline";
-
     private readonly SortedDictionary<string, MonitoredService> _services = new(StringComparer.Ordinal);
     private readonly ProbeLocationRegistry _locations = new();
     private readonly IsolationReviewer _isolation = new(localNodeName);
@@ -48,7 +46,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             .ToList())
         {
             Evaluator.RecordTransition(
-                name, AvailabilityState.AvailabilityUnknown, SeedOfflineReason, "", Math.Min(state.LastActiveMs, now.WallMs));
+                name, AvailabilityState.AvailabilityUnknown, "no data: seed offline", "", Math.Min(state.LastActiveMs, now.WallMs));
         }
     }
 

@@ -296,7 +296,7 @@ internal sealed class AvailabilityHistory
             yield break;
         }
 
-        for (var i = FindTransitionIndex(first, fromMs); i < _transitions.Count; i++)
+        for (var i = FindTransitionIndex(first, fromMs); i < _transitions.Count && _transitions[i].TimeMs < toMs; i++)
         {
             var from = Math.Max(fromMs, _transitions[i].TimeMs);
             var to = i + 1 < _transitions.Count ? Math.Min(toMs, _transitions[i + 1].TimeMs) : toMs;

@@ -252,6 +252,7 @@ internal sealed class NodeRecord
     {
         State = Observations.State,
         SinceMs = History.FindInterruptedOutage(Observations.StateSinceMs)?.TimeMs ?? Observations.StateSinceMs,
+        StartMs = StateStartFinder.Find(History) ?? 0,
         IsStale = IsStale,
         Reason = SeedImpairment.Length == 0 ? Observations.Reason : $"{Observations.Reason}; {SeedImpairment}",
         ClockSkewMs = ClockSkewMs,
@@ -283,6 +284,7 @@ internal sealed class NodeRecord
             MaintenanceReason = maintenance?.Why ?? "",
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,
             SinceMs = (History.FindInterruptedOutage(timeMs) ?? change)?.TimeMs ?? FirstSeenMs,
+            StartMs = StateStartFinder.Find(History, timeMs) ?? 0,
             Reason = change?.Reason ?? "no data: outside the retention period",
         };
     }

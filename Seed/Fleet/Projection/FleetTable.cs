@@ -167,8 +167,9 @@ internal sealed class FleetTable
     }
 
     /// <summary>Omits the availability ratios and the clock skew, which change continuously.</summary>
-    private static (AvailabilityState, long, string, long, string, bool)? GetStatusKey(NodeStanding? status) =>
-        status is null ? null : (status.State, status.SinceMs, status.Reason, status.MaintenanceUntilMs, status.Pool, status.IsStale);
+    private static (AvailabilityState, long, long, string, long, string, bool)? GetStatusKey(NodeStanding? status) => status is null
+        ? null
+        : (status.State, status.SinceMs, status.StartMs, status.Reason, status.MaintenanceUntilMs, status.Pool, status.IsStale);
 
     private static bool IsKubernetesReader(Row row) =>
         row.ApplicationSample is { } latest && KubernetesSeries.ForSchema(latest.Schema).UpMetrics.Count > 0;

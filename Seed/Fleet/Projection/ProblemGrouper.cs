@@ -26,7 +26,7 @@ internal static partial class ProblemGrouper
             {
                 var severity = node.IsUnavailable ? Severity.Critical : alert!.Severity;
                 var cause = new Cause(ProblemKind.Node, severity, status.State.Word(), Reason: "");
-                var sinceMs = node.IsUnavailable ? GetOutageStart(status.SinceMs, alert) : status.SinceMs;
+                var sinceMs = node.IsUnavailable ? GetOutageStart(status.GetStartMs(), alert) : status.SinceMs;
                 failures.Add(new Failure(cause, node.Identity.Name, sinceMs, status.Reason, node.Id, alert));
             }
         }
@@ -90,7 +90,7 @@ internal static partial class ProblemGrouper
         .Where(alert => alert.Metric.Length == 0 && (alert.Severity == Severity.Critical || alert.FiredMs >= sinceMs))
         .MaxBy(alert => (alert.Severity, alert.FiredMs));
 
-    /// <summary>A seed restart resets the state, but not the alert. A flapping alert also stays open between outages.</summary>
+    /// <summary>A long monitoring gap resets the state, but not the alert. A flapping alert also stays open between outages.</summary>
     private static long GetOutageStart(long sinceMs, AlertInfo? alert) =>
         alert is { Flapping: false } ? Math.Min(sinceMs, alert.FiredMs) : sinceMs;
 

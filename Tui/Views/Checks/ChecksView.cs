@@ -270,9 +270,7 @@ internal sealed class ChecksView : IView, IEntryList
             {
                 new("SINCE", 6, 8, 12, 3, MinTableWidth: 86),
                 (cell, check, state) => cell.DrawText(
-                    CheckFilter.IsPaused(check) ? ""
-                        : check.Standing.SinceMs == 0 ? "?"
-                        : Durations.Write(state.Clock.GetAge(check.Standing.SinceMs), cell.Buffer),
+                    CheckFilter.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.GetStartMs()), cell.Buffer),
                     cell.MutedStyle)
             },
             { CheckHistoryBars.Layout, (cell, check, _) => _history.Draw(cell, check) },

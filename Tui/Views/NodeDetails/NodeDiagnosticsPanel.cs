@@ -26,7 +26,7 @@ internal static class NodeDiagnosticsPanel
     {
         var lines = new List<(string, string)>
         {
-            ("state", $"{StateNames.Format(row.State)} since {FormatTimestampWithAge(row.Status.SinceMs, state)}"),
+            ("state", $"{StateNames.Format(row.State)} since {FormatTimestampWithAge(row.Status.GetStartMs(), state)}"),
             ("reason", row.Status.Reason.Length > 0 ? ReasonFormatter.FormatCurrent(row.Status.Reason) : "-"),
         };
         if (state.Node.Detail is not { } detail)

@@ -89,10 +89,10 @@ internal static class NodeHeaderRenderer
         x = screen.DrawText(x + 2, y, StateNames.Format(row.State), stateStyle, right - x - 2);
         if (row.Status.SinceMs > 0)
         {
-            // Avoid "up since", because this timestamp is reset when the seed restarts and may not match the node's uptime.
+            // Avoid "up since", because it would be mistaken for the boot time.
             var label = row.State == AvailabilityUp ? ", reporting since " : " since ";
             x = screen.DrawText(x, y, label, new Style(theme.Muted), right - x);
-            x = screen.DrawText(x, y, state.Clock.FormatShortTime(row.Status.SinceMs, buffer), new Style(theme.Muted), right - x);
+            x = screen.DrawText(x, y, state.Clock.FormatShortTime(row.Status.GetStartMs(), buffer), new Style(theme.Muted), right - x);
         }
 
         return new Rect(x + 2, y, Math.Max(0, right - x - 2), 1);

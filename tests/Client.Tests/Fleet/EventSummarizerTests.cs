@@ -16,7 +16,17 @@ public sealed class EventSummarizerTests
         AddCorrection(5, 20, AvailabilityUnreachable);
         AddAlert("a1", firedSecond: 25, resolvedSecond: 51, metric: "");
 
-        Assert.Equal(["20 down", "50 up"], Summarize());
+        Assert.Equal(["5 down", "50 up"], Summarize());
+    }
+
+    [Fact]
+    public void A_failure_is_listed_at_the_earliest_part_of_its_backdated_start()
+    {
+        AddStates(AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable);
+        AddCorrection(3, 10, AvailabilityDown);
+        AddCorrection(10, 20, AvailabilityDown);
+
+        Assert.Equal(["3 unreachable"], Summarize());
     }
 
     [Fact]

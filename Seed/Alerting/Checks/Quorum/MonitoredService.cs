@@ -182,7 +182,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     public CheckState ToState() => new(
         Check.Name,
         history.State,
-        StateStartFinder.Find(history) ?? history.Transitions.LastOrDefault()?.TimeMs ?? 0,
+        StateStartFinder.Find(history) ?? 0,
         Reason,
         HostNode?.NodeId ?? "",
         Check.IsDevice)
@@ -216,7 +216,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     {
         var outages = includeHistory ? history.GetOutages(AvailabilityHistory.WindowsMs[^1], nowMs) : [];
         var status = ToStatus(nowMs);
-        status.SinceMs = StateStartFinder.Find(history) ?? 0;
+        status.StartMs = StateStartFinder.Find(history) ?? 0;
         return new ServiceInfo
         {
             Name = Check.Name,

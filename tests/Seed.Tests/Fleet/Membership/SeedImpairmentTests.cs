@@ -347,6 +347,31 @@ public sealed class SeedImpairmentTests
     }
 
     [Fact]
+    public void A_down_node_reports_the_start_of_its_listed_outage()
+    {
+        Close("a", willReconnect: false);
+        Run(30);
+
+        var outage = Assert.Single(Node.History.GetOutages(3_600_000, _now.WallMs));
+        Assert.Equal((AvailabilityDown, outage.FromMs), (Status.State, Status.StartMs));
+        Assert.InRange(Status.SinceMs - Status.StartMs, 20_000, 30_000);
+        Assert.Equal(outage.FromMs, Node.GetStatusAt(_now.WallMs)!.StartMs);
+    }
+
+    [Fact]
+    public void A_healthy_node_keeps_its_start_time_across_a_restart()
+    {
+        StartSeed();
+        Run(2);
+        Connect("a");
+        Run(5);
+
+        Assert.Equal((AvailabilityUp, StartMs), (Status.State, Status.StartMs));
+        Assert.True(Status.SinceMs > StartMs);
+        Assert.Equal(StartMs, Node.GetStatusAt(_now.WallMs)!.StartMs);
+    }
+
+    [Fact]
     public void An_agent_that_enrolled_before_the_start_but_is_not_a_node_is_reported()
     {
         _tracker.RemoveNode(_state.Find("b")!, "ops", _now);

@@ -90,7 +90,7 @@ function createView(initialNode) {
     const tab = getTab();
     const added = tab === 'metrics' ? getAddedSelectors() : [];
     const hasValues = node.metrics.some(metric => metric.value !== null);
-    const key = JSON.stringify([tab, added, knownMetricsVersion, node.metrics.length, node.since, hasValues]);
+    const key = JSON.stringify([tab, added, knownMetricsVersion, node.metrics.length, node.state, node.since, hasValues]);
     if (tab !== 'metrics' && !DEVICE_TABS.includes(tab)) {
       return;
     }
