@@ -30,7 +30,7 @@ internal sealed class HostEventReader(HostEventsRequest request, TimeProvider ti
         var jobUnits = jobs.SelectMany(job => new[] { job.Name, job.Name + ".service" }).ToHashSet(StringComparer.Ordinal);
         Add("jobs", () => jobs.SelectMany(job => job.Runs.Select(run => ToEvent(job.Name, run))).OrderBy(e => e.TimeMs));
         Add("containers", () => GetStarts(machine.CreateContainerTable(), ChangeEventKind.Container, "container"));
-        Add("units", () => GetStarts(machine.CreateUnitTable(), ChangeEventKind.Unit, "unit").Where(e =>
+        Add("units", () => GetUnitEvents(machine).Where(e =>
             !jobUnits.Contains(e.Subject) && !IgnoredUnitPrefixes.Any(prefix => e.Subject.StartsWith(prefix, StringComparison.Ordinal))));
         Add("the dpkg log", () => GetPackageChanges(machine.LogDirectory));
         return _result;
@@ -66,6 +66,11 @@ internal sealed class HostEventReader(HostEventsRequest request, TimeProvider ti
         return files.Where(file => file.Length > 0 && new DateTimeOffset(file.LastWriteTimeUtc).ToUnixTimeMilliseconds() >= request.FromMs)
             .SelectMany(file => DpkgLogReader.Read(file, time.LocalTimeZone));
     }
+
+    private IEnumerable<ChangeEvent> GetUnitEvents(IMachine machine) => machine.UnitStops
+        .Select(s => new ChangeEvent { TimeMs = s.TimeMs, Kind = ChangeEventKind.Unit, Subject = s.Name, Text = $"unit {s.Name} stopped" })
+        .Concat(GetStarts(machine.CreateUnitTable(), ChangeEventKind.Unit, "unit"))
+        .OrderBy(e => e.TimeMs);
 
     private IEnumerable<ChangeEvent> GetStarts(ILiveTable table, ChangeEventKind kind, string noun) =>
         ((WorkloadList)table.CreateSnapshot(time)).Workloads

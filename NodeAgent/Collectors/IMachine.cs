@@ -8,6 +8,9 @@ internal interface IMachine
     /// <summary>Gets the directory of the system's log files, or null if the platform has none.</summary>
     string? LogDirectory => null;
 
+    /// <summary>Gets the services that have stopped since the agent started, oldest first. Any thread can read this property.</summary>
+    IReadOnlyList<UnitStop> UnitStops => [];
+
     MachineInfo GetMachineInfo();
 
     /// <summary>Creates the host's collectors in column order.</summary>

@@ -23,6 +23,8 @@ internal sealed class LinuxMachine(
 
     public string LogDirectory => $"{root}/var/log";
 
+    public IReadOnlyList<UnitStop> UnitStops => _systemd.Stops;
+
     public ContainerNameResolver Containers => _containerNameResolver;
 
     public bool HasHostMetrics { get; init; } = true;

@@ -48,10 +48,11 @@ internal static class ChangeEvents
     {
         var boots = derived.Where(e => e.Kind == ChangeEventKind.Reboot).ToList();
         var derivedStarts = derived.Where(IsStart).ToLookup(e => e.Subject, StringComparer.Ordinal);
+        var derivedStops = derived.Where(IsStop).ToLookup(e => e.Subject, StringComparer.Ordinal);
         return
         [
             .. reported
-                .Where(e => !IsStart(e) || !derivedStarts[e.Subject].Any(d => Math.Abs(d.TimeMs - e.TimeMs) <= DuplicateToleranceMs))
+                .Where(e => !(IsStart(e) && IsDuplicate(e, derivedStarts)) && !(IsStop(e) && IsDuplicate(e, derivedStops)))
                 .Concat(derived)
                 .Distinct()
                 .Where(e => e.TimeMs >= fromMs && e.TimeMs <= toMs)
@@ -61,6 +62,9 @@ internal static class ChangeEvents
                 .GroupBy(e => e.Text, StringComparer.Ordinal)
                 .Select(same => same.Count() == 1 ? same.First() : new ChangeEvent(same.First()) { Text = $"{same.Key} (repeatedly)" }),
         ];
+
+        static bool IsDuplicate(ChangeEvent e, ILookup<string, ChangeEvent> others) =>
+            others[e.Subject].Any(other => Math.Abs(other.TimeMs - e.TimeMs) <= DuplicateToleranceMs);
     }
 
     public static bool IsStart(ChangeEvent e) =>

@@ -17,6 +17,8 @@ internal sealed class FakeSystemd : ISystemdClient
 
     public Dictionary<string, string> Aliases { get; } = [];
 
+    public HashSet<string> OnDemandUnits { get; } = [];
+
     public Dictionary<string, SystemdTimer> Timers { get; } = [];
 
     public Dictionary<string, TriggeredUnit> Services { get; } = [];
@@ -41,6 +43,8 @@ internal sealed class FakeSystemd : ISystemdClient
         Fault is null ? Task.FromResult(_units.Values.ToList()) : Task.FromException<List<SystemdUnit>>(Fault);
 
     public Task<string?> ResolveUnitPathAsync(string name) => Task.FromResult<string?>(Aliases.GetValueOrDefault(name, name));
+
+    public Task<bool> IsOnDemandAsync(string name) => Task.FromResult(OnDemandUnits.Contains(name));
 
     public Task<SystemdTimer> GetTimerAsync(SystemdUnit timer) => Task.FromResult(Timers[timer.Path]);
 

@@ -21,6 +21,7 @@ public sealed class SystemdBusClientTests : IDisposable
         job stopped 'ExecStart=/bin/true'
         printf '[Service]\nExecStart=/bin/sleep 600\n[Install]\nAlias=store.service\n' >shop.service
         printf '[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=200ms\n' >crash.service
+        printf '[Service]\nType=dbus\nBusName=org.example.Bus\nExecStart=/bin/true\n' >bus.service
         systemctl enable --quiet shop.service stopped.timer
         systemctl start shop crash pre.timer allowed.timer skipped.timer blocked.timer
         """;
@@ -44,8 +45,8 @@ public sealed class SystemdBusClientTests : IDisposable
             Assert.Equal(0, (await setup.Exited.WaitAsync(Timeout)).Code);
 
             var jobs = new JobRegistry(null, TimeProvider.System, Assert.Fail);
-            using var watch = new SystemdWatcher(
-                new SystemdBusClient($"/proc/{initPid}/root", TimeProvider.System), jobs, TimeProvider.System);
+            using var client = new SystemdBusClient($"/proc/{initPid}/root", TimeProvider.System);
+            using var watch = new SystemdWatcher(client, jobs, TimeProvider.System);
             watch.Watch(["store.service", "crash.service", "template@.service"]);
             string[] expected = ["allowed good", "blocked failed (1)", "pre failed (1)", "skipped good", "stopped stopped"];
             using var timeout = new CancellationTokenSource(Timeout);
@@ -58,6 +59,9 @@ public sealed class SystemdBusClientTests : IDisposable
 
             Assert.Empty(expected.Except(GetJobStates()));
             Assert.InRange(GetCrashCount(), 3, int.MaxValue);
+            Assert.True(await client.IsOnDemandAsync("bus.service"));
+            Assert.False(await client.IsOnDemandAsync("crash.service"));
+            Assert.False(await client.IsOnDemandAsync("missing.service"));
             Assert.Equal((true, false), (watch.IsRunning("store.service"), watch.IsRunning("crash.service")));
 
             IEnumerable<string> GetJobStates() => jobs.All.Select(job => $"{job.Name} {job.GetState(0)}");

@@ -92,6 +92,9 @@ internal interface ISystemdClient : IDisposable
     /// <summary>Returns the object path for a unit name or alias, or null if the name is invalid.</summary>
     Task<string?> ResolveUnitPathAsync(string name);
 
+    /// <summary>Returns whether the unit is a D-Bus service that cannot be enabled, so that only requests start it.</summary>
+    Task<bool> IsOnDemandAsync(string name);
+
     Task<SystemdTimer> GetTimerAsync(SystemdUnit timer);
 
     Task<TriggeredUnit> GetTriggeredUnitAsync(SystemdUnit unit);

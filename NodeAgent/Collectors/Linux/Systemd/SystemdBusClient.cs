@@ -53,6 +53,17 @@ internal sealed class SystemdBusClient(string root, TimeProvider time) : ISystem
         }
     }
 
+    public async Task<bool> IsOnDemandAsync(string name)
+    {
+        if (await ResolveUnitPathAsync(name).ConfigureAwait(false) is not { } path)
+        {
+            return false;
+        }
+
+        var properties = await GetAllAsync(path, AllInterfaces).ConfigureAwait(false);
+        return GetString(properties, "Type") == "dbus" && GetString(properties, "UnitFileState") == "static";
+    }
+
     public async Task<SystemdTimer> GetTimerAsync(SystemdUnit timer)
     {
         // The Unit interface has about a hundred properties, none of which are needed for a waiting timer.

@@ -18,6 +18,7 @@ internal sealed class SystemdWatcher : IUnitSource
     private readonly TimerReader _timerReader;
     private readonly CrashCounter _crashCounter;
     private readonly ServiceExitReader _exitReader;
+    private readonly ServiceStopLog _stopLog;
     private readonly Dictionary<string, (string? Path, long Time)> _resolvedPaths = new(StringComparer.Ordinal);
     private Dictionary<string, long> _activatingSinceByUnit = [];
     private Dictionary<string, bool> _isRunningByName = [];
@@ -30,6 +31,7 @@ internal sealed class SystemdWatcher : IUnitSource
         _timerReader = new TimerReader(systemd, jobs, time);
         _crashCounter = new CrashCounter(time);
         _exitReader = new ServiceExitReader(systemd);
+        _stopLog = new ServiceStopLog(systemd, time);
         systemd.ServiceChanged += change =>
         {
             _crashCounter.Add(change);
@@ -47,6 +49,8 @@ internal sealed class SystemdWatcher : IUnitSource
     public IReadOnlyDictionary<string, int> CrashCounts { get; private set; } = ImmutableDictionary<string, int>.Empty;
 
     public IReadOnlyDictionary<string, string> FailureReasons => _exitReader.FailureReasons;
+
+    public IReadOnlyList<UnitStop> Stops => _stopLog.Stops;
 
     public IReadOnlyList<string> AliasTargets { get; private set; } = [];
 
@@ -98,9 +102,11 @@ internal sealed class SystemdWatcher : IUnitSource
                 n => n.Key, n => n.Value is { } unit && IsRunning(unit, crashes.GetValueOrDefault(unit.Name)), StringComparer.Ordinal);
             AliasTargets = [.. unitsByName.Values.OfType<SystemdUnit>().Select(u => u.Name).Except(watched)];
             CrashCounts = crashes.ToDictionary(c => c.Key, c => c.Value.Crashes, StringComparer.Ordinal);
+            var reported = units.FindAll(u => !_timerReader.TriggeredUnits.Contains(u.Name) && !TimerReader.IsHealthCheck(u.Name));
+            await _stopLog.UpdateAsync(reported).ConfigureAwait(false);
 
             // Assign Units last, because readers treat a new list instance as the signal that new data is available.
-            Units = [.. units.Where(u => !_timerReader.TriggeredUnits.Contains(u.Name) && !TimerReader.IsHealthCheck(u.Name))];
+            Units = reported;
             LastError = null;
         }
         catch (Exception e) when (e is DBusExceptionBase or IOException or TimeoutException or SocketException or InvalidOperationException)

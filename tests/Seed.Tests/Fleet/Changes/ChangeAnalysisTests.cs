@@ -122,6 +122,16 @@ public sealed class ChangeAnalysisTests
     }
 
     [Fact]
+    public void A_stop_that_both_the_agent_and_the_metrics_report_is_listed_once()
+    {
+        AddGauge("systemd.unit.active", "1", m => m < 245 ? 1 : 0, ("unit", "nginx.service"));
+        var changes = Analyze(
+            Event(244, ChangeEventKind.Unit, "nginx.service", "unit nginx.service stopped"),
+            Event(244, ChangeEventKind.Unit, "shop.service", "unit shop.service stopped"));
+        Assert.Equal(["unit nginx.service stopped", "unit shop.service stopped"], changes.Events.Select(e => e.Text));
+    }
+
+    [Fact]
     public void Failures_restarts_reboots_and_units_that_never_ran_are_not_listed_as_stops()
     {
         AddGauge("system.uptime", "s", m => m < 230 ? 1e6 + (m * 60) : (m - 230) * 60);

@@ -1,0 +1,49 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+
+/// <summary>Records services that stopped without failing. systemd unloads such a unit, so its stop time cannot be queried later.</summary>
+internal sealed class ServiceStopLog(ISystemdClient systemd, TimeProvider time)
+{
+    public const int MaxStops = 1_000;
+
+    /// <summary>Excludes programs that run briefly and exit by design.</summary>
+    private static readonly TimeSpan MinRunTime = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<string, Run> _runsByName = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the stops, oldest first. The list is replaced on each change, so any thread can read it.</summary>
+    public IReadOnlyList<UnitStop> Stops { get; private set; } = [];
+
+    public async Task UpdateAsync(List<SystemdUnit> units)
+    {
+        var missing = _runsByName.Keys.ToHashSet(StringComparer.Ordinal);
+        var (timestamp, nowMs) = (time.GetTimestamp(), time.GetUtcNow().ToUnixTimeMilliseconds());
+        foreach (var unit in units.Where(u => u.ActiveState != "inactive" || u.HasJob))
+        {
+            missing.Remove(unit.Name);
+            if (unit.ActiveState == "failed")
+            {
+                _runsByName.Remove(unit.Name);
+            }
+            else if (unit.SubState == "running" && unit.Name.EndsWith(".service", StringComparison.Ordinal))
+            {
+                var firstSeen = _runsByName.TryGetValue(unit.Name, out var run) ? run.FirstSeenTimestamp : timestamp;
+                _runsByName[unit.Name] = new Run(firstSeen, timestamp, nowMs);
+            }
+        }
+
+        foreach (var name in missing)
+        {
+            // On-demand services, such as PackageKit and fwupd, exit when they are idle.
+            var run = _runsByName[name];
+            if (time.GetElapsedTime(run.FirstSeenTimestamp, run.LastSeenTimestamp) >= MinRunTime
+                && !await systemd.IsOnDemandAsync(name).ConfigureAwait(false))
+            {
+                Stops = [.. Stops.TakeLast(MaxStops - 1), new UnitStop(name, run.LastSeenMs)];
+            }
+
+            _runsByName.Remove(name);
+        }
+    }
+
+    private readonly record struct Run(long FirstSeenTimestamp, long LastSeenTimestamp, long LastSeenMs);
+}

@@ -1,0 +1,80 @@
+using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors;
+
+public sealed class ServiceStopLogTests : IDisposable
+{
+    private readonly FakeSystemd _systemd = new();
+    private readonly ManualTimeProvider _time = new(DateTimeOffset.UnixEpoch);
+    private readonly ServiceStopLog _log;
+
+    public ServiceStopLogTests() => _log = new ServiceStopLog(_systemd, _time);
+
+    public void Dispose() => _systemd.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stop_is_recorded_once_at_the_time_that_the_service_was_last_running(bool isUnloaded)
+    {
+        await RunAsync("shop.service", seconds: 60);
+        _systemd.SetUnit("shop.service", "deactivating", "stop-sigterm");
+        await PollAsync();
+        Assert.Empty(_log.Stops);
+
+        _systemd.SetUnit("shop.service", "inactive", "dead");
+        if (isUnloaded)
+        {
+            _systemd.Unload("shop.service");
+        }
+
+        await PollAsync();
+        await PollAsync();
+        Assert.Equal([new UnitStop("shop.service", 60_000)], _log.Stops);
+    }
+
+    [Theory]
+    [InlineData("shop.service", 60, "failed")]
+    [InlineData("shop.service", 50, "inactive")]
+    [InlineData("packagekit.service", 60, "inactive")]
+    [InlineData("session-1.scope", 60, "inactive")]
+    public async Task Failures_short_runs_on_demand_services_and_other_units_are_not_recorded(string name, int seconds, string state)
+    {
+        _systemd.OnDemandUnits.Add("packagekit.service");
+        await RunAsync(name, seconds);
+        _systemd.SetUnit(name, state);
+        await PollAsync();
+        _systemd.Unload(name);
+        await PollAsync();
+
+        Assert.Empty(_log.Stops);
+    }
+
+    [Fact]
+    public async Task Only_the_newest_stops_are_kept()
+    {
+        for (var i = 0; i <= ServiceStopLog.MaxStops; i++)
+        {
+            await RunAsync($"s{i}.service", seconds: 60);
+            _systemd.Unload($"s{i}.service");
+        }
+
+        await PollAsync();
+        Assert.Equal((ServiceStopLog.MaxStops, "s1.service"), (_log.Stops.Count, _log.Stops[0].Name));
+    }
+
+    private async Task RunAsync(string name, int seconds)
+    {
+        _systemd.SetUnit(name, "active", "running");
+        for (var second = 0; second <= seconds; second += 10)
+        {
+            await PollAsync();
+        }
+    }
+
+    private async Task PollAsync()
+    {
+        await _log.UpdateAsync(await _systemd.ListUnitsAsync());
+        _time.Advance(TimeSpan.FromSeconds(10));
+    }
+}
