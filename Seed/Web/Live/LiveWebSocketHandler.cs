@@ -18,7 +18,7 @@ namespace ClusterMonitor.Seed.Web.Live;
 internal sealed class LiveWebSocketHandler(
     LiveFeedRegistry feeds, IActorRef router, ConnectionLimiter limiter, Func<HttpContext, bool> isAuthenticated)
 {
-    private const string SignedOutReason = "signed out";
+    private const string AccessChangedReason = "session ended or permissions changed";
     private const int MaxRequestBytes = 1_000;
 
     /// <summary>
@@ -84,7 +84,7 @@ internal sealed class LiveWebSocketHandler(
             // Revalidate before sending, because a concurrent node rename can cause the response to be filtered by a stale scope.
             if (caller.Scope is not null && !isAuthenticated(context))
             {
-                await socket.CloseOutputAsync(WebSocketCloseStatus.PolicyViolation, SignedOutReason, context.RequestAborted)
+                await socket.CloseOutputAsync(WebSocketCloseStatus.PolicyViolation, AccessChangedReason, context.RequestAborted)
                     .ConfigureAwait(false);
                 return;
             }
@@ -112,7 +112,7 @@ internal sealed class LiveWebSocketHandler(
         }
 
         var (closeStatus, closeReason) = result.MessageType == WebSocketMessageType.Close ? (WebSocketCloseStatus.NormalClosure, null)
-            : result.EndOfMessage ? (WebSocketCloseStatus.PolicyViolation, SignedOutReason)
+            : result.EndOfMessage ? (WebSocketCloseStatus.PolicyViolation, AccessChangedReason)
             : (WebSocketCloseStatus.MessageTooBig, $"request exceeds {MaxRequestBytes} bytes");
         await socket.CloseOutputAsync(closeStatus, closeReason, context.RequestAborted).ConfigureAwait(false);
         return null;
