@@ -74,6 +74,9 @@ internal sealed record StateTimeline(string Id, string Name, IReadOnlyList<State
 /// <summary>Requests that the full state be published again, for example after a subscriber restarts.</summary>
 internal sealed record RepublishState;
 
+/// <summary>Follows the last <see cref="NodeStatusChanged"/> that membership sends for a <see cref="RepublishState"/>.</summary>
+internal sealed record NodesRepublished;
+
 /// <summary>Reports a rejected peer so that the rejection is recorded in the event history.</summary>
 /// <param name="Name">The peer's name, if known.</param>
 /// <param name="Peer">The peer's role and address.</param>

@@ -46,6 +46,7 @@ internal sealed class AlertEngine
     public AlertsState State { get; private set; } = null!;
     public AlertLifecycle Lifecycle { get; private set; } = null!;
     public RuleEvaluator Evaluator { get; private set; } = null!;
+    public SilenceTargets SilenceTargets { get; private set; } = null!;
     public AlertSuppressions Suppressions { get; private set; } = null!;
 
     /// <summary>The reason why no notification can be delivered, or null if at least one recipient is reachable.</summary>
@@ -70,6 +71,7 @@ internal sealed class AlertEngine
         _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle, _deliveries);
         _planner = new NotificationPlanner(state, Lifecycle, _deliveries, _receiverFailures);
         Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _failureLog);
+        SilenceTargets = new SilenceTargets(Evaluator);
         _inhibitions = new InhibitionExtender(state, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert))?.RecoveryStartMs);
         Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
@@ -140,6 +142,12 @@ internal sealed class AlertEngine
         }
     }
 
+    public void MarkNodesLoaded()
+    {
+        SilenceTargets.AreNodesLoaded = true;
+        _hasChanges = true;
+    }
+
     public void Apply(QueryRuleResult result, ClockReading now)
     {
         ApplyResults(now); // An alert whose resolution is still queued must not be restored.
@@ -158,6 +166,8 @@ internal sealed class AlertEngine
         }
 
         Evaluator.SetPausedChecks(knownChecks.Paused);
+        SilenceTargets.SetChecks(knownChecks.Names);
+        _hasChanges = true;
         var pausedIds = knownChecks.Paused.Select(c => AlertSubject.CheckPrefix + c.Name).ToHashSet(StringComparer.Ordinal);
         ResolveWhere(a => pausedIds.Contains(a.NodeId), ChecksConfigured.PausedReason, now);
         ResolveWhere(
@@ -348,8 +358,7 @@ internal sealed class AlertEngine
         now,
         _inhibitions)
     {
-        CanFire = Evaluator.CanFire,
-        HasTarget = Evaluator.HasTarget,
+        IsTargetRemoved = SilenceTargets.IsRemoved,
     };
 
     /// <summary>Returns an event that records all <c>for</c> timers, including those that have only just started.</summary>
@@ -366,7 +375,7 @@ internal sealed class AlertEngine
     /// </summary>
     private IMessage CreateSilence(SetSilence set, ClockReading now)
     {
-        var response = Lifecycle.CreateSilence(set, now, Evaluator.HasTarget(set.Rule, set.Node));
+        var response = Lifecycle.CreateSilence(set, now, SilenceTargets.Exists(set.Rule, set.Node));
         if (response is OperatorDone success)
         {
             success.Text += string.Concat(

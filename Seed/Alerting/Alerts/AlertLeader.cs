@@ -89,6 +89,9 @@ internal sealed class AlertLeader
             case NodeStatusChanged changed:
                 _engine.Apply(changed, Now);
                 break;
+            case NodesRepublished:
+                _engine.MarkNodesLoaded();
+                break;
             case SeedCondition condition:
                 _engine.Evaluator.SeedCondition = condition;
                 break;

@@ -48,9 +48,10 @@ internal sealed class AlertTable(ulong seedIncarnation)
             _calendar = new OnCallCalendar(suppressions.Rules, nowMs);
         }
 
+        List<SilenceInfo> silences = [.. view.Silences];
         List<NotificationWarning> warnings =
         [
-            .. NotificationWarnings.Find(view.Silences, nowMs),
+            .. NotificationWarnings.Find(silences, nowMs),
             .. NotificationWarnings.FindPausedRules(_calendar.Rules),
             .. _calendar.Warnings,
         ];
@@ -58,7 +59,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
         {
             RulesProblem = rulesError,
             Counts = AlertFormatter.Count(alerts),
-            Silences = { view.Silences },
+            Silences = { silences },
             Troubles = { ReceiverStatusReader.GetTroubles(suppressions.State) },
             Warnings = { warnings },
         };

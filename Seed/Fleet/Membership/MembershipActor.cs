@@ -285,6 +285,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             {
                 Publish(node, node.GetStatus(Now.WallMs), node.ToIdentity());
             }
+
+            _dependencies.Alerts.Tell(new NodesRepublished(), Self);
         });
         Receive<SeedStopping>(_ =>
         {

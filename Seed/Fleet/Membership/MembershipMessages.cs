@@ -50,6 +50,9 @@ internal sealed record MembershipDependencies(
     /// <summary>The recipients of <see cref="MembershipEffects.SeedEvents"/>.</summary>
     public ICanTell SeedEventSubscribers { get; init; } = ActorRefs.Nobody;
 
+    /// <summary>Receives <see cref="NodesRepublished"/>.</summary>
+    public ICanTell Alerts { get; init; } = ActorRefs.Nobody;
+
     public Func<IEnumerable<EnrolledAgent>> GetEnrolledAgents { get; init; } = () => [];
 
     /// <summary>Tracks the seed's contacts with hosts other than its agents. Null if they are not tracked.</summary>

@@ -213,6 +213,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Problems = context.Problems,
                 Peers = context.Peers,
                 SeedEventSubscribers = alertsAndChecks,
+                Alerts = provider.GetActor(SeedPaths.Alerts),
                 RemoteContacts = options.RemoteContacts,
                 GetEnrolledAgents = () => GetEnrolledAgents(trust, options.Time.GetUtcNow()),
                 JournalSubscribers = new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.JournalSubscriber),

@@ -131,25 +131,6 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     public string? GetNodeName(string nodeId) =>
         _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;
 
-    /// <summary>Returns whether the rule and the node or check of an alert still exist, even if they are paused.</summary>
-    public bool CanFire(AlertInfo alert)
-    {
-        var hasRule = alert.Rule == Rule.ReceiverFailureRuleName || Rules.Find(alert.Rule) is not null || Rules.IsPaused(alert.Rule);
-        var hasSubject = alert.NodeId == AlertKey.SeedNode
-            || _nodes.ContainsKey(alert.NodeId)
-            || _pausedChecks.Any(check => check.Id == alert.NodeId);
-        return hasRule && hasSubject;
-    }
-
-    /// <summary>Returns whether the patterns match an existing rule and an existing subject. An empty pattern matches anything.</summary>
-    public bool HasTarget(string rulePattern, string nodePattern)
-    {
-        var ruleNames = Rules.Rules.Select(rule => rule.Name).Concat(Rules.DeclaredRuleNames).Append(Rule.ReceiverFailureRuleName);
-        var subjects = Subjects.Prepend(AlertSubject.Seed);
-        return (rulePattern.Length == 0 || ruleNames.Any(name => NamePattern.Matches(rulePattern, name)))
-            && (nodePattern.Length == 0 || subjects.Any(subject => NamePattern.MatchesHost(nodePattern, subject.Name)));
-    }
-
     /// <summary>Whether any node is in a maintenance window with an end time.</summary>
     public bool HasActiveMaintenance { get; private set; }
 

@@ -69,11 +69,8 @@ internal sealed class AlertSuppressions
 
     public IEnumerable<Silence> ActiveSilences => State.Silences.Values.Where(s => !s.IsExpired(_now));
 
-    /// <summary>Returns whether the rule and the node or check of an alert still exist.</summary>
-    public Func<AlertInfo, bool> CanFire { get; init; } = static _ => true;
-
-    /// <inheritdoc cref="Evaluation.RuleEvaluator.HasTarget"/>
-    public Func<string, string, bool> HasTarget { get; init; } = static (_, _) => true;
+    /// <inheritdoc cref="SilenceTargets.IsRemoved"/>
+    public Func<SilenceInfo, bool> IsTargetRemoved { get; init; } = static _ => false;
 
     public RuleSet Rules { get; }
 
@@ -129,9 +126,9 @@ internal sealed class AlertSuppressions
     /// <summary>Returns whether a silence can match an alert. Always true if it was created before its target existed.</summary>
     private bool CanMatch(Silence silence) => silence.Info switch
     {
-        { Subject: { } subject } => State.Find(AlertsState.GetKey(subject)) is not null || CanFire(subject),
+        { Subject: { } subject } info => State.Find(AlertsState.GetKey(subject)) is not null || !IsTargetRemoved(info),
         { AlertId.Length: > 0 } info => State.OpenAlerts.ContainsKey(info.AlertId),
-        { HadTarget: true } info => HasTarget(info.Rule, info.Node) || State.OpenAlerts.Values.Any(silence.Matches),
+        { HadTarget: true } info => !IsTargetRemoved(info) || State.OpenAlerts.Values.Any(silence.Matches),
         _ => true,
     };
 

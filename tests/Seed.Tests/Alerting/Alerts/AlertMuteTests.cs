@@ -1,4 +1,6 @@
 using ClusterMonitor.Client.Formatting;
+using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
@@ -79,6 +81,30 @@ public sealed class AlertMuteTests
 
         _scenario.ReloadRules(AlertScenario.Receivers + AlertScenario.Routes).Sweep().Advance(5);
         Assert.Empty(ListSilences());
+    }
+
+    [Fact]
+    public void Target_is_not_removed_until_the_nodes_and_checks_are_loaded()
+    {
+        var targets = new SilenceTargets(_scenario.Evaluator);
+        SilenceInfo[] silences =
+        [
+            new() { Id = "node", Subject = new AlertInfo { Rule = "disk", NodeId = "db-1" } },
+            new() { Id = "check", Subject = new AlertInfo { Rule = "disk", NodeId = AlertSubject.CheckPrefix + "shop" } },
+            new() { Id = "pattern", Node = "sho*" },
+        ];
+        Assert.Empty(GetRemoved());
+
+        targets.AreNodesLoaded = true;
+        Assert.Equal(["node"], GetRemoved());
+
+        targets.SetChecks([]);
+        Assert.Equal(["node", "check", "pattern"], GetRemoved());
+
+        targets.SetChecks(["shop"]);
+        Assert.Equal(["node"], GetRemoved());
+
+        IEnumerable<string> GetRemoved() => silences.Where(targets.IsRemoved).Select(silence => silence.Id);
     }
 
     [Fact]

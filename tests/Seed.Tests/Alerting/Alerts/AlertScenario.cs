@@ -430,6 +430,8 @@ internal sealed class AlertScenario
     {
         var engine = new AlertEngine(alertsState, Now, _failureLog, new Random(1));
         engine.Evaluator.SetRules(Rules, Now);
+        engine.SilenceTargets.AreNodesLoaded = true;
+        engine.SilenceTargets.SetChecks([]);
         return engine;
     }
 
