@@ -52,10 +52,11 @@ internal readonly struct TopEntryDto(TopEntry entry)
 internal readonly struct EventDto(EventLine line)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(line.TimeMs);
-    public string Node => line.Name;
+    public string Node => line.IsCommand ? "" : line.Name;
     public string? From => line.IsStateChange ? EventLine.FormatPreviousState(line.From) : null;
     public string To => line.ToStateName;
     public string Reason => line.Reason;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? User => line.IsCommand ? line.Name : null;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsCheck;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(line.Action);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ScaledIn => Json.ToTimestamp(line.ScaledInMs);

@@ -29,7 +29,7 @@ internal sealed record EventLine(
     /// <summary>Gets the correction of the period that starts at <see cref="TimeMs"/>, or null for other events.</summary>
     public AvailabilityCorrection? Correction { get; init; }
 
-    /// <summary>Gets whether the event is an acknowledgment, mute or rename. If true, <see cref="Name"/> identifies the user.</summary>
+    /// <summary>Gets whether the event is an acknowledgment, mute, rename or removal. If true, <see cref="Name"/> is the user.</summary>
     public bool IsCommand { get; init; }
 
     public bool IsStateChange => !IsRejected && !IsCommand && Action is null && Alert is null && Correction is null;

@@ -38,9 +38,18 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     public bool HasOmittedCorrections { get; private set; }
 
+    /// <summary>Gets whether any response has omitted renames or removals.</summary>
+    public bool HasOmittedCommands { get; private set; }
+
     public int Capacity => capacity;
 
     public bool IsFull => Lines.Count >= capacity;
+
+    public static AlertDeed ToCommand(NodeForgotten removal) => new()
+    {
+        Word = new AlertWord { Who = removal.Who, TimeMs = removal.TimeMs },
+        What = $"{(removal.Retired ? "retired" : "removed")} node {removal.Name}",
+    };
 
     /// <summary>Clears the log if it has entries after the specified time, so that they are reloaded after a clock correction.</summary>
     public void ResetIfAheadOf(long timeMs)
@@ -63,6 +72,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         LatestTransitionMs = 0;
         HasOmittedAlerts = false;
         HasOmittedCorrections = false;
+        HasOmittedCommands = false;
     }
 
     /// <summary>Adds the events that are not yet in the log.</summary>
@@ -142,18 +152,16 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     /// <returns>The added entries, oldest first.</returns>
     public IReadOnlyList<EventLine> AppendCommands(AlertsAnswer response)
     {
-        var newLines = new List<EventLine>();
-        foreach (var command in response.Deeds.Where(deed => deed is { Action: null, Word: not null }))
-        {
-            var word = command.Word;
-            if (_commandKeys.Add((word.TimeMs, command.What)))
-            {
-                var text = word.Why.Length > 0 ? $"{command.What}: {word.Why}" : command.What;
-                newLines.Add(new EventLine(word.TimeMs, "", word.Who, 0, 0, text, IsRejected: false) { IsCommand = true });
-            }
-        }
+        HasOmittedCommands |= response.OmittedRenames > 0;
+        return AddCommands(response.Deeds.Where(deed => deed is { Action: null, Word: not null }));
+    }
 
-        return Add(newLines);
+    /// <summary>Adds the removals and retirements of nodes.</summary>
+    /// <returns>The added entries, oldest first.</returns>
+    public IReadOnlyList<EventLine> AppendCommands(EventsAnswer response)
+    {
+        HasOmittedCommands |= response.RemovalsTruncated;
+        return AddCommands(response.Removals.Select(ToCommand));
     }
 
     /// <summary>Creates a query for the alerts that may have fired or resolved since the last update.</summary>
@@ -212,6 +220,22 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         _changeKeys.Add((line.Name, line.To, line.Reason, line.IsCheck, second));
         return _changeKeys.Contains((line.Name, line.To, line.Reason, !line.IsCheck, second))
             || _changeKeys.Contains((line.Name, line.To, line.Reason, !line.IsCheck, line.IsCheck ? second + 1 : second - 1));
+    }
+
+    private List<EventLine> AddCommands(IEnumerable<AlertDeed> commands)
+    {
+        var newLines = new List<EventLine>();
+        foreach (var command in commands)
+        {
+            var word = command.Word;
+            if (_commandKeys.Add((word.TimeMs, command.What)))
+            {
+                var text = word.Why.Length > 0 ? $"{command.What}: {word.Why}" : command.What;
+                newLines.Add(new EventLine(word.TimeMs, "", word.Who, 0, 0, text, IsRejected: false) { IsCommand = true });
+            }
+        }
+
+        return Add(newLines);
     }
 
     private List<EventLine> Add(List<EventLine> newLines)

@@ -70,5 +70,7 @@ internal static class EventPager
         Maintenance = { response.Maintenance.Where(m => m.FromMs > cutoffMs) },
         Corrections = { response.Corrections },
         OmittedCorrections = response.OmittedCorrections,
+        Removals = { response.Removals.Where(r => r.TimeMs > cutoffMs) },
+        RemovalsTruncated = response.RemovalsTruncated,
     };
 }

@@ -12,12 +12,16 @@ internal static class EventsCommand
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
         command.Add([.. rangeOptions.All, json, follow]);
         var corrections = new Option<bool>("--corrections") { Description = "Include availability corrections in JSON output" };
+        var operatorEvents = new Option<bool>("--operator-events")
+        {
+            Description = "Include acknowledgments, mutes, renames and node removals in JSON output",
+        };
         var all = new Option<bool>("--all") { Description = "Include intermediate states, which --json and --follow always do" };
         var isLegacy = name != "list";
         if (!isLegacy)
         {
             // The options of the legacy command are frozen.
-            command.Add([corrections, all]);
+            command.Add([corrections, operatorEvents, all]);
         }
 
         command.SetHandler(async run =>
@@ -54,12 +58,22 @@ internal static class EventsCommand
                     run.Context.WriteError("warning: some corrections are not shown; use a shorter time range");
                 }
 
-                List<EventLine> added = [.. log.Append(changes), .. log.Append(actions as AlertsAnswer ?? new())];
+                var commands = actions as AlertsAnswer ?? new();
+                List<EventLine> added = [.. log.Append(changes), .. log.Append(commands)];
 
-                // Programs that read the JSON expect only states and actions.
-                if (!isJson && actions is AlertsAnswer commands)
+                // By default, programs that read the JSON expect only states and actions.
+                if (!isJson || run.Arguments.GetValue(operatorEvents))
                 {
-                    added.AddRange(log.AppendCommands(commands));
+                    var hasWarned = log.HasOmittedCommands;
+                    added.AddRange([.. log.AppendCommands(commands), .. log.AppendCommands(changes)]);
+                    if (log.HasOmittedCommands && !hasWarned)
+                    {
+                        run.Context.WriteError("warning: older renames or removals are not shown; use `clustermonitor audit list`");
+                    }
+                }
+
+                if (!isJson && actions is AlertsAnswer)
+                {
                     var alerts = log.CreateAlertsQuery(from, query.ToMs);
                     alerts.FromMs = Math.Min(alerts.FromMs, maxFromMs);
                     var hasWarned = log.HasOmittedAlerts;

@@ -49,7 +49,9 @@ internal static class AlertHistoryQuery
                 && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
         if (query.Id.Length == 0)
         {
-            response.Deeds.Add(GetRenames(query, names, scope).OrderBy(entry => entry.Word.TimeMs).TakeLast(MaxRenames));
+            var renames = GetRenames(query, names, scope).OrderBy(entry => entry.Word.TimeMs).ToList();
+            response.Deeds.Add(renames.TakeLast(MaxRenames));
+            response.OmittedRenames = Math.Max(0, renames.Count - MaxRenames);
         }
 
         return response;

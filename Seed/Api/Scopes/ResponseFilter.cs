@@ -72,6 +72,8 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
                 .Select(e => new CorrectionEvent(e) { Correction = Filter(e.Correction) }),
         },
         OmittedCorrections = events.OmittedCorrections,
+        Removals = { events.Removals.Where(r => scope.ContainsNode(r.NodeId)) },
+        RemovalsTruncated = events.RemovalsTruncated,
     };
 
     public AlertsFrame Filter(AlertsFrame frame) => new()
@@ -91,6 +93,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Alerts = { answer.Alerts.Where(scope.ContainsAlert).Select(Filter) },
         Deeds = { answer.Deeds },
         Omitted = answer.Omitted,
+        OmittedRenames = answer.OmittedRenames,
     };
 
     public ChecksFrame Filter(ChecksFrame frame) => new()

@@ -261,7 +261,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     public MembershipEffects RemoveNode(NodeRecord node, string user, ClockReading now)
     {
         var effects = BeginUpdate(now);
-        RemoveNode(new NodeForgotten { NodeId = node.Hello.NodeId, TimeMs = now.WallMs, Who = user }, effects);
+        RemoveNode(new NodeForgotten { NodeId = node.Hello.NodeId, Name = node.Hello.Name, TimeMs = now.WallMs, Who = user }, effects);
         return effects;
     }
 

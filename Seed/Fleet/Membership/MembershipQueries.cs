@@ -32,7 +32,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
             [.. node.History.GetOutages(Membership.AvailabilityHistory.WindowsMs[^1], toMs).Reverse().Take(MaxOutages)]);
     }
 
-    /// <summary>Returns the state transitions, maintenance windows and rejected admissions in a time range, oldest first.</summary>
+    /// <summary>Returns the transitions, maintenance windows, removals and rejected admissions in a time range, oldest first.</summary>
     public IMessage GetEvents(EventsQuery query)
     {
         if (query.ToMs < query.FromMs)
@@ -60,6 +60,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
             .SelectMany(n => n.History.MaintenanceWindows)
             .Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs)
             .OrderBy(m => m.FromMs));
+        AddRemovals(response, query, scope);
         if (query.Node.Length == 0)
         {
             response.Refusals.Add(tracker.State.RejectedAdmissions.Where(r => r.TimeMs >= query.FromMs && r.TimeMs < query.ToMs));
@@ -116,6 +117,22 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         Text = $"node \"{node}\" not found",
         Hint = "run `clustermonitor node list` to list nodes",
     };
+
+    private void AddRemovals(EventsAnswer response, EventsQuery query, ScopeMatcher scope)
+    {
+        var removals = tracker.State.RemovedNodes;
+        response.RemovalsTruncated = removals.Count >= MembershipState.MaxRemovedNodes && query.FromMs <= removals[0].TimeMs;
+        response.Removals.Add(removals
+            .Where(removal => removal.TimeMs >= query.FromMs && removal.TimeMs < query.ToMs)
+            .Where(removal => scope.ContainsNode(removal.NodeId) && (query.Node.Length == 0 || removal.NodeId == query.Node))
+            .OrderBy(removal => removal.TimeMs)
+            .Select(WithName));
+    }
+
+    /// <summary>Releases before 0.6.0 do not store the name with a removal.</summary>
+    private NodeForgotten WithName(NodeForgotten removal) => removal.Name.Length > 0
+        ? removal
+        : new(removal) { Name = tracker.State.GetFormerRecords(removal.NodeId).LastOrDefault()?.Hello.Name ?? removal.NodeId };
 
     /// <summary>Clients group events by name, and would treat a renamed node as two nodes.</summary>
     private StateChanged WithCurrentName(StateChanged change) =>

@@ -9,8 +9,7 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 internal sealed class MembershipState : IEventSourcedState
 {
     public const int MaxRejectedAdmissions = 500;
-
-    private const int MaxRemovedNodes = 1000;
+    public const int MaxRemovedNodes = 1000;
 
     /// <summary>Bounds the snapshot size in environments with high node churn.</summary>
     private const int MaxFormerRecords = 2000;
@@ -39,7 +38,7 @@ internal sealed class MembershipState : IEventSourcedState
     /// <summary>The most recent rejected admissions, oldest first.</summary>
     public IReadOnlyList<ClaimRefused> RejectedAdmissions => _rejectedAdmissions;
 
-    /// <summary>The nodes removed by operators, oldest first. Retained so that seeds that were offline can catch up.</summary>
+    /// <summary>The nodes removed by operators, oldest first. Listed as events, and sent to seeds that were offline.</summary>
     public IReadOnlyList<NodeForgotten> RemovedNodes => _removedNodes;
 
     /// <summary>The last time at which a seed is known to have been running, or 0 if no seed has run yet.</summary>

@@ -213,6 +213,8 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
             Transitions = { GetNewest() },
             Maintenance = { maintenance.Distinct().OrderBy(m => m.FromMs) },
             Refusals = { events.Refusals },
+            Removals = { events.Removals },
+            RemovalsTruncated = events.RemovalsTruncated,
             OmittedCorrections = events.OmittedCorrections,
         };
         return merged.AddCorrections(query, corrections.Distinct());

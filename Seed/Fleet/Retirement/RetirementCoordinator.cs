@@ -162,7 +162,9 @@ internal sealed class RetirementCoordinator(
         {
             var nodeId = node.Hello.NodeId;
             effects.AddTerminatedAgent(nodeId, node.Observations.Incarnation);
-            tracker.RemoveNode(new NodeForgotten { NodeId = nodeId, TimeMs = request.TimeMs, Who = request.User, Retired = true }, effects);
+            tracker.RemoveNode(
+                new NodeForgotten { NodeId = nodeId, Name = node.Hello.Name, TimeMs = request.TimeMs, Who = request.User, Retired = true },
+                effects);
         }
 
         var cleanup = new RetirementOperation.CleanUp(request.ReplyTo, new RetiredNodeList { Total = retired.Count });
@@ -218,7 +220,7 @@ internal sealed class RetirementCoordinator(
         }
 
         var effects = new MembershipEffects();
-        tracker.RemoveNode(request.Removal, effects);
+        tracker.RemoveNode(new NodeForgotten(request.Removal) { Name = removed.Name }, effects);
         applyEffects(effects, () => request.Requester.Tell(new OperatorDone { Text = $"Removed {removed.Name}" }));
     }
 

@@ -91,6 +91,9 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     /// <summary>Reports the truncation of a response whose body is an array.</summary>
     public void SetOmittedCount(int count) => context.Response.Headers["X-Omitted-Count"] = count.ToString(CultureInfo.InvariantCulture);
 
+    /// <summary>Reports a truncation for which the number of omitted entries can be unknown.</summary>
+    public void SetTruncated() => context.Response.Headers["X-Truncated"] = "true";
+
     /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
     public Task<T> AskAsync<T>(IMessage query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
         ? throw new BadHttpRequestException(

@@ -109,7 +109,8 @@ internal static class HistoryEndpoints
     }
 
     /// <summary>
-    /// Returns acknowledgements, silences, maintenance and actions in chronological order. Example query: <c>?since=24h&amp;node=web-1</c>.
+    /// Returns acknowledgments, silences, maintenance, actions, renames and removals in chronological order. Example query:
+    /// <c>?since=24h&amp;node=web-1</c>.
     /// </summary>
     public static async Task<IEnumerable<OperatorEventDto>> GetOperatorEventsAsync(ApiRequest request)
     {
@@ -140,7 +141,12 @@ internal static class HistoryEndpoints
                 Word = new AlertWord { Who = entry.User, TimeMs = entry.TimeMs },
                 What = $"{(entry.Action == "maintenance.create" ? "added" : "removed")} recurring maintenance {entry.Target}",
             };
-        return alerts.Deeds.Concat(maintenanceEntries).Concat(scheduleEntries)
+        if (alerts.OmittedRenames > 0 || events.RemovalsTruncated)
+        {
+            request.SetTruncated();
+        }
+
+        return alerts.Deeds.Concat(maintenanceEntries).Concat(scheduleEntries).Concat(events.Removals.Select(EventLog.ToCommand))
             .OrderBy(d => d.Word.TimeMs).Select(d => new OperatorEventDto(d));
     }
 

@@ -47,6 +47,7 @@ internal sealed class EventsView : IView
             if (response is EventsAnswer events)
             {
                 log.Append(events);
+                log.AppendCommands(events);
             }
         })
         { Interval = PollInterval, Timeout = RequestTimeout };
@@ -118,7 +119,7 @@ internal sealed class EventsView : IView
     private static string GetTruncationNotice(EventLog log) => log switch
     {
         { HasOmittedAlerts: true } => "some alerts are not shown or searched; use the alert history",
-        { IsFull: true } or { HasOmittedCorrections: true } => "older events are not shown or searched",
+        { IsFull: true } or { HasOmittedCorrections: true } or { HasOmittedCommands: true } => "older events are not shown or searched",
         _ => "",
     };
 

@@ -1,3 +1,5 @@
+using ClusterMonitor.Client.Fleet;
+
 namespace ClusterMonitor.Seed.Tests.Configuration.Renaming;
 
 public sealed class RenameEventTests
@@ -18,6 +20,28 @@ public sealed class RenameEventTests
     {
         Assert.Equal(["ann renamed web-1 to shop-1", "ann renamed db-1 to web-1"], _scenario.ListRenames());
         Assert.Empty(_scenario.ListRenames(fromMs: long.MaxValue));
+    }
+
+    [Fact]
+    public void Renames_beyond_the_limit_are_reported()
+    {
+        Assert.Equal(0, _scenario.QueryHistory().OmittedRenames);
+        for (var i = 0; i < 500; i++)
+        {
+            // A node keeps 100 renames.
+            var id = $"extra-{i / 100}";
+            if (i % 100 == 0)
+            {
+                _scenario.AddNode(id, id);
+            }
+
+            _scenario.Rename(id, $"name-{i}");
+        }
+
+        var history = _scenario.QueryHistory();
+        var log = new EventLog();
+        Assert.Equal((500, 2), (log.AppendCommands(history).Count, history.OmittedRenames));
+        Assert.True(log.HasOmittedCommands);
     }
 
     [Fact]

@@ -94,11 +94,13 @@ internal sealed class RenameScenario
 
     public void Advance(int seconds) => _alerts.Advance(seconds, stepMs: 1000).Sweep();
 
-    public List<string> ListRenames(string node = "", ResolvedScope? scope = null, long fromMs = 0)
+    public List<string> ListRenames(string node = "", ResolvedScope? scope = null, long fromMs = 0) =>
+        [.. new EventLog().AppendCommands(QueryHistory(node, scope, fromMs)).Select(line => $"{line.Name} {line.Reason}")];
+
+    public AlertsAnswer QueryHistory(string node = "", ResolvedScope? scope = null, long fromMs = 0)
     {
         var query = new AlertsQuery { FromMs = fromMs, ToMs = long.MaxValue, Node = node, Scope = scope };
-        var history = (AlertsAnswer)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
-        return [.. new EventLog().AppendCommands(history).Select(line => $"{line.Name} {line.Reason}")];
+        return (AlertsAnswer)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
     }
 
     /// <summary>Describes what a rename must not change.</summary>

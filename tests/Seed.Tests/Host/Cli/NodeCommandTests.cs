@@ -56,6 +56,30 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task A_removal_is_an_event_and_hides_the_mute_of_its_node()
+    {
+        await RunSuccessfullyAsync("alert", "mute", "--node", "web-*", "--for", "1h", "--reason", "migration");
+        await NodeRegistryHarness.WaitUntilAsync(IsMuteListedAsync);
+        await _stopAgent();
+        await NodeRegistryHarness.WaitUntilAsync(async () => await GetStateAsync() == "left");
+        await RunSuccessfullyAsync("node", "remove", "web-1", "--yes");
+
+        Assert.Matches("operator +removed node web-1", await RunSuccessfullyAsync("event", "list"));
+        Assert.DoesNotMatch("operator", await RunSuccessfullyAsync("event", "list", "--json"));
+        var json = await RunSuccessfullyAsync("event", "list", "--json", "--operator-events");
+        Assert.Matches("""
+            "node":"",.*"to":"operator","reason":"muted .*migration","user":"[^"]+
+            """, json);
+        Assert.Matches("""
+            "node":"",.*"to":"operator","reason":"removed node web-1","user":"[^"]+
+            """, json);
+        await NodeRegistryHarness.WaitUntilAsync(async () => !await IsMuteListedAsync());
+
+        async Task<bool> IsMuteListedAsync() =>
+            (await RunSuccessfullyAsync("alert", "list")).Contains("migration", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_retired_node_keeps_its_history_until_it_is_removed()
     {
         Assert.Contains("still monitored", (await RunAsync("node", "retire", "web-*", "--yes")).Error, StringComparison.Ordinal);
@@ -70,9 +94,11 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
         Assert.Matches("web-1", await RunSuccessfullyAsync("node", "retired"));
         Assert.Empty(await RunSuccessfullyAsync("node", "retired", "db-*", "--json"));
         Assert.Matches("web-1", await RunSuccessfullyAsync("query", "max_over_time(up[10m]) == 1"));
+        Assert.Matches("retired node web-1", await RunSuccessfullyAsync("event", "list"));
         Assert.Matches("node.retire", await RunSuccessfullyAsync("audit", "list"));
 
         Assert.Equal("Removed web-1\n", await RunSuccessfullyAsync("node", "remove", "web-1", "--yes"));
+        Assert.Matches("removed node web-1", await RunSuccessfullyAsync("event", "list"));
         Assert.Empty(await RunSuccessfullyAsync("node", "retired", "--json"));
     }
 

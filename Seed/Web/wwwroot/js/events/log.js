@@ -66,6 +66,9 @@ export class EventLog {
 
   hasOmittedCorrections = false;
 
+  /** Whether any response has omitted renames or removals. */
+  hasOmittedOperations = false;
+
   /** Whether older events can be loaded for the time range. */
   get hasOlder() {
     return this.#olderPath !== undefined;
@@ -103,7 +106,7 @@ export class EventLog {
     const running = [...this.#events.values()].filter(({ action }) => action && !action.ended);
     const [page, operations, alerts, corrections] = await Promise.all([
       loadPage(withQuery('events', { since, until }), signal),
-      get('deeds', { since: [since, ...running.map(event => event.time)].sort()[0], until }, signal),
+      send('GET', withQuery('deeds', { since: [since, ...running.map(event => event.time)].sort()[0], until }), { signal }),
       send('GET', withQuery('alerts/history', { since, until, state: 'changed' }), { signal }),
       send('GET', withQuery('corrections', { since, until }), { signal }),
     ]);
@@ -119,9 +122,10 @@ export class EventLog {
     this.#loadedUntil = to;
     this.hasOmittedAlerts ||= Number(alerts.headers.get('X-Omitted-Count')) > 0;
     this.hasOmittedCorrections ||= Number(corrections.headers.get('X-Omitted-Count')) > 0;
+    this.hasOmittedOperations ||= operations.headers.has('X-Truncated');
     page.events.push(...corrections.json.map(getCorrectionEvent));
     const alertEvents = [...alerts.json].flatMap(getAlertEvents).filter(({ time }) => time >= since && time <= until);
-    return this.#add([...page.events, ...alertEvents, ...operations.map((/** @type {any} */ { time, who, what, why, action }) =>
+    return this.#add([...page.events, ...alertEvents, ...operations.json.map((/** @type {any} */ { time, who, what, why, action }) =>
       ({ time, node: who || 'unknown user', to: '', reason: why ? `${what}: ${why}` : what, action }))]) || isFirst;
   }
 

@@ -69,6 +69,7 @@ function render() {
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
     + (getParam('show') === 'all' ? '' : `, summarized in ${pluralize(summary.length, 'row')}`)
     + (log.hasOmittedCorrections ? '. Older corrections are not shown' : '')
+    + (log.hasOmittedOperations ? '. Older renames or removals are not shown' : '')
     + (log.hasOmittedAlerts ? '. Further alerts are not shown or searched; use the Alerts page.' : ''));
   setText(find('.empty'),
     events.length ? 'No events match. Select "All events" to include intermediate states.'
