@@ -78,7 +78,16 @@ internal readonly struct AlertDto(AlertInfo alert)
     public bool? ToldUnknown => AlertFormatter.AreReceiversUnknown(alert) ? true : null;
 
     /// <summary>Gets the outcome of the first notification for each receiver, failures first.</summary>
-    public IEnumerable<AlertDeliveryDto> Deliveries => AlertDeliveryDto.From(alert);
+    public IEnumerable<AlertDeliveryDto> Deliveries => AlertDeliveryDto.From(alert, isRecovery: false);
+
+    /// <summary>Gets the outcome of the resolved notification for each receiver, if one is due and its outcome was recorded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<AlertDeliveryDto>? RecoveryDeliveries =>
+        alert.RecoveryDeliveries.Count > 0 ? AlertDeliveryDto.From(alert, isRecovery: true) : null;
+
+    /// <summary>Gets the mutes, inhibitions or maintenance that delayed the first notification.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DelayReason => Json.NullIfEmpty(DeliveryFormatter.FormatDelayReason(alert));
 
     /// <summary>Gets why no notification was due for a resolved alert, if it was muted, inhibited or in maintenance.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -102,7 +111,10 @@ internal readonly struct AlertDeliveryDto(AlertInfo alert, AlertDelivery deliver
     /// <summary>Gets the email addresses or phone numbers in this state. Empty if the state applies to the whole receiver.</summary>
     public IEnumerable<string> Recipients => delivery.Recipients;
 
-    /// <summary>Gets the state: <c>sending</c>, <c>retrying</c>, <c>delivered</c>, <c>accepted</c> or <c>not-delivered</c>.</summary>
+    /// <summary>
+    /// Gets the state: <c>sending</c>, <c>retrying</c>, <c>delivered</c>, <c>accepted</c>, <c>not-delivered</c> or, for a recovery,
+    /// <c>waiting</c>.
+    /// </summary>
     public string State => DeliveryFormatter.FormatState(delivery.State).Replace(' ', '-');
 
     /// <summary>Gets the time of delivery, or the time at which the notification became due if it was not delivered.</summary>
@@ -113,8 +125,9 @@ internal readonly struct AlertDeliveryDto(AlertInfo alert, AlertDelivery deliver
     /// <summary>Gets the display text that precedes the time.</summary>
     public string Label => DeliveryFormatter.FormatLabel(alert, delivery);
 
-    public static IEnumerable<AlertDeliveryDto> From(AlertInfo alert) =>
-        DeliveryFormatter.OrderByUrgency(alert).Select(delivery => new AlertDeliveryDto(alert, delivery));
+    public static IEnumerable<AlertDeliveryDto> From(AlertInfo alert, bool isRecovery) => DeliveryFormatter.OrderByUrgency(alert)
+        .Where(delivery => delivery.IsRecovery == isRecovery)
+        .Select(delivery => new AlertDeliveryDto(alert, delivery));
 }
 
 internal readonly struct OperatorNoteDto(AlertWord note)

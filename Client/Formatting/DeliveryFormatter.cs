@@ -5,8 +5,11 @@ internal static class DeliveryFormatter
 {
     public static bool IsFailure(AlertDelivery delivery) => delivery.State is DeliveryState.Retrying or DeliveryState.NotDelivered;
 
-    /// <summary>Returns the deliveries with failures first, so that truncation cannot hide a failure behind a success.</summary>
-    public static IEnumerable<AlertDelivery> OrderByUrgency(AlertInfo alert) => alert.Deliveries.OrderBy(delivery => delivery.State switch
+    /// <summary>Returns the deliveries of the first notification, followed by those of the resolved notification.</summary>
+    public static IEnumerable<AlertDelivery> GetAll(AlertInfo alert) => alert.Deliveries.Concat(alert.RecoveryDeliveries);
+
+    /// <summary>Returns all deliveries with failures first, so that truncation cannot hide a failure behind a success.</summary>
+    public static IEnumerable<AlertDelivery> OrderByUrgency(AlertInfo alert) => GetAll(alert).OrderBy(delivery => delivery.State switch
     {
         DeliveryState.Retrying => 0,
         DeliveryState.NotDelivered => 1,
@@ -21,8 +24,15 @@ internal static class DeliveryFormatter
         DeliveryState.Delivered => "delivered",
         DeliveryState.Accepted => "accepted",
         DeliveryState.NotDelivered => "not delivered",
+        DeliveryState.Waiting => "waiting",
         _ => "unknown",
     };
+
+    /// <summary>Returns the state and the notification that it applies to, for example <c>recovery delivered</c>.</summary>
+    public static string FormatState(AlertDelivery delivery) => (delivery.IsRecovery ? "recovery " : "") + FormatState(delivery.State);
+
+    /// <summary>Returns what delayed the first notification, for example <c>muted by ann (s3)</c>, or an empty string.</summary>
+    public static string FormatDelayReason(AlertInfo alert) => string.Join(", then ", alert.DelayReasons);
 
     /// <summary>Returns the receiver, followed by the recipients if the delivery does not apply to all of them.</summary>
     public static string FormatTarget(AlertInfo alert, AlertDelivery delivery)
@@ -33,7 +43,7 @@ internal static class DeliveryFormatter
         }
 
         // The seed omits the recipients for scoped callers and in very long lists.
-        var isPartial = alert.Deliveries.Count(other => other.Receiver == delivery.Receiver) > 1;
+        var isPartial = GetAll(alert).Count(other => other.Receiver == delivery.Receiver && other.IsRecovery == delivery.IsRecovery) > 1;
         return isPartial ? $"{delivery.Receiver} (some recipients)" : delivery.Receiver;
     }
 
@@ -43,12 +53,12 @@ internal static class DeliveryFormatter
         var suffix = delivery.State switch
         {
             _ when delivery.TimeMs == 0 => "",
-            DeliveryState.Sending or DeliveryState.Retrying => " since",
+            DeliveryState.Sending or DeliveryState.Retrying or DeliveryState.Waiting => " since",
             DeliveryState.NotDelivered => ", due at",
-            _ when alert.ResolvedMs > 0 && delivery.TimeMs > alert.ResolvedMs => " after the alert resolved, at",
+            _ when !delivery.IsRecovery && alert.ResolvedMs > 0 && delivery.TimeMs > alert.ResolvedMs => " after the alert resolved, at",
             _ => " at",
         };
-        return $"{FormatTarget(alert, delivery)}: {FormatState(delivery.State)}{suffix}";
+        return $"{FormatTarget(alert, delivery)}: {FormatState(delivery)}{suffix}";
     }
 
     /// <summary>Formats a delivery without its error, for example <c>ops: retrying since 18:02:07</c>.</summary>
@@ -65,6 +75,6 @@ internal static class DeliveryFormatter
     /// <remarks>Recipients are omitted, because one address could push the other failing receivers out of a narrow column.</remarks>
     public static string Summarize(IEnumerable<AlertDelivery> deliveries) => string.Join(
         "; ",
-        deliveries.GroupBy(delivery => delivery.State, delivery => delivery.Receiver)
-            .Select(receivers => $"{FormatState(receivers.Key)}: {string.Join(", ", receivers.Distinct())}"));
+        deliveries.GroupBy(delivery => FormatState(delivery), delivery => delivery.Receiver)
+            .Select(receivers => $"{receivers.Key}: {string.Join(", ", receivers.Distinct())}"));
 }

@@ -65,13 +65,18 @@ internal static class AlertTableWriter
             text += $"; acknowledged by {acknowledgment.Who}";
         }
 
-        if (alert.Deliveries.Count > 0)
+        if (alert.DelayReasons.Count > 0)
         {
-            var outcomes = DeliveryFormatter.OrderByUrgency(alert).Select(d => DeliveryFormatter.FormatOutcome(alert, d, clock));
-            return $"{text} [{string.Join("; ", outcomes)}]";
+            text += $"; delayed while {DeliveryFormatter.FormatDelayReason(alert)}";
         }
 
-        return alert.State == AlertState.Resolved ? $"{text}; {AlertFormatter.FormatReceivers(alert)}" : text;
+        if (alert is { State: AlertState.Resolved, Deliveries.Count: 0 })
+        {
+            text += $"; {AlertFormatter.FormatReceivers(alert)}";
+        }
+
+        var outcomes = DeliveryFormatter.OrderByUrgency(alert).Select(d => DeliveryFormatter.FormatOutcome(alert, d, clock)).ToList();
+        return outcomes.Count > 0 ? $"{text} [{string.Join("; ", outcomes)}]" : text;
     }
 
     private static IEnumerable<string> GetEvidence(IEnumerable<AlertInfo> alerts) =>
@@ -85,15 +90,14 @@ internal static class AlertTableWriter
     {
         var idsByError =
             from alert in alerts
-            from delivery in alert.Deliveries
+            from delivery in DeliveryFormatter.GetAll(alert)
             where delivery.Error.Length > 0 && !troubles.Any(t => t.Receiver == delivery.Receiver && t.Error == delivery.Error)
-            group alert.Id by (Target: DeliveryFormatter.FormatTarget(alert, delivery), delivery.State, delivery.Error);
+            group alert.Id by (DeliveryFormatter.FormatTarget(alert, delivery), DeliveryFormatter.FormatState(delivery), delivery.Error);
         foreach (var ids in idsByError)
         {
             var (target, state, error) = ids.Key;
             var omitted = ids.Count() > MaxIdsPerError ? $" and {ids.Count() - MaxIdsPerError} more" : "";
-            yield return $"{string.Join(", ", ids.Take(MaxIdsPerError))}{omitted} to {target}: "
-                + $"{DeliveryFormatter.FormatState(state)}: {error}";
+            yield return $"{string.Join(", ", ids.Take(MaxIdsPerError))}{omitted} to {target}: {state}: {error}";
         }
     }
 

@@ -49,6 +49,15 @@ public sealed class DeliveryTests : WebUiTestBase
         await SendAsync("POST", "receivers/pager/test");
         await NavigateAsync(AlertsPage);
         await WaitForTextAsync("#alerts .status.ok", "pager: delivered at");
+
+        await SendAsync("DELETE", "config/checks/db");
+        await Wait.ForAsync(
+            "the delivery of the recovery",
+            () => Fleet.RunSeedCommandAsync("--unified-cli", "alert", "list", "--since", "1h"),
+            alerts => Regex.IsMatch(alerts, @"db is down.*chat: recovery delivered at "));
+        await NavigateAsync($"{AlertsPage}&state=resolved");
+        await WaitForTextAsync("#alerts .status.ok", "chat: recovery delivered at");
+        await AssertNoOverflowAsync(360, 800, 1440);
         Assert.Empty(BrowserErrors);
     }
 }

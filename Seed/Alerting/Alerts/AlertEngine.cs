@@ -343,6 +343,7 @@ internal sealed class AlertEngine
         _receiverFailures.Update(Evaluator.Rules, now);
         var eventCount = Lifecycle.EventCount;
         _planner.Plan(RefreshSuppressions(now), now);
+        Lifecycle.RecordDelays(now);
         _isPlanOutdated = false;
 
         // Run again, because the planner may have abandoned the last pending notification of a failing recipient.

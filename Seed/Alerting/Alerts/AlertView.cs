@@ -68,7 +68,13 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
         };
         copy.Actions.Clear();
         copy.Actions.Add(alert.Actions.Where(ContainsAction));
-        foreach (var delivery in copy.Deliveries)
+        if (copy.DelayReasons.Count > 0)
+        {
+            copy.DelayReasons.Clear();
+            copy.DelayReasons.Add("muted");
+        }
+
+        foreach (var delivery in DeliveryFormatter.GetAll(copy))
         {
             delivery.Recipients.Clear();
             delivery.Error = "";

@@ -22,7 +22,7 @@ internal static class DeliveryBudget
         var remainingBytes = MaxBytes - alerts.Sum(GetStateBytes);
         for (var i = 0; i < alerts.Count; i++)
         {
-            var detailBytes = alerts[i].Deliveries.Sum(GetDetailBytes);
+            var detailBytes = DeliveryFormatter.GetAll(alerts[i]).Sum(GetDetailBytes);
             if (detailBytes <= remainingBytes)
             {
                 remainingBytes -= detailBytes;
@@ -35,8 +35,9 @@ internal static class DeliveryBudget
     }
 
     private static int GetStateBytes(AlertInfo alert) =>
-        alert.Deliveries.Sum(delivery => FixedBytes + Encoding.UTF8.GetByteCount(delivery.Receiver))
-        + alert.Told.Sum(GetStringBytes);
+        DeliveryFormatter.GetAll(alert).Sum(delivery => FixedBytes + Encoding.UTF8.GetByteCount(delivery.Receiver))
+        + alert.Told.Sum(GetStringBytes)
+        + alert.DelayReasons.Sum(GetStringBytes);
 
     private static int GetDetailBytes(AlertDelivery delivery) =>
         GetStringBytes(delivery.Error) + (delivery.Recipients.Count > 0 ? delivery.Recipients.Sum(GetStringBytes) : 0);
@@ -46,7 +47,7 @@ internal static class DeliveryBudget
     private static AlertInfo WithoutDetails(AlertInfo alert)
     {
         var copy = alert.Clone();
-        foreach (var delivery in copy.Deliveries)
+        foreach (var delivery in DeliveryFormatter.GetAll(copy))
         {
             delivery.Error = "";
             delivery.Recipients.Clear();

@@ -36,7 +36,8 @@ internal sealed class NotificationDispatcher(
     {
         foreach (var dropped in events.OfType<PageTaken>().Where(completed => completed is { DeliveredMs: 0, IsStillOwed: false }))
         {
-            log.Warning("Notification {Key} was not delivered: {Reason}", dropped.Key, dropped.Reason);
+            var reason = string.Join("; ", dropped.Causes.Values.Distinct().Append(dropped.Reason));
+            log.Warning("Notification {Key} was not delivered: {Reason}", dropped.Key, reason);
         }
 
         foreach (var notification in events.OfType<PagePlanned>())

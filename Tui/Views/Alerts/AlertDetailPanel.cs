@@ -95,6 +95,11 @@ internal static class AlertDetailPanel
             parts.Add(suppression);
         }
 
+        if (alert.DelayReasons.Count > 0)
+        {
+            parts.Add($"delayed while {DeliveryFormatter.FormatDelayReason(alert)}");
+        }
+
         if (alert.Deliveries.Count == 0)
         {
             parts.Add(AlertFormatter.FormatReceivers(alert));

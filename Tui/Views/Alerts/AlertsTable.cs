@@ -67,7 +67,8 @@ internal sealed class AlertsTable
     /// <summary>Draws the summary, prefixed with the failed deliveries unless the last column shows them.</summary>
     private void DrawSummary(TableCell cell, AlertInfo alert, AlertCategory category)
     {
-        if (alert.Deliveries.Any(DeliveryFormatter.IsFailure) && !(_table[NoteColumn].IsVisible && IsDeliveryInNote(alert, category)))
+        if (DeliveryFormatter.GetAll(alert).Any(DeliveryFormatter.IsFailure)
+            && !(_table[NoteColumn].IsVisible && IsDeliveryInNote(alert, category)))
         {
             var failures = DeliveryFormatter.OrderByUrgency(alert).Where(DeliveryFormatter.IsFailure);
             var text = $"[{DeliveryFormatter.Summarize(failures)}]";

@@ -4,7 +4,8 @@ namespace ClusterMonitor.Tui.Views.Alerts;
 internal static class DeliveryLines
 {
     /// <summary>Returns the number of rows needed to show each delivery and the start of its error.</summary>
-    public static int GetPreferredHeight(AlertInfo alert) => alert.Deliveries.Sum(delivery => delivery.Error.Length > 0 ? 2 : 1);
+    public static int GetPreferredHeight(AlertInfo alert) =>
+        DeliveryFormatter.GetAll(alert).Sum(delivery => delivery.Error.Length > 0 ? 2 : 1);
 
     /// <summary>Uses one row per delivery and wraps errors onto unused rows. The last row summarizes deliveries that do not fit.</summary>
     public static IEnumerable<(string Text, bool IsFailure)> Arrange(AlertInfo alert, Clock clock, int width, int height)

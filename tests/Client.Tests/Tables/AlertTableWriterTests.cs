@@ -38,6 +38,23 @@ public sealed class AlertTableWriterTests
     }
 
     [Fact]
+    public void The_summary_includes_the_delay_and_the_recovery()
+    {
+        var alert = CreateAlert("a1", new AlertDelivery { Receiver = "ops", State = DeliveryState.Delivered });
+        alert.DelayReasons.Add(["inhibited by a7", "muted by ann (s1)"]);
+        alert.RecoveryDeliveries.Add(
+            new AlertDelivery { Receiver = "ops", State = DeliveryState.NotDelivered, Error = "expired", IsRecovery = true });
+
+        var lines = Write(alert).TrimEnd().Split('\n');
+
+        Assert.EndsWith(
+            "; delayed while inhibited by a7, then muted by ann (s1) [ops: recovery not delivered; ops: delivered]",
+            lines[1],
+            StringComparison.Ordinal);
+        Assert.Equal(["a1 to ops: recovery not delivered: expired"], lines[2..]);
+    }
+
+    [Fact]
     public void A_partial_delivery_is_recognizable_without_its_recipients()
     {
         var alert = CreateAlert(

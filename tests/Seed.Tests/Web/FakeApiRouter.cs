@@ -239,6 +239,8 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Flapping = true,
             Acknowledged = annotation,
             Told = { "oncall" },
+            DelayReasons = { "muted by ann (s2)" },
+            RecoveryDeliveries = { new AlertDelivery { Receiver = "oncall", State = DeliveryState.Waiting, IsRecovery = true } },
             Deliveries =
             {
                 new AlertDelivery { Receiver = "oncall", State = DeliveryState.Delivered },

@@ -154,18 +154,24 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     /// <param name="isUnacceptable">
     /// Whether the recipient rejects the content of the alerts. If so, no resolved notification is sent either.
     /// </param>
-    public void Abandon(PagePlanned notification, string cause, bool isStillOwed, ClockReading now, bool isUnacceptable = false)
+    /// <param name="causesByAlertId">The reasons that apply to individual alerts instead of <paramref name="cause"/>.</param>
+    public void Abandon(
+        PagePlanned notification,
+        string cause,
+        bool isStillOwed,
+        ClockReading now,
+        bool isUnacceptable = false,
+        Dictionary<string, string>? causesByAlertId = null)
     {
-        var error = Notifications.Log.Failures.GetValueOrDefault(RecipientId.Of(notification))?.Error;
-        var reason = (cause, error) switch
+        var abandoned = new PageTaken
         {
-            ("", null) => "notification canceled",
-            ("", _) => error,
-            (_, null) => cause,
-            _ => $"{cause}; last error: {error}",
+            Key = notification.Key,
+            Reason = Notifications.Log.FormatReason(RecipientId.Of(notification), cause),
+            IsStillOwed = isStillOwed,
+            IsUnacceptable = isUnacceptable,
+            Causes = { causesByAlertId ?? [] },
         };
-        lifecycle.Emit(
-            new PageTaken { Key = notification.Key, Reason = reason, IsStillOwed = isStillOwed, IsUnacceptable = isUnacceptable }, now);
+        lifecycle.Emit(abandoned, now);
     }
 
     public bool IsInFlight(PagePlanned notification) =>

@@ -39,6 +39,17 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     public IEnumerable<string> GetNotifiedReceivers(string alertId) =>
         Log.GetView(alertId).Where(delivery => DeliveryLog.IsAccepted(delivery.State)).Select(delivery => delivery.Receiver).Distinct();
 
+    public IReadOnlyList<AlertDelivery> GetRecoveryDeliveries(AlertInfo alert)
+    {
+        if (alert.State != AlertState.Resolved)
+        {
+            return [];
+        }
+
+        var owed = GetGroups(alert.Id).SelectMany(alertGroup => alertGroup.Records).Where(record => record.Contains(alert.Id));
+        return Log.GetRecoveryView(alert, owed.Select(record => record.Recipient));
+    }
+
     /// <summary>Returns the open alerts that a notification announces to its recipient for the first time.</summary>
     public IEnumerable<AlertInfo> GetOwedAlerts(PagePlanned notification) => notification.AnnouncesOpenAlerts()
         ? GetUnacceptedAlertIds(notification).Where(IsOpen).Select(id => findAlert(id)!)
@@ -231,7 +242,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
 
     private void Abandon(PagePlanned notification, PageTaken completed)
     {
-        SetDeliveryState(notification, DeliveryState.NotDelivered, notification.TimeMs, completed.Reason);
+        SetDeliveryState(notification, DeliveryState.NotDelivered, notification.TimeMs, completed);
         List<string> waivedAlertIds = [];
         if (completed.IsUnacceptable || (notification.GetKind() == NotificationKind.Resolved && !completed.IsStillOwed))
         {
@@ -246,16 +257,40 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         FindRecord(notification)?.Abandon(notification, waivedAlertIds);
     }
 
-    private void SetDeliveryState(PagePlanned notification, DeliveryState state, long timeMs, string error = "")
+    private void SetDeliveryState(PagePlanned notification, DeliveryState state, long timeMs, PageTaken? abandoned = null)
     {
+        if (notification.GetKind() == NotificationKind.Resolved)
+        {
+            SetRecoveryState(notification, state, timeMs, abandoned?.Reason ?? "");
+        }
+
         if (notification.OnlyUpdatesIncident || (notification.GetKind() == NotificationKind.Reminder && !DeliveryLog.IsAccepted(state)))
         {
             return;
         }
 
+        var recipient = RecipientId.Of(notification);
         foreach (var alertId in GetUnacceptedAlertIds(notification).Where(id => findAlert(id) is not null))
         {
-            Log.Set(alertId, RecipientId.Of(notification), state, timeMs, error);
+            var error = abandoned?.Causes.GetValueOrDefault(alertId) is { } cause ? Log.FormatReason(recipient, cause) : abandoned?.Reason;
+            Log.Set(alertId, recipient, state, timeMs, error ?? "");
+        }
+    }
+
+    private void SetRecoveryState(PagePlanned notification, DeliveryState state, long timeMs, string error)
+    {
+        var recipient = RecipientId.Of(notification);
+        foreach (var alertId in notification.Alerts.Where(id => findAlert(id) is not null))
+        {
+            // Without a reason, the outcome is unknown: releases before 0.3.0 recorded delivered and abandoned notifications identically.
+            if (state == DeliveryState.NotDelivered && error.Length == 0)
+            {
+                Log.RemoveRecovery(alertId, recipient);
+            }
+            else
+            {
+                Log.Set(alertId, recipient, state, timeMs, error, isRecovery: true);
+            }
         }
     }
 

@@ -15,6 +15,8 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
     public const string ReceiverAttribute = "receiver";
 
+    private const int MaxDelayReasons = 3;
+
     private List<IMessage> _events = [];
     private int _retainedSilenceCount;
 
@@ -59,6 +61,32 @@ internal sealed class AlertLifecycle(AlertsState state)
                 resolution.IsEndUnobserved = result.Condition.IsEndUnobserved;
                 Emit(resolution, now);
                 break;
+        }
+    }
+
+    /// <summary>Returns what suppresses an open alert, such as <c>muted by ann (s3)</c>, or an empty string.</summary>
+    public string DescribeSuppression(string alertId) => Describe(GetSuppression(alertId));
+
+    /// <summary>Records what suppresses the alerts that have not been sent, because a silence is deleted when it ends.</summary>
+    public void RecordDelays(ClockReading now)
+    {
+        var suppressed = state.OpenAlerts.Values
+            .Where(alert => alert.DelayReasons.Count < MaxDelayReasons && !GetSuppression(alert.Id).IsEmpty)
+            .Where(alert => !state.Notifications.Log.IsSentOrPending(alert.Id));
+        foreach (var alert in suppressed.ToList())
+        {
+            if (DescribeSuppression(alert.Id) is { Length: > 0 } reason && !alert.DelayReasons.Contains(reason))
+            {
+                var change = new AlertChanged
+                {
+                    Id = alert.Id,
+                    TimeMs = now.WallMs,
+                    State = alert.State,
+                    Flapping = alert.Flapping,
+                    SuppressionReason = reason,
+                };
+                Emit(change, now);
+            }
         }
     }
 

@@ -236,6 +236,10 @@ internal sealed partial class AlertsState : IEventSourcedState
             MoveToResolved(alert);
             Notifications.OnAlertResolved(alert.Id);
         }
+        else if (changed.SuppressionReason.Length > 0 && !alert.DelayReasons.Contains(changed.SuppressionReason))
+        {
+            alert.DelayReasons.Add(changed.SuppressionReason);
+        }
     }
 
     private void MoveToResolved(AlertInfo alert)

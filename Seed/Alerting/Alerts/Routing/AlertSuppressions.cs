@@ -100,6 +100,12 @@ internal sealed class AlertSuppressions
         view.Actions.Add(_actions[alert.Id].TakeLast(MaxActionsPerAlert));
         view.Evidence = State.Evidence.Find(alert.Id);
         AddDeliveries(view);
+        view.RecoveryDeliveries.Add(State.Notifications.GetRecoveryDeliveries(alert));
+        if (!State.Notifications.Log.IsSentOrPending(alert.Id))
+        {
+            view.DelayReasons.Clear();
+        }
+
         if (alert.State != AlertState.Resolved)
         {
             var suppression = Get(alert.Id);
@@ -119,6 +125,7 @@ internal sealed class AlertSuppressions
         (view.State == AlertState.Resolved || HasCurrentSuppression(view))
         && ReferenceEquals(view.Evidence, State.Evidence.Find(view.Id))
         && view.Deliveries.SequenceEqual(State.Notifications.Log.GetView(view.Id))
+        && view.RecoveryDeliveries.SequenceEqual(State.Notifications.GetRecoveryDeliveries(view))
         && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
 
     public string GetGroupId(string alertId) => State.Notifications.GetGroups(alertId) is [.., var newest] ? newest.Id : "";

@@ -96,7 +96,7 @@ internal sealed class RecipientPlanner(
 
         if (record is { Pending.Count: > 0 })
         {
-            AbandonOutdated(alerts, record, drafts, mayHaveArrived: isOnCall || record.MayHaveArrived);
+            AbandonOutdated(record, drafts, mayHaveArrived: isOnCall || record.MayHaveArrived);
         }
 
         foreach (var draft in drafts)
@@ -261,14 +261,14 @@ internal sealed class RecipientPlanner(
     /// <param name="mayHaveArrived">
     /// Whether to send a resolved notification even for alerts that were muted before they were delivered.
     /// </param>
-    private void AbandonOutdated(GroupAlerts alerts, RecipientRecord record, List<Draft> drafts, bool mayHaveArrived)
+    private void AbandonOutdated(RecipientRecord record, List<Draft> drafts, bool mayHaveArrived)
     {
         var current = drafts.ConvertAll(draft => record.Pending.FirstOrDefault(draft.Matches));
         foreach (var pending in record.Pending.Where(p => !current.Exists(kept => ReferenceEquals(kept, p))).ToList())
         {
             var omitted = state.Notifications.GetOwedAlerts(pending).ExceptBy(drafts.SelectMany(d => d.AlertIds), a => a.Id).ToList();
             var isDropped = omitted.Count > 0 && !mayHaveArrived;
-            scheduler.Abandon(pending, GetOmissionCause(omitted, alerts), isStillOwed: !isDropped, now);
+            scheduler.Abandon(pending, cause: "", isStillOwed: !isDropped, now, causesByAlertId: GetOmissionCauses(omitted));
             if (isDropped)
             {
                 // Run again, so that quiet hours can defer the alerts that were just removed from Owed.
@@ -277,20 +277,10 @@ internal sealed class RecipientPlanner(
         }
     }
 
-    private static string GetOmissionCause(List<AlertInfo> omitted, GroupAlerts alerts)
-    {
-        if (omitted.Count == 0 || omitted.Intersect<AlertInfo>(alerts.Active, ReferenceEqualityComparer.Instance).Any())
-        {
-            return "";
-        }
-
-        if (omitted.TrueForAll(alert => alert.Acknowledged is not null))
-        {
-            return "alert acknowledged";
-        }
-
-        return omitted.TrueForAll(alert => alert.Acknowledged is null) ? "alert muted or inhibited" : "alert muted or acknowledged";
-    }
+    private Dictionary<string, string> GetOmissionCauses(List<AlertInfo> omitted) => omitted
+        .Select(alert => (alert.Id, Cause: alert.Acknowledged is null ? lifecycle.DescribeSuppression(alert.Id) : "acknowledged"))
+        .Where(alert => alert.Cause.Length > 0)
+        .ToDictionary(alert => alert.Id, alert => $"alert {alert.Cause}", StringComparer.Ordinal);
 
     private void Add(Draft draft, AlertGroup alertGroup, RecipientId recipient, bool isOnCall)
     {

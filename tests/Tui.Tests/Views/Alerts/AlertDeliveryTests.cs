@@ -56,6 +56,23 @@ public sealed class AlertDeliveryTests : ViewTestBase
         Assert.Matches(@"(?s)\[not delivered: mail\] shop is down.*chat: delivered after the alert resolved, at 18:04:02", ScreenText);
     }
 
+    [Fact]
+    public void The_history_shows_the_delay_and_the_recovery()
+    {
+        var alert = CreateAlert("a1");
+        alert.State = AlertState.Resolved;
+        alert.ResolvedMs = NowMs - 1;
+        alert.DelayReasons.Add("muted by ann (s1)");
+        alert.Deliveries.Add(CreateDelivery("chat", DeliveryState.Delivered));
+        alert.RecoveryDeliveries.Add(new AlertDelivery(CreateDelivery("chat", DeliveryState.Retrying)) { IsRecovery = true });
+        Show(alert);
+        Press(Key.CursorLeft);
+
+        Assert.Matches(
+            @"(?s)\[recovery retrying: chat\].*delayed while muted by ann \(s1\).*chat: recovery retrying since 18:04:02.*chat: delivered",
+            ScreenText);
+    }
+
     [Theory]
     [InlineData("a", "a1")]
     [InlineData(":ack-group\n", "a1 a2")]

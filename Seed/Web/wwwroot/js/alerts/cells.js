@@ -61,20 +61,30 @@ export function renderRule({ rule, node, node_id: nodeId }) {
 }
 
 /**
- * Renders one line for each delivery. Returns no lines if the alert has neither deliveries nor receivers.
+ * Returns the text that explains why the first notification was delayed or has no deliveries.
  * @param {Alert} alert
  */
-export function renderDeliveries({ deliveries, told, told_unknown: isUnknown, suppression_reason: suppressionReason }) {
+function getDeliveryNote({ deliveries, told, told_unknown: isUnknown, suppression_reason: suppressionReason, delay_reason: delayReason }) {
   if (suppressionReason) {
-    return [h('span', { class: 'sub' }, `Not sent: ${suppressionReason}`)];
+    return `Not sent: ${suppressionReason}`;
   }
-  if (deliveries.length === 0) {
-    const text = isUnknown ? 'Receivers not recorded' : told.length > 0 && `Notified ${told.join(', ')}`;
-    return text ? [h('span', { class: 'sub' }, text)] : [];
+  if (deliveries.length > 0) {
+    return delayReason && `Delayed while ${delayReason}`;
   }
-  return deliveries.map(({ state, label, time, error }) => h('span', { class: 'sub delivery' },
+  return isUnknown ? 'Receivers not recorded' : told.length > 0 && `Notified ${told.join(', ')}`;
+}
+
+/**
+ * Renders one line for each delivery of the alert and of its recovery. Returns no lines if the alert has neither deliveries nor receivers.
+ * @param {Alert} alert
+ */
+export function renderDeliveries(alert) {
+  const note = getDeliveryNote(alert);
+  const deliveries = [...alert.deliveries, ...alert.recovery_deliveries ?? []];
+  const lines = deliveries.map(({ state, label, time, error }) => h('span', { class: 'sub delivery' },
     h('span', { class: `status ${DELIVERY_TONES[state] ?? 'info'}` }, time ? `${label} ${formatDateTime(time, true)}` : label),
     error && `: ${error}`));
+  return note ? [h('span', { class: lines.length > 0 ? 'sub delivery' : 'sub' }, note), ...lines] : lines;
 }
 
 /**

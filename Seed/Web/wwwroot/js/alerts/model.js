@@ -27,6 +27,8 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {boolean} flapping
  * @property {string[]} told The receivers that accepted a notification.
  * @property {Delivery[]} deliveries Sorted with failures first. Empty if a seed before 0.6.0 sent the notifications.
+ * @property {Delivery[]} [recovery_deliveries] The deliveries of the resolved notification.
+ * @property {string} [delay_reason] What delayed the first notification.
  * @property {boolean} [told_unknown] Whether the alert was resolved by a release that did not record its receivers.
  * @property {string} [suppression_reason] Why no notification was due for a resolved alert.
  * @property {string} [former_node] The name that the node had when the alert fired.

@@ -52,7 +52,8 @@ public sealed class StaleNotificationTests : DeliveryTestBase
         Recover("a", "b", "c");
 
         Assert.Equal(["Firing c", "Resolved c"], Received("chat"));
-        Assert.Equal(["chat NotDelivered alert muted or acknowledged; last error: connection refused"], Deliveries("a1"));
+        Assert.Equal(["chat NotDelivered alert muted by ann (s1); last error: connection refused"], Deliveries("a1"));
+        Assert.Equal(["chat NotDelivered alert acknowledged; last error: connection refused"], Deliveries("a2"));
     }
 
     [Fact]
