@@ -17,7 +17,7 @@ public sealed class ServiceStopLogTests : IDisposable
     [InlineData(true)]
     public async Task A_stop_is_recorded_once_at_the_time_that_the_service_was_last_running(bool isUnloaded)
     {
-        await RunAsync("shop.service", seconds: 60);
+        await RunAsync("shop.service", seconds: 40);
         _systemd.SetUnit("shop.service", "deactivating", "stop-sigterm");
         await PollAsync();
         Assert.Empty(_log.Stops);
@@ -30,12 +30,12 @@ public sealed class ServiceStopLogTests : IDisposable
 
         await PollAsync();
         await PollAsync();
-        Assert.Equal([new UnitStop("shop.service", 60_000)], _log.Stops);
+        Assert.Equal([new UnitStop("shop.service", 40_000)], _log.Stops);
     }
 
     [Theory]
     [InlineData("shop.service", 60, "failed")]
-    [InlineData("shop.service", 50, "inactive")]
+    [InlineData("shop.service", 30, "inactive")]
     [InlineData("packagekit.service", 60, "inactive")]
     [InlineData("session-1.scope", 60, "inactive")]
     public async Task Failures_short_runs_on_demand_services_and_other_units_are_not_recorded(string name, int seconds, string state)

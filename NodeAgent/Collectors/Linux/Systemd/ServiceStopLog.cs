@@ -5,8 +5,8 @@ internal sealed class ServiceStopLog(ISystemdClient systemd, TimeProvider time)
 {
     public const int MaxStops = 1_000;
 
-    /// <summary>Excludes programs that run briefly and exit by design.</summary>
-    private static readonly TimeSpan MinRunTime = TimeSpan.FromMinutes(1);
+    /// <summary>Excludes programs that run briefly and exit by design. Polls can miss up to 20 s of a run of one minute.</summary>
+    private static readonly TimeSpan MinRunTime = TimeSpan.FromSeconds(35);
 
     private readonly Dictionary<string, Run> _runsByName = new(StringComparer.Ordinal);
 
