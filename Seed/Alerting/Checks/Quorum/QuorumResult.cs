@@ -172,7 +172,9 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
     private static CheckReason FormatUpReason(MonitoredService service, List<LocationState> failing, List<LocationState> reporting)
     {
         var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
-        if (failing.Count == 0)
+
+        // A check recovers before all locations have probed again, so their failures are usually out of date at that moment.
+        if (failing.Count == 0 || service.History.State == AvailabilityDown)
         {
             return healthyCount == 0 ? "" : CheckReason.Concat(
                 "OK",
@@ -183,10 +185,8 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
         var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"
             : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "unreachable"
             : "failing";
-
-        // A check can recover before all locations have probed again, and that event must not read like a failure.
         return CheckReason.Concat(
-            service.History.State == AvailabilityDown ? $"recovered, but still {summary}" : summary,
+            summary,
             ListLocations(" from ", failing, ""),
             $": {failing[0].GetFailureReason(service.Check)}",
             healthyCount == 0 ? "" : CheckReason.FromCount($"; OK from {healthyCount} other{(healthyCount == 1 ? "" : "s")}"));

@@ -26,14 +26,16 @@ public sealed class ChecksEngineTests
     }
 
     [Fact]
-    public void A_recovery_is_stated_before_the_locations_that_still_fail()
+    public void A_recovery_does_not_quote_the_failure_of_another_location()
     {
         var scenario = new ChecksScenario(ShopConfig, "tokyo", "paris", "oslo").Fail(3);
         scenario.Probe(location => location == "tokyo" ? "status 500" : null);
 
         var recovery = scenario.Shop.History.Transitions[^1];
-        Assert.Equal(AvailabilityUp, recovery.To);
-        Assert.Matches("^recovered, but still (failing|unreachable) from tokyo: status 500; OK from 2 others$", recovery.Reason);
+        Assert.Equal((AvailabilityUp, "OK from 2 locations"), (recovery.To, recovery.Reason));
+
+        scenario.Probe(location => location == "tokyo" ? "status 500" : null);
+        Assert.EndsWith(" from tokyo: status 500; OK from 2 others", scenario.Shop.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
