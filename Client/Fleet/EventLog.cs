@@ -161,6 +161,11 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     public IReadOnlyList<EventLine> AppendCommands(EventsAnswer response)
     {
         HasOmittedCommands |= response.RemovalsTruncated;
+
+        // A removal deletes the node's history on the seed, so a log that was loaded earlier would differ from a new one.
+        var removedAtMsById = response.Removals.Where(removal => !removal.Retired).ToLookup(r => r.NodeId, r => r.TimeMs);
+        Lines.RemoveAll(line => line is { IsCheck: false } && (line.IsStateChange || line.Correction is not null)
+            && removedAtMsById[line.NodeId].Any(removedMs => line.TimeMs <= removedMs));
         return AddCommands(response.Removals.Select(ToCommand));
     }
 

@@ -78,6 +78,18 @@ public sealed class EventSummarizerTests
         Assert.Equal(["10 down", "15 down"], Summarize());
     }
 
+    [Theory]
+    [InlineData(false, "operator")]
+    [InlineData(true, "operator down")]
+    public void A_removal_also_deletes_the_state_changes_that_were_already_loaded(bool isRetired, string expected)
+    {
+        AddStates(AvailabilityUp, AvailabilityDown);
+        var log = CreateLog();
+        log.AppendCommands(new EventsAnswer { Removals = { new NodeForgotten { NodeId = "n1", TimeMs = 60_000, Retired = isRetired } } });
+
+        Assert.Equal(expected.Split(' '), log.Summary.Select(line => line.ToLabel));
+    }
+
     [Fact]
     public void An_outage_that_only_a_correction_records_is_listed()
     {
