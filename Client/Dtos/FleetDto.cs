@@ -28,7 +28,8 @@ internal readonly struct NodeDto(FleetRow row)
     public string Id => row.Id;
     public string Address => Json.GetHostAndPort(row.Identity.Address);
     public string State => row.State.Word();
-    public DateTimeOffset? Since => Json.ToTimestamp(row.Status.GetStartMs());
+    public DateTimeOffset? Since => Json.ToTimestamp(row.Status.SinceMs);
+    public DateTimeOffset? StateStart => Json.ToTimestamp(row.Status.GetStartMs());
     public string Reason => row.Status.Reason;
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(row.Status.MaintenanceUntilMs);
     public DateTimeOffset? LastSample => Json.ToTimestamp(row.Metrics.TimeMs);

@@ -28,7 +28,8 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public string AgentVersion => _row.Identity.AgentVersion;
     public string Labels => MetricSelectors.FormatPairs(_row.Identity.Labels);
     public string State => _row.State.Word();
-    public DateTimeOffset? Since => Json.ToTimestamp(_row.Status.GetStartMs());
+    public DateTimeOffset? Since => Json.ToTimestamp(_row.Status.SinceMs);
+    public DateTimeOffset? StateStart => Json.ToTimestamp(_row.Status.GetStartMs());
     public string Reason => _row.Status.Reason;
 
     /// <summary>Gets the reason without the durations that were measured at the state change.</summary>
@@ -63,6 +64,9 @@ internal readonly struct OutageDto(OutageSpan outage)
     public DateTimeOffset? From => Json.ToTimestamp(outage.FromMs);
     public DateTimeOffset? To => Json.ToTimestamp(outage.ToMs);
     public string Reason => outage.Reason;
+
+    /// <summary>Gets the reason without the durations that were measured at the start of the outage.</summary>
+    public string ShortReason => ReasonFormatter.FormatCurrent(Reason);
 }
 
 internal readonly struct ProcessDto(ProcessEntry process)

@@ -28,8 +28,8 @@ internal static class DeliveryFormatter
         _ => "unknown",
     };
 
-    /// <summary>Returns the state and the notification that it applies to, for example <c>recovery delivered</c>.</summary>
-    public static string FormatState(AlertDelivery delivery) => (delivery.IsRecovery ? "recovery " : "") + FormatState(delivery.State);
+    /// <summary>Returns the state and the notification that it applies to, for example <c>resolution delivered</c>.</summary>
+    public static string FormatState(AlertDelivery delivery) => (delivery.IsRecovery ? "resolution " : "") + FormatState(delivery.State);
 
     /// <summary>Returns what delayed the first notification, for example <c>muted by ann (s3)</c>, or an empty string.</summary>
     public static string FormatDelayReason(AlertInfo alert) => string.Join(", then ", alert.DelayReasons);

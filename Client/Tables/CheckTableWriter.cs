@@ -85,7 +85,12 @@ internal static class CheckTableWriter
 
         foreach (var (i, outage) in check.Outages.Index())
         {
-            var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " (ongoing)" : "";
+            var ongoingSuffix = check.Standing.State switch
+            {
+                AvailabilityState.AvailabilityDown when i == 0 => " (ongoing)",
+                AvailabilityState.AvailabilityUnknown when i == 0 && outage.ToMs >= check.Standing.SinceMs => " (may be ongoing)",
+                _ => "",
+            };
             context.Out.WriteLine(ControlCharEscaper.Escape(
                 $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: "
                     + $"{outage.Reason}"));

@@ -54,9 +54,9 @@ public sealed class DeliveryTests : WebUiTestBase
         await Wait.ForAsync(
             "the delivery of the recovery",
             () => Fleet.RunSeedCommandAsync("--unified-cli", "alert", "list", "--since", "1h"),
-            alerts => Regex.IsMatch(alerts, @"db is down.*chat: recovery delivered at "));
+            alerts => Regex.IsMatch(alerts, @"db is down.*chat: resolution delivered at "));
         await NavigateAsync($"{AlertsPage}&state=resolved");
-        await WaitForTextAsync("#alerts .status.ok", "chat: recovery delivered at");
+        await WaitForTextAsync("#alerts .status.ok", "chat: resolution delivered at");
         await AssertNoOverflowAsync(360, 800, 1440);
         Assert.Empty(BrowserErrors);
     }

@@ -31,5 +31,9 @@ public sealed class RenameBrowserTests : WebUiTestBase
         await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
         await WaitForExpressionAsync("location.search === '?name=shop' && document.title.includes('shop')");
         await Fleet.WaitForStateAsync("shop", "up");
+
+        // The open page follows a rename by another user.
+        await Task.WhenAll(Page.WaitForNavigationAsync(), Fleet.RunSeedCommandAsync("--unified-cli", "node", "rename", "shop", "store"));
+        await WaitForExpressionAsync("location.search === '?name=store' && document.title.includes('store')");
     }
 }

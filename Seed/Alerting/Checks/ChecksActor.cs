@@ -122,6 +122,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             _engine.Apply(change);
         });
         Receive<SeedCondition>(condition => _engine.Apply(condition, Now));
+        Receive<Fleet.Membership.SeedStopping>(_ => RecordLiveness());
         Receive<SeedPaused>(pause => _engine.Apply(pause, Now));
         Receive<SeedIsolationConfirmed>(_engine.Apply);
         Receive<LeaderElected>(elected => _pushes?.Apply(elected));

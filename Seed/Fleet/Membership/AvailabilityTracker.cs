@@ -372,8 +372,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         {
             if (change.To == AvailabilityState.AvailabilityDown && !node.IsDevice && node.History.FindOutageBeforeGap() is { } outage)
             {
-                change.Reason = outage.Reason;
-                node.Observations = node.Observations with { Reason = outage.Reason, EvaluatedReason = outage.Reason };
+                change.Reason = Client.Formatting.ReasonFormatter.FormatCurrent(outage.Reason);
+                node.Observations = node.Observations with { Reason = change.Reason, EvaluatedReason = change.Reason };
             }
 
             node.IsStale = false;

@@ -288,8 +288,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
             _dependencies.Alerts.Tell(new NodesRepublished(), Self);
         });
-        Receive<SeedStopping>(_ =>
+        Receive<SeedStopping>(stopping =>
         {
+            _dependencies.Checks.Tell(stopping, Self);
             if (JournalError is null && HasWriter)
             {
                 RecordSeedHeartbeat(isStartup: false, CreateReplyCallback(Done.Instance));

@@ -53,6 +53,9 @@ internal sealed record MembershipDependencies(
     /// <summary>Receives <see cref="NodesRepublished"/>.</summary>
     public ICanTell Alerts { get; init; } = ActorRefs.Nobody;
 
+    /// <summary>Receives <see cref="SeedStopping"/>, so that nodes and checks become unknown at the same time.</summary>
+    public ICanTell Checks { get; init; } = ActorRefs.Nobody;
+
     public Func<IEnumerable<EnrolledAgent>> GetEnrolledAgents { get; init; } = () => [];
 
     /// <summary>Tracks the seed's contacts with hosts other than its agents. Null if they are not tracked.</summary>

@@ -214,6 +214,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Peers = context.Peers,
                 SeedEventSubscribers = alertsAndChecks,
                 Alerts = provider.GetActor(SeedPaths.Alerts),
+                Checks = context.SelectActor(SeedPaths.Checks),
                 RemoteContacts = options.RemoteContacts,
                 GetEnrolledAgents = () => GetEnrolledAgents(trust, options.Time.GetUtcNow()),
                 JournalSubscribers = new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.JournalSubscriber),

@@ -170,7 +170,7 @@ internal sealed class NodeTables
             x = screen.DrawText(x, y, duration, new Style(theme.Error), inner.Right - x) + 2;
             if (inner.Right - x >= 6)
             {
-                screen.DrawField(x, y, outage.Reason, inner.Right - x, new Style(theme.Text));
+                screen.DrawField(x, y, ReasonFormatter.FormatCurrent(outage.Reason), inner.Right - x, new Style(theme.Text));
             }
         }
     }

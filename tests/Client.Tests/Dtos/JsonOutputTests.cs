@@ -14,8 +14,8 @@ public sealed class JsonOutputTests
         var node = json.RootElement.GetProperty("nodes")[0];
         Assert.Equal(
             [
-                "name", "id", "address", "state", "since", "reason", "maintenance_until", "last_sample", "incarnation", "labels",
-                "agent_version", "os", "ephemeral", "pool", "metrics", "availability", "unobserved",
+                "name", "id", "address", "state", "since", "state_start", "reason", "maintenance_until", "last_sample", "incarnation",
+                "labels", "agent_version", "os", "ephemeral", "pool", "metrics", "availability", "unobserved",
             ],
             GetPropertyNames(node));
         Assert.Equal(

@@ -48,10 +48,10 @@ public sealed class AlertTableWriterTests
         var lines = Write(alert).TrimEnd().Split('\n');
 
         Assert.EndsWith(
-            "; delayed while inhibited by a7, then muted by ann (s1) [ops: recovery not delivered; ops: delivered]",
+            "; delayed while inhibited by a7, then muted by ann (s1) [ops: resolution not delivered; ops: delivered]",
             lines[1],
             StringComparison.Ordinal);
-        Assert.Equal(["a1 to ops: recovery not delivered: expired"], lines[2..]);
+        Assert.Equal(["a1 to ops: resolution not delivered: expired"], lines[2..]);
     }
 
     [Fact]

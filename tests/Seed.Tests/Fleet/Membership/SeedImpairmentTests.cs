@@ -342,7 +342,9 @@ public sealed class SeedImpairmentTests
             Run(seconds);
         }
 
-        Assert.Equal((AvailabilityDown, before.Reason, before.SinceMs), (Status.State, Status.Reason, Status.SinceMs));
+        Assert.Equal(
+            (AvailabilityDown, "agent disconnected: connection closed by peer", before.SinceMs),
+            (Status.State, Status.Reason, Status.SinceMs));
         Assert.Equal(before.SinceMs, Node.GetStatusAt(_now.WallMs)!.SinceMs);
     }
 

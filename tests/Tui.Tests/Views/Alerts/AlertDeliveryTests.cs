@@ -69,7 +69,8 @@ public sealed class AlertDeliveryTests : ViewTestBase
         Press(Key.CursorLeft);
 
         Assert.Matches(
-            @"(?s)\[recovery retrying: chat\].*delayed while muted by ann \(s1\).*chat: recovery retrying since 18:04:02.*chat: delivered",
+            @"(?s)\[resolution retrying: chat\].*delayed while muted by ann \(s1\)"
+                + ".*chat: resolution retrying since 18:04:02.*chat: delivered",
             ScreenText);
     }
 

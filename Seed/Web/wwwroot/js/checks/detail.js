@@ -225,7 +225,7 @@ export function showCheck(name) {
   }
 
   /** @param {Check} check */
-  function renderProblems({ state, since, reason, maintenance_until: maintenanceUntil }) {
+  function renderProblems({ state, state_start: since, reason, maintenance_until: maintenanceUntil }) {
     return [
       alerts.length > 0 && state !== 'paused' && renderTargetAlerts(alerts),
       alerts.length === 0 && state !== 'up' && reason !== '' && h('p', { class: `notice ${state === 'down' ? 'crit' : 'info'}` },

@@ -28,6 +28,7 @@ import { findType } from './catalog.js';
  * @property {string} target
  * @property {string} state A node state, or `paused` for a check that is configured but disabled.
  * @property {string | null} since
+ * @property {string | null} [state_start]
  * @property {string} reason
  * @property {boolean} has_warning
  * @property {boolean} [tls_insecure]

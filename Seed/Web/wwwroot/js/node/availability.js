@@ -16,7 +16,7 @@ const MAX_EVENTS = 1000;
  * @param {import('./metrics.js').NodeDetail} node
  */
 function getHistoryKey(node) {
-  return `${node.state} ${node.since} ${node.outages.length} ${node.unobserved_24h}`;
+  return `${node.since} ${node.outages.length} ${node.unobserved_24h}`;
 }
 
 /**

@@ -65,7 +65,7 @@ export function renderHeader(node) {
   const notice = find('#state-notice');
   notice.hidden = node.state === 'up' || node.state === 'expected-off';
   notice.className = `notice ${tone}`;
-  setText(notice, `${label} since ${formatDateTime(node.since)}: ${node.current_reason}`);
+  setText(notice, `${label} since ${formatDateTime(node.state_start)}: ${node.current_reason}`);
 
   const messages = [
     ...node.collector_errors.map(text => h('div', {}, h('b', {}, 'Collector error: '), renderMessage(text))),
@@ -81,7 +81,7 @@ export function renderHeader(node) {
 /** @param {NodeDetail} node */
 function renderFacts(node) {
   const facts = {
-    State: `${(STATES[node.state] ?? STATES.unknown).label} since ${formatDateTime(node.since)}`,
+    State: `${(STATES[node.state] ?? STATES.unknown).label} since ${formatDateTime(node.state_start)}`,
     'Member state': node.member_status,
     Address: node.address,
     OS: node.os,
@@ -172,7 +172,7 @@ export function initDetails(nodeName, addChart) {
 
       setText(find('#outages header span'), `${node.outages.length || 'none'} in 30 days`);
       find('#outages .scroll').hidden = node.outages.length === 0;
-      updateOutages(node.outages.map(({ from, to, reason }) =>
+      updateOutages(node.outages.map(({ from, to, short_reason: reason }) =>
         ({ from, reason, duration: formatDuration(Date.parse(to) - Date.parse(from)) })));
 
       find('#maintenance').hidden = !node.maintenance_until;

@@ -56,6 +56,7 @@ import { getFormatUnit } from '../lib/format.js';
  * @property {string} agent_version
  * @property {string} state
  * @property {string} since
+ * @property {string} state_start
  * @property {string} reason
  * @property {string} current_reason
  * @property {string | null} member_status
@@ -68,7 +69,7 @@ import { getFormatUnit } from '../lib/format.js';
  * @property {string[]} collector_errors
  * @property {string[]} collector_warnings
  * @property {string} [coverage]
- * @property {{ from: string, to: string, reason: string }[]} outages
+ * @property {{ from: string, to: string, short_reason: string }[]} outages
  * @property {{ pid: number, name: string, script?: string, count?: number, cpu: number, memory_bytes: number }[]} processes
  * @property {Metric[]} metrics
  * @property {HardwareComponent[]} hardware Faulty components come first.

@@ -29,8 +29,8 @@ import { isReporting } from '../lib/states.js';
  * @property {string[]} state
  * @property {string[]} reason
  * @property {number[]} urgency The rank that the seed assigns to each node. Higher is more urgent.
- * @property {number[]} since
- * @property {number[]} changed The time of the last state change, including those that do not reset `since`.
+ * @property {number[]} since The time of the last state change.
+ * @property {number[]} state_start The time that is displayed as the start of the state.
  * @property {number[]} booted
  * @property {number[]} maintenance_until
  * @property {number[]} stale_since The time of the last sample if the node is up but its values are stale, and 0 otherwise.

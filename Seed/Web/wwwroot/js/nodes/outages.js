@@ -116,7 +116,7 @@ export function initOutageBars(fleet) {
     const since = end - BAR_COUNT * BAR_MS;
     const key = `${end} ${fleet.name.join()}`;
     const range = { since: new Date(since).toISOString(), until: new Date(Math.min(end, now())).toISOString() };
-    if (key !== loaded.key || fleet.changed.some(time => time > loaded.time - EVENT_DELAY_MS)) {
+    if (key !== loaded.key || fleet.since.some(time => time > loaded.time - EVENT_DELAY_MS)) {
       loaded = { key, time: now(), events: await get('events', range, signal) };
     }
     const intervals = getIntervals(fleet, loaded.events.filter(event => !event.service), await get('corrections', range, signal), since);

@@ -17,7 +17,7 @@ function renderWarnings(warnings) {
 }
 
 /**
- * Requires the `administer` permission.
+ * Returns whether the node was renamed. Requires the `administer` permission.
  * @param {string} name
  */
 export async function openRenameDialog(name) {
@@ -56,6 +56,7 @@ export async function openRenameDialog(name) {
   if (isRenamed) {
     location.replace(getPageUrl('node', { name: newName, renamed: 'true' }));
   }
+  return Boolean(isRenamed);
 }
 
 export function showRenameResult() {

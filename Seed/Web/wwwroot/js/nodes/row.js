@@ -124,7 +124,7 @@ export function createNodeRow(name, marked) {
       const details = fleet.reason[index] && `: ${fleet.reason[index]}`;
       reason.title = fleet.stale_since[index]
         ? `No data since ${formatDateTime(fleet.stale_since[index])}`
-        : `${STATES[state].label} since ${formatDateTime(fleet.since[index])}${details}`;
+        : `${STATES[state].label} since ${formatDateTime(fleet.state_start[index])}${details}`;
       setText(reason, reason.title);
       numbers.forEach(cell => setText(cell, ''));
       return;

@@ -34,6 +34,12 @@ let view;
 let knownMetrics = [];
 let knownMetricsVersion = 0;
 
+/** The ID of the node, once it has been loaded. */
+let nodeId = '';
+
+/** Whether the rename dialog is open, or has already started to load the page of the new name. */
+let isRenaming = false;
+
 /** The newly added chart, which receives focus after it loads. */
 let selectorToFocus = '';
 
@@ -90,7 +96,7 @@ function createView(initialNode) {
     const tab = getTab();
     const added = tab === 'metrics' ? getAddedSelectors() : [];
     const hasValues = node.metrics.some(metric => metric.value !== null);
-    const key = JSON.stringify([tab, added, knownMetricsVersion, node.metrics.length, node.state, node.since, hasValues]);
+    const key = JSON.stringify([tab, added, knownMetricsVersion, node.metrics.length, node.since, hasValues]);
     if (tab !== 'metrics' && !DEVICE_TABS.includes(tab)) {
       return;
     }
@@ -157,7 +163,11 @@ function createView(initialNode) {
       location.assign(getPageUrl('logs', { nodes: name, ...range }, null));
     },
     labels: async () => await (await import('../nodes/manage.js')).openLabelsDialog(name) && loadLatest(),
-    rename: async () => (await import('../nodes/rename.js')).openRenameDialog(name),
+    async rename() {
+      const { openRenameDialog } = await import('../nodes/rename.js');
+      isRenaming = true;
+      isRenaming = await openRenameDialog(name);
+    },
     maintenance: async () => await (await import('../alerts/maintenance.js'))
       .openMaintenanceDialog(name, !find('#maintenance').hidden) && loadLatest(),
     async endMaintenance() {
@@ -251,17 +261,37 @@ function showLatest(node) {
   showPageNotice('node', null);
   const lastSample = node.node.last_sample;
   setDataPeriod(Date.parse(node.first_seen ?? '') || 0, lastSample && !isReporting(node.state) ? Date.parse(lastSample) : null);
+  nodeId = node.node.id;
   view ??= createView(node);
   view.renderLatest(node);
   return view;
 }
 
+/** Opens the page of the node's new name. Returns false if the node has not been renamed. */
+async function followRename() {
+  /** @type {NodeDetail} */
+  const { name } = await get(`nodes/${encodeURIComponent(nodeId)}`);
+  if (name === requestedName) {
+    return false;
+  }
+  const url = new URL(location.href);
+  url.searchParams.set('name', name);
+  if (!isRenaming) {
+    location.replace(url);
+  }
+  return true;
+}
+
 /** @param {unknown} error */
-function showError(error) {
-  if (error instanceof ApiError && error.status === 404) {
-    setUnknown(`There is no node named “${requestedName}”. It may have been removed or renamed, or you may not have access to it.`);
-  } else {
+async function showError(error) {
+  if (!(error instanceof ApiError && error.status === 404)) {
     showPageNotice('node', getErrorMessage(error));
+    return;
+  }
+
+  // If the node cannot be read by its ID either, the original error applies.
+  if (!nodeId || !await followRename().catch(() => false)) {
+    setUnknown(`There is no node named “${requestedName}”. It may have been removed or renamed, or you may not have access to it.`);
   }
 }
 

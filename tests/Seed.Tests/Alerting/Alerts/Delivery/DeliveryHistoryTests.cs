@@ -21,7 +21,8 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
         Scenario.Restart(TimeSpan.FromSeconds(5), snapshot);
 
         Assert.Equal(
-            ["team (bob): recovery retrying since", "pager: recovery delivered at", "team (ann): recovery delivered at"], Recoveries("a1"));
+            ["team (bob): resolution retrying since", "pager: resolution delivered at", "team (ann): resolution delivered at"],
+            Recoveries("a1"));
         Assert.Equal(["pager Delivered", "team Delivered"], Deliveries("a1"));
 
         Failing.Clear();
@@ -39,11 +40,11 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
         Stop("a", "b").Advance(60);
         Recover("a").Advance(600);
         var waiting = Scenario.GetView("a1");
-        Assert.Equal(["pager: recovery waiting since"], Recoveries("a1"));
+        Assert.Equal(["pager: resolution waiting since"], Recoveries("a1"));
 
         Recover("b");
 
-        Assert.Equal(["pager: recovery delivered at"], Recoveries("a1"));
+        Assert.Equal(["pager: resolution delivered at"], Recoveries("a1"));
         Assert.False(Scenario.GetSuppressions().IsUpToDate(waiting));
     }
 
@@ -56,7 +57,7 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
 
         Recover("a").Advance(60).Restart(TimeSpan.FromDays(8)).Advance(120);
 
-        Assert.Equal(["chat: recovery not delivered, due at"], Recoveries("a1"));
+        Assert.Equal(["chat: resolution not delivered, due at"], Recoveries("a1"));
     }
 
     [Fact]
