@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Formatting;
 using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Client.Fleet;
@@ -143,7 +144,8 @@ internal sealed class EventSummarizer
             subject.Outages.Add(new Outage(line.TimeMs, _rows.Count));
         }
 
-        _rows.Add(line with { From = previous });
+        // The row stands for the whole outage, so a duration that was measured at its start would be mistaken for its length.
+        _rows.Add(line with { From = previous, Reason = IsFailure(line.To) ? ReasonFormatter.FormatCurrent(line.Reason) : line.Reason });
     }
 
     /// <summary>All nodes become unknown together when the seed stops monitoring, so they share a line.</summary>

@@ -20,6 +20,15 @@ public sealed class EventSummarizerTests
     }
 
     [Fact]
+    public void A_failure_omits_the_duration_that_was_measured_at_its_start()
+    {
+        AddStates(AvailabilityUp, AvailabilityUnreachable);
+        _events.Transitions[0].Reason = "agent disconnected for 1.0s: connection closed by peer";
+
+        Assert.Equal("agent disconnected: connection closed by peer", Assert.Single(CreateLog().Summary).Reason);
+    }
+
+    [Fact]
     public void A_failure_is_listed_at_the_earliest_part_of_its_backdated_start()
     {
         AddStates(AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable);
