@@ -18,7 +18,10 @@ internal sealed class ControlDatabaseFile(string path)
     public string DirectoryPath => Path.GetDirectoryName(Path.GetFullPath(path))!;
 
     /// <summary>Gets a value indicating whether the database once had tables but is now missing or empty.</summary>
-    public bool IsDeleted => FileStamp.FromPath(path).Length == 0 && (_wasInitialized || PathProbe.FileExists(MarkerPath));
+    /// <remarks>The size is read again, because another process can create the tables and the marker after the first read.</remarks>
+    public bool IsDeleted => IsEmpty && (_wasInitialized || PathProbe.FileExists(MarkerPath)) && IsEmpty;
+
+    private bool IsEmpty => FileStamp.FromPath(path).Length == 0;
 
     private string RecoveryHint =>
         $"restore a backup with `clustermonitor restore`, or remove the file and {MarkerPath} to start without the stored users, "
