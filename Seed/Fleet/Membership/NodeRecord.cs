@@ -254,7 +254,7 @@ internal sealed class NodeRecord
         SinceMs = History.FindInterruptedOutage(Observations.StateSinceMs)?.TimeMs ?? Observations.StateSinceMs,
         StartMs = StateStartFinder.Find(History) ?? 0,
         IsStale = IsStale,
-        Reason = SeedImpairment.Length == 0 ? Observations.Reason : $"{Observations.Reason}; {SeedImpairment}",
+        Reason = GetReason(),
         ClockSkewMs = ClockSkewMs,
         Ephemeral = IsEphemeral,
         Pool = Pool,
@@ -287,6 +287,14 @@ internal sealed class NodeRecord
             StartMs = StateStartFinder.Find(History, timeMs) ?? 0,
             Reason = change?.Reason ?? "no data: outside the retention period",
         };
+    }
+
+    private string GetReason()
+    {
+        var reason = SeedImpairment.Length == 0 ? Observations.Reason : $"{Observations.Reason}; {SeedImpairment}";
+
+        // The alert of an outage stays open during a monitoring gap, so the status must explain why the two differ.
+        return History.FindOutageBeforeGap() is null ? reason : $"{History.Transitions[^2].To.Word()} when last observed; {reason}";
     }
 
     private static Address? ParseAddress(NodeHello hello)

@@ -132,6 +132,23 @@ public sealed class AvailabilityTrackerTests
     }
 
     [Fact]
+    public void An_unknown_node_says_that_it_was_down_before_the_seed_restarted()
+    {
+        Admit(CreateHello("n0", "n0"), AddressB);
+        SendSample("n0");
+        Advance(120_000);
+        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        RecordEffects(_tracker.Start(_now));
+
+        var node = _tracker.State.Nodes["n0"];
+        Assert.Equal(AvailabilityUnknown, GetState("n0"));
+        Assert.StartsWith("down when last observed; no data: ", node.GetStatus(_now.WallMs).Reason, StringComparison.Ordinal);
+
+        Advance(120_000);
+        Assert.DoesNotContain("last observed", node.GetStatus(_now.WallMs).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_agent_that_restarts_after_its_handshake_waits_with_the_others()
     {
         foreach (var n in Enumerable.Range(0, 21))
