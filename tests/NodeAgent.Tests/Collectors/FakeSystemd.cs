@@ -19,6 +19,8 @@ internal sealed class FakeSystemd : ISystemdClient
 
     public HashSet<string> OnDemandUnits { get; } = [];
 
+    public Exception? OnDemandFault { get; set; }
+
     public Dictionary<string, SystemdTimer> Timers { get; } = [];
 
     public Dictionary<string, TriggeredUnit> Services { get; } = [];
@@ -44,7 +46,8 @@ internal sealed class FakeSystemd : ISystemdClient
 
     public Task<string?> ResolveUnitPathAsync(string name) => Task.FromResult<string?>(Aliases.GetValueOrDefault(name, name));
 
-    public Task<bool> IsOnDemandAsync(string name) => Task.FromResult(OnDemandUnits.Contains(name));
+    public Task<bool> IsOnDemandAsync(string name) =>
+        OnDemandFault is null ? Task.FromResult(OnDemandUnits.Contains(name)) : Task.FromException<bool>(OnDemandFault);
 
     public Task<SystemdTimer> GetTimerAsync(SystemdUnit timer) => Task.FromResult(Timers[timer.Path]);
 

@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+using Tmds.DBus.Protocol;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
@@ -6,6 +7,7 @@ public sealed class ServiceStopLogTests : IDisposable
 {
     private readonly FakeSystemd _systemd = new();
     private readonly ManualTimeProvider _time = new(DateTimeOffset.UnixEpoch);
+    private readonly HashSet<string> _jobUnits = [];
     private readonly ServiceStopLog _log;
 
     public ServiceStopLogTests() => _log = new ServiceStopLog(_systemd, _time);
@@ -51,6 +53,31 @@ public sealed class ServiceStopLogTests : IDisposable
     }
 
     [Fact]
+    public async Task A_job_is_recorded_only_if_its_timer_is_unloaded_with_it()
+    {
+        _jobUnits.UnionWith(["backup.service", "once.service"]);
+        await RunAsync("backup.service", seconds: 60);
+        await RunAsync("once.service", seconds: 60);
+        _systemd.SetUnit("backup.service", "inactive", "dead");
+        _systemd.Unload("once.service");
+        _jobUnits.Remove("once.service");
+        await PollAsync();
+
+        Assert.Equal("once.service", Assert.Single(_log.Stops).Name);
+    }
+
+    [Fact]
+    public async Task A_stop_is_recorded_if_systemd_refuses_to_describe_the_unit()
+    {
+        _systemd.OnDemandFault = new DBusErrorReplyException("org.freedesktop.DBus.Error.AccessDenied", "Access denied");
+        await RunAsync("shop.service", seconds: 60);
+        _systemd.Unload("shop.service");
+        await PollAsync();
+
+        Assert.Equal("shop.service", Assert.Single(_log.Stops).Name);
+    }
+
+    [Fact]
     public async Task Only_the_newest_stops_are_kept()
     {
         for (var i = 0; i <= ServiceStopLog.MaxStops; i++)
@@ -74,7 +101,7 @@ public sealed class ServiceStopLogTests : IDisposable
 
     private async Task PollAsync()
     {
-        await _log.UpdateAsync(await _systemd.ListUnitsAsync());
+        await _log.UpdateAsync(await _systemd.ListUnitsAsync(), _jobUnits);
         _time.Advance(TimeSpan.FromSeconds(10));
     }
 }

@@ -1,3 +1,5 @@
+using Tmds.DBus.Protocol;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
 /// <summary>Records services that stopped without failing. systemd unloads such a unit, so its stop time cannot be queried later.</summary>
@@ -13,7 +15,11 @@ internal sealed class ServiceStopLog(ISystemdClient systemd, TimeProvider time)
     /// <summary>Gets the stops, oldest first. The list is replaced on each change, so any thread can read it.</summary>
     public IReadOnlyList<UnitStop> Stops { get; private set; } = [];
 
-    public async Task UpdateAsync(List<SystemdUnit> units)
+    /// <param name="jobUnits">
+    /// The units of the loaded timers, whose runs are reported as jobs. A transient timer is unloaded with its service, so the end of that
+    /// run is recorded as a stop.
+    /// </param>
+    public async Task UpdateAsync(IEnumerable<SystemdUnit> units, IReadOnlySet<string> jobUnits)
     {
         var missing = _runsByName.Keys.ToHashSet(StringComparer.Ordinal);
         var (timestamp, nowMs) = (time.GetTimestamp(), time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -36,12 +42,26 @@ internal sealed class ServiceStopLog(ISystemdClient systemd, TimeProvider time)
             // On-demand services, such as PackageKit and fwupd, exit when they are idle.
             var run = _runsByName[name];
             if (time.GetElapsedTime(run.FirstSeenTimestamp, run.LastSeenTimestamp) >= MinRunTime
-                && !await systemd.IsOnDemandAsync(name).ConfigureAwait(false))
+                && !jobUnits.Contains(name)
+                && !await IsOnDemandAsync(name).ConfigureAwait(false))
             {
                 Stops = [.. Stops.TakeLast(MaxStops - 1), new UnitStop(name, run.LastSeenMs)];
             }
 
             _runsByName.Remove(name);
+        }
+    }
+
+    private async Task<bool> IsOnDemandAsync(string name)
+    {
+        try
+        {
+            return await systemd.IsOnDemandAsync(name).ConfigureAwait(false);
+        }
+        catch (DBusErrorReplyException)
+        {
+            // The stop is certain, and a unit that systemd refuses to describe must not block the updates of all others.
+            return false;
         }
     }
 

@@ -102,8 +102,9 @@ internal sealed class SystemdWatcher : IUnitSource
                 n => n.Key, n => n.Value is { } unit && IsRunning(unit, crashes.GetValueOrDefault(unit.Name)), StringComparer.Ordinal);
             AliasTargets = [.. unitsByName.Values.OfType<SystemdUnit>().Select(u => u.Name).Except(watched)];
             CrashCounts = crashes.ToDictionary(c => c.Key, c => c.Value.Crashes, StringComparer.Ordinal);
-            var reported = units.FindAll(u => !_timerReader.TriggeredUnits.Contains(u.Name) && !TimerReader.IsHealthCheck(u.Name));
-            await _stopLog.UpdateAsync(reported).ConfigureAwait(false);
+            var reported = units.FindAll(u => !TimerReader.IsHealthCheck(u.Name));
+            await _stopLog.UpdateAsync(reported, _timerReader.TriggeredUnits).ConfigureAwait(false);
+            reported.RemoveAll(u => _timerReader.TriggeredUnits.Contains(u.Name));
 
             // Assign Units last, because readers treat a new list instance as the signal that new data is available.
             Units = reported;
