@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Checks;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Checks;
@@ -134,6 +135,25 @@ public sealed class ChecksActorTests : DataFolderTestBase
             StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Checks_are_observed_until_the_seed_stops()
+    {
+        long stoppingMs;
+        using (var harness = new ActorHarness(Folder.Path, livenessIntervalMs: int.MaxValue))
+        {
+            harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+            var upMs = harness.WaitForState(AvailabilityUp).SinceMs;
+            harness.AwaitCondition(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > upMs, ActorHarness.WaitTimeout);
+            stoppingMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            harness.Checks.Tell(new SeedStopping(), ActorRefs.NoSender);
+            harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop" });
+        }
+
+        using var restarted = new ActorHarness(Folder.Path);
+        var gap = restarted.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }).Services.Last(e => e.To == AvailabilityUnknown);
+        Assert.InRange(gap.TimeMs, stoppingMs, long.MaxValue);
+    }
+
     private void WriteChecksFile(string text) => File.WriteAllText(Path.Combine(Folder.Path, "checks.conf"), text);
 
     /// <summary>Hosts one run of the checks actor with three agents.</summary>
@@ -142,7 +162,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
         public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
         private long _probeTimeMs = 1_700_000_000_000;
 
-        public ActorHarness(string folder)
+        public ActorHarness(string folder, int livenessIntervalMs = 20)
             : base(TestJournal.CreateSetup(folder))
         {
             TestJournal.Prepare(Sys);
@@ -163,7 +183,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
             var settings = new ChecksSettings("seed", 9, "")
             {
                 TickInterval = TimeSpan.FromMilliseconds(20),
-                LivenessInterval = TimeSpan.FromMilliseconds(20),
+                LivenessInterval = TimeSpan.FromMilliseconds(livenessIntervalMs),
             };
             Checks = Sys.ActorOf(Props.Create(() => new ChecksActor(settings, dependencies)), "checks");
             membership.FishForMessage<RepublishState>(_ => true, WaitTimeout);
