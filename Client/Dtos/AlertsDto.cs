@@ -85,7 +85,7 @@ internal readonly struct AlertDto(AlertInfo alert)
     public IEnumerable<AlertDeliveryDto>? RecoveryDeliveries =>
         alert.RecoveryDeliveries.Count > 0 ? AlertDeliveryDto.From(alert, isRecovery: true) : null;
 
-    /// <summary>Gets the mutes, inhibitions or maintenance that delayed the first notification.</summary>
+    /// <summary>Gets the mutes, inhibitions, maintenance or quiet hours that delayed the first notification.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DelayReason => Json.NullIfEmpty(DeliveryFormatter.FormatDelayReason(alert));
 

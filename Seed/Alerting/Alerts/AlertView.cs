@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet;
@@ -63,17 +64,13 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
             Cause = ContainsAlert(alert.Cause) ? alert.Cause : "",
             MachineId = scope.ContainsNode(alert.MachineId) ? alert.MachineId : "",
             Evidence = scope.ContainsNode(ChangesQueries.GetNodeId(alert)) ? alert.Evidence : null,
-            SuppressionReason = alert.SuppressionReason.Length > 0 ? "muted" : "",
+            SuppressionReason = DelayReasons.Redact(alert.SuppressionReason),
             SilenceId = hasVisibleSilence ? alert.SilenceId : "",
         };
         copy.Actions.Clear();
         copy.Actions.Add(alert.Actions.Where(ContainsAction));
-        if (copy.DelayReasons.Count > 0)
-        {
-            copy.DelayReasons.Clear();
-            copy.DelayReasons.Add("muted");
-        }
-
+        copy.DelayReasons.Clear();
+        copy.DelayReasons.Add(alert.DelayReasons.Select(DelayReasons.Redact).Distinct());
         foreach (var delivery in DeliveryFormatter.GetAll(copy))
         {
             delivery.Recipients.Clear();

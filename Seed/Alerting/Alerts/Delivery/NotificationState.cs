@@ -99,6 +99,8 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         RemoveIfSettled(_groups.GetValueOrDefault(notification.Incident));
     }
 
+    public bool IsDueOrDeferred(string alertId) => Log.IsSentOrPending(alertId) || _deferredAlerts.Values.Any(ids => ids.Contains(alertId));
+
     public void Apply(PageHeld deferred)
     {
         if (deferred.Alerts.Count == 0)

@@ -15,7 +15,6 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
     public const string ReceiverAttribute = "receiver";
 
-    private const int MaxDelayReasons = 3;
 
     private List<IMessage> _events = [];
     private int _retainedSilenceCount;
@@ -71,24 +70,22 @@ internal sealed class AlertLifecycle(AlertsState state)
     public void RecordDelays(ClockReading now)
     {
         var suppressed = state.OpenAlerts.Values
-            .Where(alert => alert.DelayReasons.Count < MaxDelayReasons && !GetSuppression(alert.Id).IsEmpty)
+            .Where(alert => alert.DelayReasons.Count < DelayReasons.MaxCount && !GetSuppression(alert.Id).IsEmpty)
             .Where(alert => !state.Notifications.Log.IsSentOrPending(alert.Id));
         foreach (var alert in suppressed.ToList())
         {
             if (DescribeSuppression(alert.Id) is { Length: > 0 } reason && !alert.DelayReasons.Contains(reason))
             {
-                var change = new AlertChanged
-                {
-                    Id = alert.Id,
-                    TimeMs = now.WallMs,
-                    State = alert.State,
-                    Flapping = alert.Flapping,
-                    SuppressionReason = reason,
-                };
+                var change = CreateChange(alert, now);
+                change.SuppressionReason = reason;
                 Emit(change, now);
             }
         }
     }
+
+    /// <summary>Creates an event that preserves the state of an alert.</summary>
+    public static AlertChanged CreateChange(AlertInfo alert, ClockReading now) =>
+        new() { Id = alert.Id, TimeMs = now.WallMs, State = alert.State, Flapping = alert.Flapping };
 
     /// <summary>Returns the key of the built-in alert for an unreachable receiver, which has no rule in the rules file.</summary>
     public static AlertKey GetReceiverFailureKey(string receiver) =>
@@ -370,10 +367,9 @@ internal sealed class AlertLifecycle(AlertsState state)
 
     private string Describe(Suppression suppression) => suppression switch
     {
-        _ when state.Silences.TryGetValue(suppression.SilenceId, out var silence) =>
-            $"muted by {silence.Info.Set?.Who} ({silence.Info.Id})",
-        { IsInMaintenance: true } => "in maintenance",
-        { InhibitedBy.Length: > 0 } => $"inhibited by {suppression.InhibitedBy}",
+        _ when state.Silences.TryGetValue(suppression.SilenceId, out var silence) => DelayReasons.FormatMute(silence.Info),
+        { IsInMaintenance: true } => DelayReasons.Maintenance,
+        { InhibitedBy.Length: > 0 } => DelayReasons.FormatInhibition(suppression.InhibitedBy),
         _ => "",
     };
 }

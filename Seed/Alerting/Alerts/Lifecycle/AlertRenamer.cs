@@ -57,14 +57,8 @@ internal static class AlertRenamer
         {
             if (namesById.TryGetValue(alert.NodeId, out var name) && name != alert.Node)
             {
-                var change = new AlertChanged
-                {
-                    Id = alert.Id,
-                    TimeMs = now.WallMs,
-                    State = alert.State,
-                    Flapping = alert.Flapping,
-                    Node = name,
-                };
+                var change = AlertLifecycle.CreateChange(alert, now);
+                change.Node = name;
                 lifecycle.Emit(change, now);
             }
         }

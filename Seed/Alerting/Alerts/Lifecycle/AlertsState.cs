@@ -112,7 +112,7 @@ internal sealed partial class AlertsState : IEventSourcedState
                 Notifications.Apply(completed, now);
                 break;
             case PageHeld deferred:
-                Notifications.Apply(deferred);
+                Defer(deferred);
                 break;
             case ReportsTold reportsSent:
                 _reportedUntilMs[reportsSent.Receiver] = reportsSent.UntilMs;
@@ -236,9 +236,27 @@ internal sealed partial class AlertsState : IEventSourcedState
             MoveToResolved(alert);
             Notifications.OnAlertResolved(alert.Id);
         }
-        else if (changed.SuppressionReason.Length > 0 && !alert.DelayReasons.Contains(changed.SuppressionReason))
+        else if (changed.SuppressionReason.Length > 0)
         {
-            alert.DelayReasons.Add(changed.SuppressionReason);
+            AddDelayReason(alert, changed.SuppressionReason);
+        }
+    }
+
+    private void Defer(PageHeld deferred)
+    {
+        Notifications.Apply(deferred);
+        foreach (var id in deferred.Alerts.Where(_openAlerts.ContainsKey))
+        {
+            _openAlerts[id] = _openAlerts[id].Clone();
+            AddDelayReason(_openAlerts[id], DelayReasons.FormatQuietHours(deferred.Receiver));
+        }
+    }
+
+    private static void AddDelayReason(AlertInfo alert, string reason)
+    {
+        if (alert.DelayReasons.Count < DelayReasons.MaxCount && !alert.DelayReasons.Contains(reason))
+        {
+            alert.DelayReasons.Add(reason);
         }
     }
 

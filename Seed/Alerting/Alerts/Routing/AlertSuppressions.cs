@@ -101,7 +101,7 @@ internal sealed class AlertSuppressions
         view.Evidence = State.Evidence.Find(alert.Id);
         AddDeliveries(view);
         view.RecoveryDeliveries.Add(State.Notifications.GetRecoveryDeliveries(alert));
-        if (!State.Notifications.Log.IsSentOrPending(alert.Id))
+        if (!State.Notifications.IsDueOrDeferred(alert.Id))
         {
             view.DelayReasons.Clear();
         }
@@ -123,6 +123,7 @@ internal sealed class AlertSuppressions
     /// <summary>Returns true if the fields that <see cref="ToView"/> added to an unchanged alert are still up to date.</summary>
     public bool IsUpToDate(AlertInfo view) =>
         (view.State == AlertState.Resolved || HasCurrentSuppression(view))
+        && (view.DelayReasons.Count == 0 || State.Notifications.IsDueOrDeferred(view.Id))
         && ReferenceEquals(view.Evidence, State.Evidence.Find(view.Id))
         && view.Deliveries.SequenceEqual(State.Notifications.Log.GetView(view.Id))
         && view.RecoveryDeliveries.SequenceEqual(State.Notifications.GetRecoveryDeliveries(view))

@@ -68,7 +68,7 @@ function getDeliveryNote({ deliveries, told, told_unknown: isUnknown, suppressio
   if (suppressionReason) {
     return `Not sent: ${suppressionReason}`;
   }
-  if (deliveries.length > 0) {
+  if (deliveries.length > 0 || delayReason) {
     return delayReason && `Delayed while ${delayReason}`;
   }
   return isUnknown ? 'Receivers not recorded' : told.length > 0 && `Notified ${told.join(', ')}`;

@@ -112,6 +112,26 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
 
         Assert.Equal(["chat Delivered"], Deliveries("a1"));
         Assert.Equal([$"inhibited by {cause}"], Scenario.GetView("a1").DelayReasons);
+        Assert.Equal(["inhibited"], GetScopedView("a1").DelayReasons);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Quiet_hours_explain_a_delay_during_and_after_it(bool snapshot)
+    {
+        const string Rules = "rules.disk { metric = system.filesystem.utilization, above = 90%, severity = warning }";
+        Start("receivers = chat", Rules + "\nreceivers.chat.quiet { from = \"00:00\", to = \"00:00\" }");
+        Scenario.SetDiskUsage("a", 0.95).Advance(60);
+        Assert.Empty(Deliveries("a1"));
+        Assert.Equal(["in quiet hours for chat"], GetScopedView("a1").DelayReasons);
+
+        Scenario.Restart(TimeSpan.FromSeconds(5), snapshot);
+        Scenario.ReloadRules(CreateRules("receivers = chat", Rules));
+        Scenario.SetDiskUsage("a", 0.95).Advance(60);
+
+        Assert.Equal(["chat Delivered"], Deliveries("a1"));
+        Assert.Equal(["in quiet hours for chat"], Scenario.GetView("a1").DelayReasons);
     }
 
     [Fact]
@@ -134,11 +154,14 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
         Failing["bob"] = Refused;
         Recover("a").Advance(10);
 
-        var alert = new AlertView(Scenario.GetSuppressions(), new ScopeMatcher(new())).ToView(Scenario.GetAlert("a1"));
+        var alert = GetScopedView("a1");
 
         Assert.Equal(["muted"], alert.DelayReasons);
         Assert.Equal([("", 0), ("", 0)], alert.RecoveryDeliveries.Select(delivery => (delivery.Error, delivery.Recipients.Count)));
     }
+
+    private AlertInfo GetScopedView(string alertId) =>
+        new AlertView(Scenario.GetSuppressions(), new ScopeMatcher(new())).ToView(Scenario.GetAlert(alertId));
 
     private IEnumerable<string> Recoveries(string alertId)
     {
