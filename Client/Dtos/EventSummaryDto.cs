@@ -20,5 +20,8 @@ internal readonly struct EventSummaryDto(EventLine line)
     public bool Service => line.IsCheck;
     public string? Alert => line.Alert?.Id;
     public bool IsCorrection => line.Correction is not null;
+
+    /// <inheritdoc cref="AlertEvent.IsOutage"/>
+    public bool IsOutage => line.Alert is { IsOutage: true };
     public bool IsFleet => line is { NodeId: "", IsStateChange: true } or { Alert: not null, NodeId: "seed" };
 }

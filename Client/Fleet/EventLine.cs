@@ -3,7 +3,14 @@ using ClusterMonitor.Client.Formatting;
 namespace ClusterMonitor.Client.Fleet;
 
 /// <param name="IsAboutState">Whether the rule tests the state of a node or check instead of a metric.</param>
-internal sealed record AlertEvent(string Id, Severity Severity, bool IsResolved, bool IsAboutState);
+internal sealed record AlertEvent(string Id, Severity Severity, bool IsResolved, bool IsAboutState)
+{
+    /// <inheritdoc cref="AlertInfo.SinceMs"/>
+    public long SinceMs { get; init; }
+
+    /// <summary>Gets whether the alert stands for an outage whose state changes were deleted with its node.</summary>
+    public bool IsOutage { get; init; }
+}
 
 /// <param name="IsRejected">Whether the event records that the seed rejected a node or peer.</param>
 /// <param name="IsCheck">Whether the event refers to a check rather than a node.</param>

@@ -18,13 +18,14 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     private readonly HashSet<(long TimeMs, string Text)> _commandKeys = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
     private readonly Dictionary<string, string> _causesByAlertId = [];
+    private readonly Dictionary<string, long> _removedAtMsByNodeId = [];
     private List<EventLine>? _summary;
     private long _latestAlertMs;
 
     public List<EventLine> Lines { get; } = [];
 
     /// <summary>Gets the lines without the intermediate ones. See <see cref="EventSummarizer"/>.</summary>
-    public List<EventLine> Summary => _summary ??= EventSummarizer.Summarize(Lines, _causesByAlertId);
+    public List<EventLine> Summary => _summary ??= EventSummarizer.Summarize(Lines.Select(RestoreOutage), _causesByAlertId);
 
     /// <summary>
     /// Gets the Unix time in milliseconds of the latest state transition, or 0 if there is none. The next event query starts at this time.
@@ -68,6 +69,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         _commandKeys.Clear();
         _actions.Clear();
         _causesByAlertId.Clear();
+        _removedAtMsByNodeId.Clear();
         _latestAlertMs = 0;
         LatestTransitionMs = 0;
         HasOmittedAlerts = false;
@@ -161,11 +163,13 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     public IReadOnlyList<EventLine> AppendCommands(EventsAnswer response)
     {
         HasOmittedCommands |= response.RemovalsTruncated;
+        foreach (var removal in response.Removals.Where(removal => !removal.Retired))
+        {
+            _removedAtMsByNodeId[removal.NodeId] = removal.TimeMs;
+        }
 
         // A removal deletes the node's history on the seed, so a log that was loaded earlier would differ from a new one.
-        var removedAtMsById = response.Removals.Where(removal => !removal.Retired).ToLookup(r => r.NodeId, r => r.TimeMs);
-        Lines.RemoveAll(line => line is { IsCheck: false } && (line.IsStateChange || line.Correction is not null)
-            && removedAtMsById[line.NodeId].Any(removedMs => line.TimeMs <= removedMs));
+        Lines.RemoveAll(line => (line.IsStateChange || line.Correction is not null) && PrecedesRemoval(line));
         return AddCommands(response.Removals.Select(ToCommand));
     }
 
@@ -212,10 +216,22 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
             var isCheck = alert.NodeId.StartsWith("service:", StringComparison.Ordinal);
             newLines.Add(new EventLine(timeMs, alert.NodeId, alert.Node, 0, 0, summary, IsRejected: false, isCheck)
             {
-                Alert = new AlertEvent(alert.Id, alert.Severity, isResolved, IsAboutState: alert.Metric.Length == 0),
+                Alert = new AlertEvent(alert.Id, alert.Severity, isResolved, IsAboutState: alert.Metric.Length == 0)
+                {
+                    SinceMs = alert.SinceMs,
+                },
             });
         }
     }
+
+    private bool PrecedesRemoval(EventLine line) =>
+        !line.IsCheck && _removedAtMsByNodeId.TryGetValue(line.NodeId, out var removedAtMs) && line.TimeMs <= removedAtMs;
+
+    /// <summary>Moves the alert of a removed node's outage to the start of that outage, of which it is the only record.</summary>
+    private EventLine RestoreOutage(EventLine line) =>
+        line.Alert is { IsAboutState: true, IsResolved: false, Severity: Severity.Critical } alert && PrecedesRemoval(line)
+            ? line with { TimeMs = alert.SinceMs, Alert = alert with { IsOutage = true } }
+            : line;
 
     /// <summary>Records a change, and returns whether it was already recorded for the check or node of the same name.</summary>
     private bool IsDuplicate(EventLine line)

@@ -91,11 +91,13 @@ internal static class HistoryEndpoints
     {
         var (from, to) = request.GetTimeRange("24h");
         var log = new EventLog(int.MaxValue, deduplicate: true);
-        log.Append(await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1, IncludeCorrections = true })
-            .ConfigureAwait(false));
+        var events = await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1, IncludeCorrections = true })
+            .ConfigureAwait(false);
+        log.Append(events);
+        log.AppendCommands(events);
         var alertsQuery = log.CreateAlertsQuery(from, to + 1);
         log.AppendAlerts(alertsQuery, await request.AskAsync<AlertsAnswer>(alertsQuery).ConfigureAwait(false));
-        return log.Summary.Where(line => !line.IsRejected).Select(line => new EventSummaryDto(line));
+        return log.Summary.Where(line => line is { IsRejected: false, IsCommand: false }).Select(line => new EventSummaryDto(line));
     }
 
     public static async Task<IEnumerable<CorrectionDto>> GetCorrectionsAsync(ApiRequest request)

@@ -99,6 +99,19 @@ public sealed class EventSummarizerTests
         Assert.Equal(expected.Split(' '), log.Summary.Select(line => line.ToLabel));
     }
 
+    [Theory]
+    [InlineData("", 10_000, true)]
+    [InlineData("system.filesystem.utilization", 25_000, false)]
+    public void The_outage_of_a_removed_node_keeps_its_start_time(string metric, long expectedMs, bool isOutage)
+    {
+        AddStates(AvailabilityUp, AvailabilityDown);
+        AddAlert("a1", firedSecond: 25, resolvedSecond: 60, metric).SinceMs = 10_000;
+        var log = CreateLog();
+        log.AppendCommands(new EventsAnswer { Removals = { new NodeForgotten { NodeId = "n1", TimeMs = 60_000 } } });
+
+        Assert.Equal((expectedMs, isOutage), (log.Summary[^1].TimeMs, log.Summary[^1].Alert!.IsOutage));
+    }
+
     [Fact]
     public void An_outage_that_only_a_correction_records_is_listed()
     {

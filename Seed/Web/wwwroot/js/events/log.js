@@ -13,6 +13,7 @@ import { MINUTE, SECOND, formatDuration } from '../lib/time.js';
  * @property {string} reason
  * @property {string} [alert] The ID of the alert. `to` is then its severity or "resolved".
  * @property {boolean} [isCorrection] True if the period that starts at `time` counts as the state `to`.
+ * @property {boolean} [isOutage] True for an alert that stands for an outage of a removed node.
  * @property {boolean} [isFleet] True for an alert that has no node or check.
  * @property {boolean} [service] True for a check.
  * @property {{ id: string, ended: string | null } | null} [action]
@@ -139,7 +140,8 @@ export class EventLog {
     const oldestChange = this.hasOlder ? events.findLast(event => event.to && !event.alert && !event.isCorrection) : undefined;
     const since = oldestChange?.time ?? new Date(this.#loadedFrom).toISOString();
     const rows = await get('events/summary', { since, until: new Date(this.#loadedUntil).toISOString() }, signal);
-    const summary = rows.map((/** @type {any} */ row) => ({ ...row, isCorrection: row.is_correction, isFleet: row.is_fleet }));
+    const summary = rows.map((/** @type {any} */ row) =>
+      ({ ...row, isCorrection: row.is_correction, isOutage: row.is_outage, isFleet: row.is_fleet }));
     return [...summary, ...events.filter(event => !event.to)].sort((first, second) => second.time.localeCompare(first.time));
   }
 
@@ -171,10 +173,9 @@ export class EventLog {
  * @param {LogEvent[]} events
  */
 export function summarizeOutages(events) {
-  const count = (/** @type {string[]} */ states, isCheck = false) =>
-    new Set(events.filter(event => states.includes(event.to) && Boolean(event.service) === isCheck).map(event => event.node)).size;
-  const nodes = count(['down', 'unreachable']);
-  const checks = count(['down'], true);
+  const failures = events.filter(({ to, service, isOutage }) => to === 'down' || (to === 'unreachable' && !service) || isOutage);
+  const nodes = new Set(failures.filter(event => !event.service).map(event => event.node)).size;
+  const checks = new Set(failures.filter(event => event.service).map(event => event.node)).size;
   const subjects = [nodes > 0 && pluralize(nodes, 'node'), checks > 0 && pluralize(checks, 'check')].filter(Boolean);
   return subjects.length > 0 ? `Outages affected ${subjects.join(' and ')}` : 'No outages';
 }

@@ -63,7 +63,7 @@ function render() {
     .filter(event => matches(event.node, event.to, getStatus(event).label, event.reason));
   const oldest = changes.at(-1);
   updateRows(visible);
-  const outages = summarizeOutages(events.filter(event => !event.alert));
+  const outages = summarizeOutages([...events.filter(event => !event.alert), ...summary.filter(event => event.isOutage)]);
   setText(find('h1'), outages + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ' in this time range'));
   setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
