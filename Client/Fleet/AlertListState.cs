@@ -44,6 +44,9 @@ internal sealed class AlertListState
     /// <summary>Returns whether an alert has fired and is not resolved. An alert without data is still open.</summary>
     public static bool IsOpen(AlertState state) => state is AlertState.Firing or AlertState.Unknown;
 
+    /// <summary>Returns whether the rule tests the state of a node or check, instead of a metric or a query.</summary>
+    public static bool IsAboutState(AlertInfo alert) => alert is { Metric.Length: 0, IsQuery: false };
+
     /// <summary>Sorts alerts that send notifications before acknowledged, muted and pending alerts.</summary>
     public static IEnumerable<AlertInfo> OrderByUrgency(IEnumerable<AlertInfo> alerts) => alerts
         .OrderBy(alert => alert.State == AlertState.Pending)

@@ -2,7 +2,7 @@ using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Fleet;
 
-/// <param name="IsAboutState">Whether the rule tests the state of a node or check instead of a metric.</param>
+/// <param name="IsAboutState">See <see cref="AlertListState.IsAboutState"/>.</param>
 internal sealed record AlertEvent(string Id, Severity Severity, bool IsResolved, bool IsAboutState)
 {
     /// <inheritdoc cref="AlertInfo.SinceMs"/>

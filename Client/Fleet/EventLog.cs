@@ -216,7 +216,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
             var isCheck = alert.NodeId.StartsWith("service:", StringComparison.Ordinal);
             newLines.Add(new EventLine(timeMs, alert.NodeId, alert.Node, 0, 0, summary, IsRejected: false, isCheck)
             {
-                Alert = new AlertEvent(alert.Id, alert.Severity, isResolved, IsAboutState: alert.Metric.Length == 0)
+                Alert = new AlertEvent(alert.Id, alert.Severity, isResolved, AlertListState.IsAboutState(alert))
                 {
                     SinceMs = alert.SinceMs,
                 },

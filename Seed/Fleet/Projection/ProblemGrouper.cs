@@ -87,7 +87,7 @@ internal static partial class ProblemGrouper
     /// Returns the alert that reports an outage. A critical alert may predate the current state, which changes from unreachable to down.
     /// </summary>
     private static AlertInfo? FindOutageAlert(IEnumerable<AlertInfo> alerts, long sinceMs) => alerts
-        .Where(alert => alert.Metric.Length == 0 && (alert.Severity == Severity.Critical || alert.FiredMs >= sinceMs))
+        .Where(alert => AlertListState.IsAboutState(alert) && (alert.Severity == Severity.Critical || alert.FiredMs >= sinceMs))
         .MaxBy(alert => (alert.Severity, alert.FiredMs));
 
     /// <summary>A long monitoring gap resets the state, but not the alert. A flapping alert also stays open between outages.</summary>

@@ -141,11 +141,12 @@ public sealed class EventSummarizerTests
     }
 
     [Fact]
-    public void An_alert_about_a_metric_is_listed_during_an_outage()
+    public void An_alert_about_a_metric_or_query_is_listed_during_an_outage()
     {
         AddStates(AvailabilityUp, AvailabilityDown);
         AddAlert("a1", firedSecond: 11, resolvedSecond: 0);
-        Assert.Equal(["10 down", "11 critical"], Summarize());
+        AddAlert("a2", firedSecond: 12, resolvedSecond: 0, metric: "").IsQuery = true;
+        Assert.Equal(["10 down", "11 critical", "12 critical"], Summarize());
     }
 
     private void AddStates(params AvailabilityState[] states)

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
@@ -42,6 +43,7 @@ internal sealed record ConditionResult(
         CheckTitle = CheckTitle,
         Unit = Unit,
         Metric = Condition.Rule.Metric,
+        IsQuery = Condition.Rule.Condition is QueryCondition,
         MachineId = Node.HostNodeId,
         SinceMs = Math.Min(sinceMs, FailingSinceMs ?? sinceMs),
         Labels = { Node.MergeLabels(Condition.Rule) },

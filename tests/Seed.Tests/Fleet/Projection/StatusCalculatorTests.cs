@@ -227,6 +227,17 @@ public sealed class StatusCalculatorTests
     }
 
     [Fact]
+    public void An_older_query_alert_is_not_the_start_of_an_outage()
+    {
+        _nodes[0].Status.State = AvailabilityDown;
+        var alert = AddAlert("n0", "error-rate", Severity.Critical);
+        (alert.IsQuery, alert.FiredMs) = (true, 5);
+
+        var problem = Assert.Single(Current.Problems);
+        Assert.Equal((SinceMs, ""), (problem.SinceMs, problem.AlertId));
+    }
+
+    [Fact]
     public void A_past_status_shows_alerts_as_they_were_at_that_time()
     {
         _nodes[0].Status.State = AvailabilityDown;

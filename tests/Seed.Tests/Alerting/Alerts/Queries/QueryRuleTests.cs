@@ -16,6 +16,7 @@ public sealed class QueryRuleTests
         scenario["web-2"].ErrorsPerSecond = 10;
         var alert = Assert.Single(scenario.Run(100).Alerts);
         Assert.Equal(("web-2", "web", "shop"), (alert.Node, alert.Labels["role"], alert.Attributes["application"]));
+        Assert.True(alert.IsQuery);
         Assert.Matches(@"^web-2: ratio of errors to requests for application shop is 10% \(threshold 5%\)$", alert.Text);
 
         scenario["web-2"].ErrorsPerSecond = 3;
