@@ -136,6 +136,18 @@ public sealed class SystemdTests : IDisposable
     }
 
     [Fact]
+    public void Failed_run_of_a_transient_timer_is_a_failed_unit()
+    {
+        AddBackupTimer();
+        CollectFor(20);
+
+        FailBackupService("exit-code", 3);
+        _systemd.Unload("backup.timer");
+        Assert.Contains("systemd.unit.failed{unit=backup.service}=1", CollectFor(20));
+        Assert.Empty(_jobRegistry.All);
+    }
+
+    [Fact]
     public void Timer_skipped_by_a_condition_is_not_a_job()
     {
         AddBackupTimer();

@@ -17,6 +17,7 @@ internal sealed class TimerReader(ISystemdClient systemd, JobRegistry jobs, Time
     private readonly ConcurrentDictionary<string, CachedUnit?> _cache = new(StringComparer.Ordinal);
     private Dictionary<string, long> _stoppedSinceMsByTimer = [];
     private HashSet<SystemdUnit> _relatedUnits = [];
+    private string[] _failedJobUnits = [];
     private long? _lastReadTimestamp;
 
     /// <summary>Gets the timer-activated units, whose failures are reported as job failures.</summary>
@@ -69,8 +70,10 @@ internal sealed class TimerReader(ISystemdClient systemd, JobRegistry jobs, Time
             errors.Add(new("timers", $"limit of {MaxTimers} exceeded by {timers.Count - MaxTimers}"));
         }
 
-        // Disabling a timer resolves its alert, so the last failure must not reappear as a failed unit.
-        TriggeredUnits = [.. statuses.Keys, .. TriggeredUnits.Where(name => byName.GetValueOrDefault(name)?.ActiveState == "failed")];
+        // Disabling a timer resolves its alert, so a failure that was reported for the job must not reappear as a failed unit. A transient
+        // timer is unloaded when its service fails, so that failure can only be reported for the unit.
+        _failedJobUnits = [.. statuses.Keys.Union(_failedJobUnits).Where(name => byName.GetValueOrDefault(name)?.ActiveState == "failed")];
+        TriggeredUnits = [.. statuses.Keys, .. _failedJobUnits];
         if (!errors.SequenceEqual(Errors))
         {
             Errors = errors;
