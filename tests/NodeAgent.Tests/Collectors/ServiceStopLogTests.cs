@@ -66,6 +66,20 @@ public sealed class ServiceStopLogTests : IDisposable
         Assert.Equal("once.service", Assert.Single(_log.Stops).Name);
     }
 
+    [Theory]
+    [InlineData("inactive", "dead", 1)]
+    [InlineData("active", "exited", 0)]
+    public async Task The_end_of_a_oneshot_service_is_a_stop_unless_it_remains_active(string state, string subState, int stops)
+    {
+        await RunAsync("import.service", seconds: 60, "activating", "start");
+        _systemd.SetUnit("import.service", state, subState);
+        await PollAsync();
+        _systemd.Unload("import.service");
+        await PollAsync();
+
+        Assert.Equal(stops, _log.Stops.Count);
+    }
+
     [Fact]
     public async Task A_stop_is_recorded_if_systemd_refuses_to_describe_the_unit()
     {
@@ -90,9 +104,9 @@ public sealed class ServiceStopLogTests : IDisposable
         Assert.Equal((ServiceStopLog.MaxStops, "s1.service"), (_log.Stops.Count, _log.Stops[0].Name));
     }
 
-    private async Task RunAsync(string name, int seconds)
+    private async Task RunAsync(string name, int seconds, string state = "active", string subState = "running")
     {
-        _systemd.SetUnit(name, "active", "running");
+        _systemd.SetUnit(name, state, subState);
         for (var second = 0; second <= seconds; second += 10)
         {
             await PollAsync();

@@ -26,11 +26,13 @@ internal sealed class ServiceStopLog(ISystemdClient systemd, TimeProvider time)
         foreach (var unit in units.Where(u => u.ActiveState != "inactive" || u.HasJob))
         {
             missing.Remove(unit.Name);
-            if (unit.ActiveState == "failed")
+
+            // A oneshot service runs in the "start" state. With RemainAfterExit=yes, it then stays active in the "exited" state.
+            if (unit.ActiveState == "failed" || unit.SubState == "exited")
             {
                 _runsByName.Remove(unit.Name);
             }
-            else if (unit.SubState == "running" && unit.Name.EndsWith(".service", StringComparison.Ordinal))
+            else if (unit.SubState is "running" or "start" && unit.Name.EndsWith(".service", StringComparison.Ordinal))
             {
                 var firstSeen = _runsByName.TryGetValue(unit.Name, out var run) ? run.FirstSeenTimestamp : timestamp;
                 _runsByName[unit.Name] = new Run(firstSeen, timestamp, nowMs);
