@@ -67,12 +67,18 @@ internal sealed class AlertListState
             causeStates.TryGetValue(alert.Cause, out var causeState) && (IsOpen(causeState) || alert.State == AlertState.Resolved);
     }
 
-    /// <summary>Like <see cref="WithoutSymptoms"/>, but keeps the alerts that have deliveries, which show who was notified.</summary>
+    /// <summary>
+    /// Like <see cref="WithoutSymptoms"/>, but keeps the alerts that have deliveries, which show who was notified, and those that fired
+    /// before their cause began.
+    /// </summary>
     public static IEnumerable<AlertInfo> ForHistory(IEnumerable<AlertInfo> alerts)
     {
         var all = alerts.ToList();
         var problems = WithoutSymptoms(all).ToHashSet(ReferenceEqualityComparer.Instance);
-        return all.Where(alert => alert.Deliveries.Count > 0 || problems.Contains(alert));
+        var sinceMsById = all.DistinctBy(alert => alert.Id).ToDictionary(alert => alert.Id, alert => alert.SinceMs);
+        return all.Where(alert => alert.Deliveries.Count > 0 || problems.Contains(alert) || PrecedesCause(alert));
+
+        bool PrecedesCause(AlertInfo alert) => alert.FiredMs > 0 && alert.FiredMs < sinceMsById[alert.Cause];
     }
 
     public static bool IsMuted(AlertInfo alert) => alert is { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 };

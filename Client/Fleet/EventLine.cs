@@ -8,6 +8,8 @@ internal sealed record AlertEvent(string Id, Severity Severity, bool IsResolved,
     /// <inheritdoc cref="AlertInfo.SinceMs"/>
     public long SinceMs { get; init; }
 
+    public long FiredMs { get; init; }
+
     /// <summary>Gets whether the alert stands for an outage whose state changes were deleted with its node.</summary>
     public bool IsOutage { get; init; }
 }

@@ -219,6 +219,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
                 Alert = new AlertEvent(alert.Id, alert.Severity, isResolved, AlertListState.IsAboutState(alert))
                 {
                     SinceMs = alert.SinceMs,
+                    FiredMs = alert.FiredMs,
                 },
             });
         }

@@ -48,18 +48,21 @@ internal sealed class EventSummarizer
     private static bool IsSettled(AvailabilityState state) =>
         IsFailure(state) || state is AvailabilityUp or AvailabilityLeft or AvailabilityExpectedOff;
 
-    /// <summary>An inhibited alert that is still open after its cause has resolved is a problem of its own.</summary>
+    /// <summary>An inhibited alert is a problem of its own if it fired before its cause began, or outlasts its cause.</summary>
     private void OmitInhibitedAlerts(List<EventLine> lines, IReadOnlyDictionary<string, string> causesByAlertId)
     {
-        var isResolvedById = new Dictionary<string, bool>(StringComparer.Ordinal);
+        var latestById = new Dictionary<string, AlertEvent>(StringComparer.Ordinal);
         foreach (var alert in lines.Select(line => line.Alert).OfType<AlertEvent>())
         {
-            isResolvedById[alert.Id] = alert.IsResolved;
+            latestById[alert.Id] = alert;
         }
 
-        foreach (var (id, cause) in causesByAlertId)
+        foreach (var (id, causeId) in causesByAlertId)
         {
-            if (isResolvedById.TryGetValue(cause, out var isCauseResolved) && (!isCauseResolved || isResolvedById.GetValueOrDefault(id)))
+            if (latestById.TryGetValue(id, out var alert)
+                && latestById.TryGetValue(causeId, out var cause)
+                && alert.FiredMs >= cause.SinceMs
+                && (!cause.IsResolved || alert.IsResolved))
             {
                 _omittedAlertIds.Add(id);
             }

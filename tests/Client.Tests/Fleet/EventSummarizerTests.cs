@@ -140,6 +140,18 @@ public sealed class EventSummarizerTests
         Assert.Equal(expected.Split(','), Summarize());
     }
 
+    [Theory]
+    [InlineData(9, "9 critical,20 critical")]
+    [InlineData(11, "20 critical")]
+    public void An_inhibited_alert_is_listed_if_it_fired_before_its_cause_began(int firedSecond, string expected)
+    {
+        AddAlert("a1", firedSecond, resolvedSecond: 0).Cause = "a2";
+        AddAlert("a2", firedSecond: 20, resolvedSecond: 0).SinceMs = 10_000;
+
+        Assert.Equal(expected.Split(','), Summarize());
+        Assert.Equal(expected.Split(',').Length, AlertListState.ForHistory(_alerts.Alerts).Count());
+    }
+
     [Fact]
     public void An_alert_about_a_metric_or_query_is_listed_during_an_outage()
     {
