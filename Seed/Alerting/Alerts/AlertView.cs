@@ -70,7 +70,14 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
         copy.Actions.Clear();
         copy.Actions.Add(alert.Actions.Where(ContainsAction));
         copy.DelayReasons.Clear();
-        copy.DelayReasons.Add(alert.DelayReasons.Select(DelayReasons.Redact).Distinct());
+        IEnumerable<string> delayReasons = alert.DelayReasons;
+        if (copy.Cause != alert.Cause && AlertListState.IsOpen(alert.State) && alert.Deliveries.Count == 0)
+        {
+            // Without its cause, nothing else explains why the alert has no notification.
+            delayReasons = delayReasons.Append(DelayReasons.FormatInhibition(alert.Cause));
+        }
+
+        copy.DelayReasons.Add(delayReasons.Select(DelayReasons.Redact).Distinct());
         foreach (var delivery in DeliveryFormatter.GetAll(copy))
         {
             delivery.Recipients.Clear();

@@ -15,7 +15,6 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
     public const string ReceiverAttribute = "receiver";
 
-
     private List<IMessage> _events = [];
     private int _retainedSilenceCount;
 

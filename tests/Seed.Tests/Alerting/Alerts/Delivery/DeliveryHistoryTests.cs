@@ -115,6 +115,20 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
         Assert.Equal(["inhibited"], GetScopedView("a1").DelayReasons);
     }
 
+    [Fact]
+    public void Inhibition_from_outside_the_scope_is_explained_while_it_lasts()
+    {
+        Start("receivers = chat", """
+            rules.full { metric = system.filesystem.utilization, above = 90%, inhibits.rules = high }
+            rules.high { metric = system.filesystem.utilization, above = 80% }
+            """);
+        Scenario.SetDiskUsage("a", 0.95).Advance(5);
+        var view = GetScopedView(Scenario.EngineState.OpenAlerts.Values.Single(alert => alert.Rule == "high").Id);
+
+        Assert.Equal("", view.Cause);
+        Assert.Equal(["inhibited"], view.DelayReasons);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
