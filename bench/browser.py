@@ -46,6 +46,8 @@ class Page:
     def load(self, url: str, ready: str = OVERVIEW_READY) -> float:
         """Navigates to the URL and returns the seconds until the `ready` expression is true."""
         self.send("Page.navigate", url="about:blank")
+        # Chromium may never answer a navigation that starts before the previous one has committed.
+        until("the blank page", lambda: self.evaluate("location.href === 'about:blank'"), 30, 0.01)
         start = time.time()
         self.send("Page.navigate", url=url)
         until(f"{url} to load", lambda: self.evaluate(ready), 30, 0.01)
