@@ -198,7 +198,9 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
             AddLine(alert, alert.FiredMs, AlertFormatter.GetFiredText(alert), isResolved: false);
             if (alert.State == AlertState.Resolved)
             {
-                AddLine(alert, alert.ResolvedMs, alert.Text, isResolved: true);
+                // A reason such as "node removed" does not identify the alert.
+                var isReasonOnly = alert.Text.EndsWith($": {alert.Ended}", StringComparison.Ordinal);
+                AddLine(alert, alert.ResolvedMs, isReasonOnly ? $"{alert.Text} ({alert.Rule})" : alert.Text, isResolved: true);
             }
         }
 

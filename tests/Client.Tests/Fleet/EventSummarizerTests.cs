@@ -152,6 +152,17 @@ public sealed class EventSummarizerTests
         Assert.Equal(expected.Split(',').Length, AlertListState.ForHistory(_alerts.Alerts).Count());
     }
 
+    [Theory]
+    [InlineData("node removed", "web-1: node removed", "node removed (disk-full)")]
+    [InlineData("cleared", "web-1: /var is 50% full", "/var is 50% full")]
+    public void A_resolution_names_its_rule_if_the_text_is_only_a_reason(string reason, string text, string expected)
+    {
+        var alert = AddAlert("a1", firedSecond: 10, resolvedSecond: 20);
+        (alert.Node, alert.Rule, alert.Ended, alert.Text) = ("web-1", "disk-full", reason, text);
+
+        Assert.Equal(expected, CreateLog().Summary[0].Reason);
+    }
+
     [Fact]
     public void An_alert_about_a_metric_or_query_is_listed_during_an_outage()
     {
