@@ -17,7 +17,6 @@ internal static class MuteKinds
     public static string Format(string kind) => kind switch
     {
         Silenced => "muted",
-        Inhibited => "muted by alert",
         _ => kind,
     };
 }

@@ -116,7 +116,7 @@ internal static class AlertFormatter
     {
         { SilencedUntilMs: > 0 } => $"muted (ID {alert.SilenceId})",
         { Held: true } => "maintenance",
-        { Cause.Length: > 0, State: not AlertState.Resolved } => $"muted by {alert.Cause}",
+        { Cause.Length: > 0, State: not AlertState.Resolved } => $"inhibited by {alert.Cause}",
         _ => "",
     };
 

@@ -111,7 +111,7 @@ export function renderSummary(alert) {
     acknowledgment,
     silencedUntil && `Muted until ${formatDateTime(silencedUntil)}`,
     alert.maintenance && 'Maintenance',
-    alert.cause && `Muted by ${alert.cause}`,
+    alert.cause && `Inhibited by ${alert.cause}`,
     alert.state === 'unknown' && 'No data',
     alert.flapping && 'Flapping',
   ];

@@ -16,7 +16,7 @@ import { SECOND, formatDateTime } from '../lib/time.js';
 const POLL_INTERVAL_MS = 10 * SECOND;
 
 /** @type {Record<string, string>} */
-const KIND_LABELS = { silenced: 'muted', inhibited: 'muted by alert' };
+const KIND_LABELS = { silenced: 'muted' };
 
 /** @param {Mute} mute */
 async function resume({ target_type: type, target }) {
