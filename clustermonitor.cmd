@@ -1,8 +1,8 @@
 @echo off
 rem Runs the clustermonitor command from this clone on Windows, and first builds it if a source file has changed.
-rem Requires the .NET 10 SDK. The cm_ prefix avoids overwriting variables that a job's command inherits.
+rem Requires the .NET 11 SDK. The cm_ prefix avoids overwriting variables that a job's command inherits.
 setlocal
-set "cm_output=%~dp0Seed\bin\Release\net10.0"
+set "cm_output=%~dp0Seed\bin\Release\net11.0"
 
 dotnet --list-sdks >nul 2>nul
 if %errorlevel% neq 0 goto no_sdk
@@ -27,7 +27,7 @@ dotnet "%cm_output%\Seed.dll" --unified-cli %*
 exit /b %errorlevel%
 
 :no_sdk
-echo clustermonitor: dotnet not found; install the .NET 10 SDK from https://dotnet.microsoft.com/download 1>&2
+echo clustermonitor: dotnet not found; install the .NET 11 SDK from https://dotnet.microsoft.com/download 1>&2
 exit /b 1
 
 :failed

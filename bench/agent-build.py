@@ -19,7 +19,7 @@ from cluster import ROOT, Cluster, private_mib, rss_mib, until
 
 ARCHITECTURE = "arm64" if platform.machine() == "aarch64" else "amd64"
 BUILD_DIRECTORY = os.path.join("artifacts", "build", f"agent-{ARCHITECTURE}")
-ASSEMBLIES = os.path.join(ROOT, "Seed", "bin", "Release", "net10.0")
+ASSEMBLIES = os.path.join(ROOT, "Seed", "bin", "Release", "net11.0")
 WARM_UP_SECONDS = 90
 PR_SET_CHILD_SUBREAPER = 36
 
@@ -76,6 +76,8 @@ def main() -> None:
         outputs = {"this clone": os.path.join(cluster.dir, "current"), commit: os.path.join(cluster.dir, "baseline")}
         subprocess.run(["git", "clone", "--quiet", "--no-checkout", ROOT, other], check=True)
         subprocess.run(["git", "-C", other, "checkout", "--quiet", commit], check=True)
+        # The other commit may name an older SDK.
+        shutil.copy(os.path.join(ROOT, "global.json"), other)
         current = build("this clone", ROOT, outputs["this clone"], {"CompiledAssemblies": ASSEMBLIES})
         baseline = build(commit, other, outputs[commit], {})
         print(json.dumps({"cpu_ratio": round(current / baseline, 2)}), flush=True)

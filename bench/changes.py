@@ -194,7 +194,7 @@ def main() -> None:
     project = Path(ROOT, "tests/Benchmarks")
     if not arguments.built:
         subprocess.run(["dotnet", "build", project, "-c", "Release", "-v", "q", "--nologo"], check=True)
-    benchmark = project / f"bin/{arguments.built or 'Release'}/net10.0/Benchmarks"
+    benchmark = project / f"bin/{arguments.built or 'Release'}/net11.0/Benchmarks"
     if arguments.data:
         for name, prefix in (("SMD", "machine"), ("ASD", "omi")):
             recordings = list(read_recordings(arguments.data, prefix))

@@ -51,7 +51,7 @@ def program(name):
     if BUILT and precompiled and os.path.isdir(os.path.join(precompiled, name)):
         return os.path.join(precompiled, name, name)
     if BUILT:
-        return os.path.join(ROOT, PROJECTS[name], "bin", BUILT, "net10.0", name)
+        return os.path.join(ROOT, PROJECTS[name], "bin", BUILT, "net11.0", name)
     return os.path.join(BIN, name, name)
 
 

@@ -116,7 +116,7 @@ def on_a_slow_line(c, rate):
 
 def made_up(c, nodes):
     subprocess.run(["dotnet", "build", BENCHMARKS, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
-    c.start(BENCHMARKS + "/bin/Release/net10.0/Benchmarks", "fleet", c.data, str(c.port), str(nodes))
+    c.start(BENCHMARKS + "/bin/Release/net11.0/Benchmarks", "fleet", c.data, str(c.port), str(nodes))
 
 
 def most_up(c, nodes):

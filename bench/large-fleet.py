@@ -138,7 +138,7 @@ class Run:
     @contextlib.contextmanager
     def logging_collections(self) -> Iterator[None]:
         """Make a seed that starts in this context log its garbage collections."""
-        hook = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks.dll")
+        hook = os.path.join(BENCHMARKS, "bin", "Release", "net11.0", "Benchmarks.dll")
         variables = [*self.gc_settings, f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_GC_LOG={self.meter.create_gc_log()}"]
         # Linux divides CPU time evenly between sessions, so the many threads of the agents cannot starve the seed.
         self.cluster.prefix = ["setsid", "env", *variables]

@@ -123,7 +123,7 @@ def main() -> None:
         start_fleet(cluster, nodes)
         save_board(cluster)
         cluster.end()
-        generator = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks")
+        generator = os.path.join(BENCHMARKS, "bin", "Release", "net11.0", "Benchmarks")
         subprocess.run([generator, "past", f"{cluster.data}/seed/journal.db", "1"], check=True, stdout=sys.stderr)
         os.environ.update(
             MONITOR_SEED_HISTORY_COMPACT_EVERY="1m",

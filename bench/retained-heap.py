@@ -124,7 +124,7 @@ def measure(seed_program: str, nodes: int) -> dict[str, float]:
     """Print and return the KB per node that each step leaves behind."""
     with Cluster() as cluster:
         log = Path(cluster.dir, "heap.log")
-        hook = os.path.join(BENCHMARKS, "bin", "Release", "net10.0", "Benchmarks.dll")
+        hook = os.path.join(BENCHMARKS, "bin", "Release", "net11.0", "Benchmarks.dll")
         cluster.seed_program = seed_program
         cluster.seed("--no-agent")  # Creates the data folder, which the web token needs.
         cluster.end()

@@ -30,7 +30,7 @@ import rival_queries
 from cluster import BUILT, ROOT, Cluster, cpu_seconds, free_port, percentile, publish, until
 from cluster import program as built_program
 
-BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net10.0", "Benchmarks")
+BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net11.0", "Benchmarks")
 ROUNDS = ("cold", "warm")
 
 

@@ -21,7 +21,7 @@ import time
 from boards import option, path_option
 from cluster import ROOT, Cluster, cpu_seconds, free_port, private_mib, program, publish, until
 
-HOOK = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net10.0", "Benchmarks.dll")
+HOOK = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net11.0", "Benchmarks.dll")
 
 
 def start(cluster: Cluster, seed_program: str, nodes: int, *variables: str) -> int:

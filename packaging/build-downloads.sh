@@ -7,7 +7,7 @@
 #   IMAGE  the name that packaging/push-images.sh is given; the compose file refers to IMAGE-seed and IMAGE-agent
 #   DIR    the output directory, which must not exist
 #
-# Requires the .NET 10 SDK, micromamba and the programs that packaging/install-build-tools.sh installs.
+# Requires the .NET 11 SDK, micromamba and the programs that packaging/install-build-tools.sh installs.
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)

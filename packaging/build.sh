@@ -48,9 +48,9 @@ done
 fail() { echo "build.sh: $*" >&2; exit 1; }
 missing=()
 for tool in dotnet git dpkg-deb dpkg xz gzip tar cmp md5sum awk; do command -v $tool >/dev/null || missing+=("$tool"); done
-((${#missing[@]} == 0)) || fail "not on the PATH: ${missing[*]}; install them first (.NET 10 SDK, and the packages git, dpkg, xz-utils, gzip, tar, diffutils, coreutils, gawk)"
+((${#missing[@]} == 0)) || fail "not on the PATH: ${missing[*]}; install them first (.NET 11 SDK, and the packages git, dpkg, xz-utils, gzip, tar, diffutils, coreutils, gawk)"
 if $windows || $windows_seed; then for tool in wixl msibuild zip; do command -v $tool >/dev/null || fail "not on the PATH: $tool; install the packages wixl, msitools and zip"; done; fi
-(cd "$here" && dotnet --version >/dev/null 2>&1) || fail "dotnet has no SDK $(sed -n 's/.*"version": "\(.*\)".*/\1/p' "$here/global.json") or later; install the .NET 10 SDK"
+(cd "$here" && dotnet --version >/dev/null 2>&1) || fail "dotnet has no SDK $(sed -n 's/.*"version": "\(.*\)".*/\1/p' "$here/global.json") or later; install the .NET 11 SDK"
 git -C "$here" rev-parse HEAD >/dev/null 2>&1 || fail "$here is no git clone that this user may read; versions are made of the commit"
 # step WORDS: progress, with the seconds that passed.
 step() { printf '%4d s  %s\n' "$SECONDS" "$*" >&2; }
@@ -177,7 +177,7 @@ debian() {
     size=$(find "$root/usr" -printf '%y %s\n' | awk '{ kib += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print kib }')
     sed -e "s|@VERSION@|$version|" -e "s|@ARCH@|$arch|" -e "s|@SIZE@|$size|" \
         "$here/packaging/debian/$part.control" >"$root/DEBIAN/control"
-    for script in postinst prerm postrm; do
+    for script in preinst postinst prerm postrm; do
         sed -e "s|@PART@|$part|g" -e "s|@PROGRAM@|$program|g" "$here/packaging/debian/$script" >"$root/DEBIAN/$script"
         chmod 0755 "$root/DEBIAN/$script"
     done

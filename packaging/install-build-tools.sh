@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Debian 12 packages that the scripts for a release need, in addition to the .NET 10 SDK and micromamba.
+# Installs the Debian 12 packages that the scripts for a release need, in addition to the .NET 11 SDK and micromamba.
 #
 # usage: sudo packaging/install-build-tools.sh
 set -euo pipefail

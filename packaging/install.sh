@@ -231,9 +231,15 @@ if $uninstall; then
     finish_uninstall "removed; configuration stays in $root$config, history and keys in $root$state"
 fi
 
+# Only x86 processors have a line with flags.
+if $real && grep -qs '^flags' /proc/cpuinfo && ! grep -qw sse4_2 /proc/cpuinfo; then
+    echo 'install.sh: the programs require an x86-64-v2 processor (SSE4.2); in a virtual machine, select a newer CPU type' >&2
+    exit 1
+fi
+
 if [[ -z $programs && -d $here/programs ]]; then programs=$here/programs; fi
 if [[ -z $programs ]]; then
-    command -v dotnet >/dev/null || { echo "install.sh: no dotnet on the PATH; install the .NET 10 SDK or pass --programs" >&2; exit 1; }
+    command -v dotnet >/dev/null || { echo "install.sh: no dotnet on the PATH; install the .NET 11 SDK or pass --programs" >&2; exit 1; }
     programs=$here/artifacts/install
     for c in "${commands[@]}"; do
         how=(--self-contained "$self")

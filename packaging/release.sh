@@ -28,10 +28,13 @@ install_release_tools() {
     mmdebstrap qemu-user-static qemu-system-x86 openssh-client
 }
 
+# The build is self-contained, so that the previous release runs on its own version of .NET. Only the current SDK is installed.
 build_previous_release() {
   git clone -q "$root" "$scratch/previous" &&
     git -C "$scratch/previous" checkout -q "$previous_release" &&
-    dotnet build "$scratch/previous/Seed" -c Release --nologo -v q
+    cp "$root/global.json" "$scratch/previous/" &&
+    dotnet build "$scratch/previous/Seed" -c Release --use-current-runtime --self-contained \
+      -p:AppendRuntimeIdentifierToOutputPath=false -p:TreatWarningsAsErrors=false --nologo -v q
 }
 
 verify_checksums() { (cd "$packages" && sha256sum --check --quiet SHA256SUMS); }

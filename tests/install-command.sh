@@ -45,6 +45,8 @@ refuses_unsupported_hosts() {
     is_refused_with_stub 'not Linux riscv64' uname 'echo Linux riscv64'
     is_refused 'cannot write to /usr/local; to install elsewhere' "mount -t tmpfs -o ro tmpfs /usr/local; $line"
     is_refused 'mounted noexec; to install elsewhere' "mount -t tmpfs -o noexec,size=1g tmpfs /usr/local; $line"
+    echo 'flags : fpu sse sse2 pni cx16' >"$work/host/root/opt/cpuinfo"
+    is_refused 'requires an x86-64-v2 processor' "mount --bind /opt/cpuinfo /proc/cpuinfo; $line"
     is_refused_with_stub 'musl' getconf 'exit 1'
     is_refused_with_stub 'requires a 64-bit system' getconf 'echo 32'
 }

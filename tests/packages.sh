@@ -44,9 +44,11 @@ source "$here/tests/machines.sh"
 build_old() {
     git clone -q "$here" "$old"
     git -C "$old" checkout -q b7c0010
+    # That release names an older SDK, and the analyzers of the current one have more rules.
+    cp "$here/global.json" "$old/"
     local program
     for program in Seed NodeAgent Tui; do
-        dotnet publish "$old/$program" -c Release --use-current-runtime --self-contained true -p:PublishReadyToRun=false -p:PublishTrimmed=false -o "$old/programs/$program" -v q --nologo
+        dotnet publish "$old/$program" -c Release --use-current-runtime --self-contained true -p:PublishReadyToRun=false -p:PublishTrimmed=false -p:TreatWarningsAsErrors=false -o "$old/programs/$program" -v q --nologo
     done
 }
 

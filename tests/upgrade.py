@@ -16,6 +16,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "bench" / "faults")]
@@ -27,7 +28,8 @@ TIMEOUT_SECONDS = 180
 
 
 def find_built_seed(clone):
-    program = Path(clone, "Seed", "bin", "Release", "net10.0", "Seed").resolve()
+    framework = ElementTree.parse(Path(clone, "Directory.Build.props")).findtext(".//TargetFramework")
+    program = Path(clone, "Seed", "bin", "Release", framework, "Seed").resolve()
     if not program.exists():
         sys.exit(f"{program} not found; run `dotnet build Seed -c Release` in {clone}")
 

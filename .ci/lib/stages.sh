@@ -80,7 +80,7 @@ build_windows_installers() {
   mkdir -p "$scratch/windows-programs/$arch" &&
     cp -r "$scratch/programs/NodeAgent" "$scratch/windows-programs/$arch/" &&
     packaging/build.sh --only windows --only windows-seed --arch "$arch" --programs "$scratch/windows-programs" --out "$scratch/windows" \
-      -- -p:PublishReadyToRun=false "-p:CompiledAssemblies=$PWD/Seed/bin/Release/net10.0"
+      -- -p:PublishReadyToRun=false "-p:CompiledAssemblies=$PWD/Seed/bin/Release/net11.0"
 }
 
 # The timeout allows for 20 starts of the seed on a busy machine. See docs/reference/reliability.md.

@@ -46,7 +46,7 @@ install_oidc_provider() {
   # The linters include npm, which Debian's Node.js package lacks.
   .ci/lint-scripts --install &&
     PATH=$PATH:$PWD/artifacts/linters/conda/bin npm install --prefix "$scratch/oidc" --no-audit --no-fund --ignore-scripts \
-      --loglevel error oidc-provider@9.16.1
+      --loglevel error oidc-provider@9.17.0
 }
 
 # Prints a PATH that has every program except for the optional ones, as on a fresh machine.

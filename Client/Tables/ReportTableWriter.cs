@@ -229,7 +229,8 @@ internal static class ReportTableWriter
         foreach (var row in rows)
         {
             table.AddRow(row.Select((cell, i) => new Text(
-                ControlCharEscaper.Escape(cell), (i, headers[i]) is (1, "STATE") ? new Spectre.Console.Style(GetStateColor(cell)) : null)));
+                ControlCharEscaper.Escape(cell),
+                new Spectre.Console.Style((i, headers[i]) is (1, "STATE") ? GetStateColor(cell) : Color.Default))));
         }
 
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(context.Out) });

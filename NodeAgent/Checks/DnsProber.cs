@@ -1,4 +1,5 @@
 using DnsClient;
+using DnsResponseCode = DnsClient.DnsResponseCode;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 

@@ -1,6 +1,9 @@
 using System.Text.RegularExpressions;
 using DnsClient;
 using DnsClient.Protocol;
+using MxRecord = DnsClient.Protocol.MxRecord;
+using SrvRecord = DnsClient.Protocol.SrvRecord;
+using TxtRecord = DnsClient.Protocol.TxtRecord;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 

@@ -73,7 +73,7 @@ class Seed:
         config = Path(f"{self.data}.conf")
         config.write_text('akka.extensions = ["ClusterMonitor.FaultInjector.FaultExtension, FaultInjector"]\n')
         environment = [
-            f"DOTNET_STARTUP_HOOKS={INJECTOR}/bin/{BUILT or 'Release'}/net10.0/FaultInjector.dll", f"FAULT_FILE={self.fault_file}",
+            f"DOTNET_STARTUP_HOOKS={INJECTOR}/bin/{BUILT or 'Release'}/net11.0/FaultInjector.dll", f"FAULT_FILE={self.fault_file}",
             f"NOTIFY_SOCKET={self.data}.notify", "WATCHDOG_USEC=1000000",
             f"MONITOR_SEED_WEB_PORT={self.web_port}", f"MONITOR_SEED_STORE={self.store}",
         ]

@@ -14,7 +14,7 @@ if [[ ! -d $tools ]]; then
   cat >"$project/get.csproj" <<EOF
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <RestorePackagesPath>$root/artifacts/aspire</RestorePackagesPath>
   </PropertyGroup>
   <ItemGroup>

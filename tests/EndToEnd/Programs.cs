@@ -34,7 +34,7 @@ internal static class Programs
 
     private static string GetOutputDirectory(string name, string parentDirectory)
     {
-        // The base directory is tests/EndToEnd/bin/Release/net10.0, or bin/EndToEnd/release with the artifacts output layout.
+        // The base directory is tests/EndToEnd/bin/Release/net11.0, or bin/EndToEnd/release with the artifacts output layout.
         var testOutput = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         if (testOutput.Parent!.Name == "EndToEnd")
         {

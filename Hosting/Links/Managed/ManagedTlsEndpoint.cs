@@ -5,6 +5,7 @@ using Org.BouncyCastle.Tls;
 using Org.BouncyCastle.Tls.Crypto;
 using Org.BouncyCastle.Tls.Crypto.Impl.BC;
 using CertificateRequest = Org.BouncyCastle.Tls.CertificateRequest;
+using TlsContext = Org.BouncyCastle.Tls.TlsContext;
 
 namespace ClusterMonitor.Hosting.Links.Managed;
 

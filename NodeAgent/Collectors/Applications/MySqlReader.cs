@@ -188,8 +188,11 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
                 sender, certificate, chain, errors | SslPolicyErrors.RemoteCertificateChainErrors);
         };
 
-    private static string FormatAccount(string user, string host) =>
-        $"'{MySqlHelper.EscapeString(user)}'@'{MySqlHelper.EscapeString(host)}'";
+    private static string FormatAccount(string user, string host) => $"{FormatLiteral(user)}@{FormatLiteral(host)}";
+
+    // The statements are shown to an administrator, so they cannot have parameters.
+    private static string FormatLiteral(string text) =>
+        $"'{text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
 
     private static string GetAccount(StatusFields server)
     {

@@ -145,6 +145,10 @@ check_platform() {
         'Linux aarch64') architecture=arm64 ;;
         *) fail "this command requires Linux on amd64 or arm64, not $(uname -sm); monitor this host with a check or a scrape target" ;;
     esac
+    # Only x86 processors have a line with flags.
+    if grep -qs '^flags' /proc/cpuinfo && ! grep -qw sse4_2 /proc/cpuinfo; then
+        fail 'the agent requires an x86-64-v2 processor (SSE4.2); in a virtual machine, select a newer CPU type'
+    fi
     getconf GNU_LIBC_VERSION >/dev/null 2>&1 ||
         fail 'the agent requires glibc and does not support musl; use a container (see "Containers" in docs/reference/installation.md)'
     [ "$(getconf LONG_BIT)" = 64 ] ||

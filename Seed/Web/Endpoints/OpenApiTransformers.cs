@@ -49,7 +49,7 @@ internal static class OpenApiTransformers
         if (operation.RequestBody is { } body)
         {
             body.Description = "The request body.";
-            body.Content![CompressedResponse.JsonContentType].Example = example?.RequestBody;
+            SetExample(body.Content!, example?.RequestBody);
         }
 
         // Endpoint metadata cannot express a range of status codes.
@@ -73,7 +73,7 @@ internal static class OpenApiTransformers
         {
             var response = (OpenApiResponse)generated[status];
             response.Description = description;
-            response.Content![CompressedResponse.JsonContentType].Example = content;
+            SetExample(response.Content!, content);
             return response;
         }
 
@@ -139,6 +139,9 @@ internal static class OpenApiTransformers
 
         return examples;
     }
+
+    private static void SetExample(IDictionary<string, IOpenApiMediaType> content, JsonNode? example) =>
+        ((OpenApiMediaType)content[CompressedResponse.JsonContentType]).Example = example;
 
     private static OpenApiParameter CreateParameter(ParameterLocation location, string name, string description) => new()
     {

@@ -97,7 +97,7 @@ public sealed class WindowsApiTests
         const BindingFlags PrivateInstance = BindingFlags.Instance | BindingFlags.NonPublic;
         var context = new AssemblyLoadContext("windows");
         context.LoadFromAssemblyPath(
-            Path.Combine(AppContext.BaseDirectory, "runtimes/win/lib/net10.0/System.ServiceProcess.ServiceController.dll"));
+            Path.Combine(AppContext.BaseDirectory, "runtimes/win/lib/net11.0/System.ServiceProcess.ServiceController.dll"));
         var assembly = context.LoadFromAssemblyPath(typeof(WindowsServiceHost).Assembly.Location);
         var type = assembly.GetType(typeof(WindowsServiceHost).FullName!)!;
         var service = RuntimeHelpers.GetUninitializedObject(type);

@@ -57,7 +57,8 @@ internal sealed class SmtpSession : SmtpClient
                 await AuthenticateAsync(mechanism, cancellationToken).ConfigureAwait(false);
             }
 
-            await SendAsync(mail, ToMailbox(channel.From), [ToMailbox(recipient)], cancellationToken).ConfigureAwait(false);
+            var request = new SmtpSendRequest(mail, ToMailbox(channel.From), [ToMailbox(recipient)]);
+            await SendAsync(request, cancellationToken).ConfigureAwait(false);
             channel.OnDelivered?.Invoke(channel.Server.Host);
         }
         catch (SmtpCommandException e)
@@ -221,7 +222,7 @@ internal sealed class SmtpSession : SmtpClient
     /// </summary>
     private static DeliveryResult ClassifyError(SmtpCommandException error, string sender)
     {
-        var reply = $"{(int)error.StatusCode} {error.Message}";
+        var reply = $"{(int)error.StatusCode} {error.ResponseText ?? error.Message}";
         var isPermanent = (int)error.StatusCode >= 500;
         return error.ErrorCode switch
         {

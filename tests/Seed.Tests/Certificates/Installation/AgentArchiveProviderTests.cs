@@ -14,7 +14,7 @@ public sealed class AgentArchiveProviderTests : IDisposable
 
     public AgentArchiveProviderTests()
     {
-        var programDirectory = Directory.CreateDirectory(_clone.File("Seed/bin/Release/net10.0/")).FullName;
+        var programDirectory = Directory.CreateDirectory(_clone.File("Seed/bin/Release/net11.0/")).FullName;
         File.WriteAllText(Path.Combine(programDirectory, "Seed.dll"), "");
         _provider = new AgentArchiveProvider(programDirectory, _time, new TestLogger<AgentArchiveProvider>(_logs.Enqueue));
     }
@@ -58,7 +58,7 @@ public sealed class AgentArchiveProviderTests : IDisposable
     [InlineData("Debug", false)]
     public async Task Only_optimized_assemblies_are_reused(string configuration, bool isReused)
     {
-        var programDirectory = Directory.CreateDirectory(_clone.File($"Seed/bin/{configuration}/net10.0/")).FullName;
+        var programDirectory = Directory.CreateDirectory(_clone.File($"Seed/bin/{configuration}/net11.0/")).FullName;
         File.WriteAllText(Path.Combine(programDirectory, "Seed.dll"), "");
         WriteScript("echo \"[$CompiledAssemblies]\"");
         using var provider = new AgentArchiveProvider(programDirectory, _time, new TestLogger<AgentArchiveProvider>(_logs.Enqueue));
