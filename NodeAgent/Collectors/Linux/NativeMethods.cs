@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using ClusterMonitor.NodeAgent.Helper;
 using Microsoft.Win32.SafeHandles;
 
 [assembly: DisableRuntimeMarshalling]
@@ -51,15 +52,12 @@ internal static unsafe partial class NativeMethods
     private const int AtCurrentDirectory = -100;
     private const int IOError = 5;
 
-    // O_NONBLOCK
-    private const int NonBlock = 0x800;
-
     /// <summary>Opens a null-terminated path for reading. Returns the file descriptor, or -1 on error.</summary>
     public static int Open(ReadOnlySpan<byte> path, bool nonBlocking = false)
     {
         fixed (byte* p = path)
         {
-            return open(p, ReadOnlyCloseOnExec | (nonBlocking ? NonBlock : 0));
+            return open(p, ReadOnlyCloseOnExec | (nonBlocking ? NonBlockingFile.OpenFlag : 0));
         }
     }
 
@@ -68,10 +66,16 @@ internal static unsafe partial class NativeMethods
     /// readable file in /proc.
     /// </summary>
     /// <param name="nonBlocking">True to open a FIFO without waiting for a writer. The FIFO then reads as empty.</param>
-    public static SafeFileHandle OpenUnlocked(string path, bool nonBlocking = false) =>
-        Open([.. Encoding.UTF8.GetBytes(path), 0], nonBlocking) is >= 0 and var fd
-        ? new SafeFileHandle(fd, ownsHandle: true)
-        : throw new IOException($"cannot open {path}");
+    public static SafeFileHandle OpenUnlocked(string path, bool nonBlocking = false)
+    {
+        var fd = Open([.. Encoding.UTF8.GetBytes(path), 0], nonBlocking);
+        if (fd < 0)
+        {
+            throw new IOException($"cannot open {path}");
+        }
+
+        return nonBlocking ? NonBlockingFile.CreateHandle(fd) : new SafeFileHandle(fd, ownsHandle: true);
+    }
 
     public static int GetMaxOpenFiles()
     {

@@ -22,7 +22,6 @@ internal sealed partial class LogFile : IDisposable
     private const int BinaryProbeBytes = 32;
     private const int NotFoundErrno = 2; // ENOENT
     private const int NoDataErrno = 6; // ENXIO
-    private const int NonBlocking = 0x800; // O_NONBLOCK
     private const int CloseOnExec = 0x80000; // O_CLOEXEC
     private const int PathOnly = 0x200000; // O_PATH
     private const int CurrentDirectory = -100; // AT_FDCWD
@@ -81,7 +80,7 @@ internal sealed partial class LogFile : IDisposable
 
         return statx((int)location.DangerousGetHandle(), "", EmptyPath, TypeAndInodeMask, out var status) == 0
             && (status.Mode & FileTypeMask) == RegularFileType
-                ? new LogFile(OpenHandle(GetDescriptorPath(location), NonBlocking, path), (status.Device, status.Inode))
+                ? new LogFile(OpenHandle(GetDescriptorPath(location), NonBlockingFile.OpenFlag, path), (status.Device, status.Inode))
                 : throw new IOException($"{path} is not a regular file");
     }
 
@@ -220,7 +219,9 @@ internal sealed partial class LogFile : IDisposable
     {
         if (open(path, flags | CloseOnExec) is >= 0 and var descriptor)
         {
-            return new SafeFileHandle(descriptor, ownsHandle: true);
+            return flags == NonBlockingFile.OpenFlag
+                ? NonBlockingFile.CreateHandle(descriptor)
+                : new SafeFileHandle(descriptor, ownsHandle: true);
         }
 
         if (Marshal.GetLastPInvokeError() == NotFoundErrno)
