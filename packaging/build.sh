@@ -84,18 +84,19 @@ programs=$(cd "$programs" && pwd) out=$(cd "$out" && pwd)
 
 program_of() { case $1 in seed) echo Seed ;; agent) echo NodeAgent ;; tui) echo Tui ;; esac; }
 
-# compiler ARCH: what the names of a C compiler and its tools begin with. It brings the C library of 2012, so that programs run on old systems too.
+# compiler ARCH: what the names of a C compiler and its tools begin with. It brings the oldest glibc of conda-forge that .NET links with,
+# so that programs run on old systems too.
 compiler() {
     # The versions are pinned so that a cached compiler and a new one link the same bytes.
-    local gcc=15.2.0 binutils=2.45.1
-    local to=$here/artifacts/compiler/$1-gcc$gcc-binutils$binutils target=x86_64-conda-linux-gnu package=linux-64 conda
+    local gcc=15.2.0 binutils=2.45.1 glibc=2.28
+    local to=$here/artifacts/compiler/$1-gcc$gcc-binutils$binutils-glibc$glibc target=x86_64-conda-linux-gnu package=linux-64 conda
     if [[ $1 == arm64 ]]; then target=aarch64-conda-linux-gnu package=linux-aarch64; fi
     if [[ ! -x $to/bin/$target-gcc ]]; then
         step "get a compiler for $1"
         rm -rf -- "$to"
         if ! conda=$(command -v micromamba || command -v conda) ||
             ! "$conda" create --yes --quiet --prefix "$to" --override-channels --channel conda-forge \
-                "gcc_$package=$gcc" "binutils_$package=$binutils" "sysroot_$package=2.17" >&2; then
+                "gcc_$package=$gcc" "binutils_$package=$binutils" "sysroot_$package=$glibc" >&2; then
             echo "build.sh: no compiler for $1: agent and dashboard will have .NET in them. To get it, install micromamba, which must reach conda-forge" >&2
             return 0
         fi
@@ -125,6 +126,10 @@ publish() {
         if [[ -n $compiler && $part != seed && $("${compiler}readelf" --dynamic "$to/$program") =~ \((RPATH|RUNPATH)\) ]]; then
             rm "$to/$program"
             fail "$program was linked with a library search path of this machine; remove -rpath from the specs file of ${compiler}gcc"
+        fi
+        if [[ -n $compiler && $part != seed && $("${compiler}readelf" --version-info "$to/$program") == *GLIBC_2.28* ]]; then
+            rm "$to/$program"
+            fail "$program requires glibc 2.28, but its package declares 2.27; raise the documented minimum and the package's dependency"
         fi
     done
 }
