@@ -246,8 +246,9 @@ CONTAINER_FAULTS = [
     Fault(
         "container-memory-limit",
         Alert("container-out-of-memory", "container hungry "),
-        "memory limit of 16.0 MiB",
-        f"docker run -d --name hungry --network none --memory 16m {IMAGE} sh -c 'sleep 2; exec tail /dev/zero'",
+        "memory limit of 64.0 MiB",
+        # With 16 MiB, runc itself can be OOM-killed before the container starts.
+        f"docker run -d --name hungry --network none --memory 64m {IMAGE} sh -c 'sleep 2; exec tail /dev/zero'",
         "docker rm hungry",
         needs_repair=False,
     ),
