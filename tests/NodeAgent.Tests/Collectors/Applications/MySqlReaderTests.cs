@@ -78,6 +78,20 @@ public sealed class MySqlReaderTests() : DatabaseReaderTestBase("mysql")
     }
 
     [FactRequires(Tools)]
+    public async Task Snippet_grants_access_to_a_user_with_a_quote_and_a_backslash()
+    {
+        CreateServer();
+        Query(@"CREATE USER `shop\team's`@localhost IDENTIFIED BY 'secret'");
+        using var agent = CreateAgent("""user = "shop\\team's", password = secret""");
+        await agent.TickAsync(2);
+        Assert.Equal(ApplicationNeedsSetup, agent.Info.State);
+
+        Query(agent.Info.Setup);
+        await agent.TickAsync(65);
+        Assert.Equal(ApplicationOk, agent.Info.State);
+    }
+
+    [FactRequires(Tools)]
     public async Task Configured_delay_of_a_replica_is_not_lag()
     {
         using var primary = new MySqlReaderTests();
