@@ -8,8 +8,7 @@ internal sealed class AlertFilter(string node, string search)
     private readonly string[] _words = [.. search.Split(' ', StringSplitOptions.RemoveEmptyEntries).Distinct()];
 
     /// <param name="redact">Removes the parts of the alert text that the user is not allowed to search.</param>
-    /// <param name="getGroupId">Returns the group of an alert ID. The seed stores alerts without their group.</param>
-    public bool Matches(AlertInfo alert, Func<string, string>? redact = null, Func<string, string>? getGroupId = null)
+    public bool Matches(AlertInfo alert, Func<string, string>? redact = null)
     {
         if (node.Length > 0 && alert.NodeId != node && !alert.Node.Equals(node, StringComparison.OrdinalIgnoreCase))
         {
@@ -28,8 +27,8 @@ internal sealed class AlertFilter(string node, string search)
             text += $" {redact?.Invoke(alert.FiredText) ?? alert.FiredText}";
         }
 
-        var groupId = getGroupId is null || alert.State == AlertState.Resolved ? alert.Incident : getGroupId(alert.Id);
-        var fields = $"{alert.Id} {groupId} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
+        var ids = $"{alert.Id} {alert.Incident} {string.Join(' ', alert.GroupIds)}";
+        var fields = $"{ids} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
         return _words.All(word => fields.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -30,6 +30,7 @@ internal sealed class AlertEngine
     private ReceiverFailureMonitor _receiverFailures = null!;
     private InhibitionExtender _inhibitions = null!;
     private RenameHistory? _appliedRenames;
+    private long? _appliedRevision;
     private bool _hasChanges;
     private bool _isPlanOutdated;
     private long _nextTextUpdateMs;
@@ -66,6 +67,7 @@ internal sealed class AlertEngine
         var rules = Evaluator?.Rules ?? RuleSet.Empty;
         State = state;
         _appliedRenames = null;
+        _appliedRevision = null;
         Lifecycle = new AlertLifecycle(state) { GetSuppression = id => Suppressions.Get(id) };
         _deliveries = new DeliveryScheduler(state, Lifecycle, _random);
         _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle, _deliveries);
@@ -305,6 +307,12 @@ internal sealed class AlertEngine
         }
 
         _hasChanges |= AlertRenamer.Apply(State, Evaluator, Lifecycle, now);
+        if (_appliedRevision != Evaluator.Revision)
+        {
+            _appliedRevision = Evaluator.Revision;
+            UpdateSeverities(now);
+        }
+
         if (now.MonotonicMs >= _nextTextUpdateMs)
         {
             UpdateTexts(now);
@@ -403,6 +411,18 @@ internal sealed class AlertEngine
         {
             Lifecycle.ApplyResult(result, Evaluator.Rules.Flapping, now);
             _hasChanges = true;
+        }
+    }
+
+    private void UpdateSeverities(ClockReading now)
+    {
+        foreach (var alert in State.OpenAlerts.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
+        {
+            if (Evaluator.FindSeverity(alert) is { } severity && severity != alert.Severity)
+            {
+                Lifecycle.SetSeverity(alert, severity, now);
+                _hasChanges = true;
+            }
         }
     }
 

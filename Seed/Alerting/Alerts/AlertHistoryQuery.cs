@@ -19,10 +19,11 @@ internal static class AlertHistoryQuery
         var scope = new ScopeMatcher(query.Scope);
         var view = new AlertView(suppressions, scope);
         var limit = query.Limit > 0 ? query.Limit : DefaultLimit;
+        var ids = query.Id.Split(',').ToHashSet(StringComparer.Ordinal);
         var candidates = suppressions.State.ResolvedAlerts.Concat(query.ResolvedOnly ? [] : suppressions.State.OpenAlerts.Values)
             .Where(scope.ContainsAlert)
             .Where(a => query.Id.Length > 0
-                ? a.Id == query.Id
+                ? ids.Contains(a.Id) || a.GroupIds.Any(ids.Contains)
                 : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs));
         if (query.ChangedOnly)
         {
@@ -45,7 +46,7 @@ internal static class AlertHistoryQuery
         var response = new AlertsAnswer { Omitted = matches.Count - newestFirst.Count, Alerts = { Enumerable.Reverse(newestFirst) } };
         response.Deeds.Add(
             view.AuditEntries.Select(d => WithCurrentName(d, names)).Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
-                && (query.Id.Length == 0 || d.AlertId == query.Id)
+                && (query.Id.Length == 0 || (d.AlertId.Length > 0 && ids.Contains(d.AlertId)))
                 && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
         if (query.Id.Length == 0)
         {

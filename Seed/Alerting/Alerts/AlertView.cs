@@ -27,7 +27,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
     public IEnumerable<AlertInfo> Filter(IEnumerable<AlertInfo> alerts, AlertFilter filter)
     {
         Func<string, string>? redact = scope.IsUnlimited ? null : text => ReasonRedactor.Redact(text, scope);
-        return alerts.Where(alert => filter.Matches(alert, redact, suppressions.GetGroupId));
+        return alerts.Where(alert => filter.Matches(alert, redact));
     }
 
     public AlertInfo ToView(AlertInfo alert) => RemoveHiddenReferences(suppressions.ToView(alert));

@@ -26,7 +26,7 @@ internal static class AlertScopeRules
         }
 
         var target = AcknowledgmentTarget.Parse(ack.Id);
-        var members = openAlerts.Where(a => a.Incident.Length > 0 && a.Incident == target.GroupId);
+        var members = openAlerts.Where(a => a.GroupIds.Contains(target.GroupId));
         var group = target.Select(members, a => ack.Undo || a.Told.Count > 0);
         if (group.Count == 0)
         {

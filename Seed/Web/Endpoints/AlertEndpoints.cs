@@ -20,7 +20,7 @@ internal static class AlertEndpoints
             node,
             filter,
             ("state", "Set to resolved to exclude active alerts, or to changed for alerts that fired or resolved in the time range"),
-            ("id", "Filter by alert ID"));
+            ("id", "Comma-separated IDs of alerts (a17) or alert groups (i3)"));
         routes.Get(Permission.Read, "/muted", "List everything that is muted, including why and until when", async request =>
             MutesDto.From(await request.AskAsync<MuteList>(new MutesQuery()).ConfigureAwait(false)));
         routes.Get(Permission.Read, "/on-call", "List who is notified now and during the next two weeks", async request =>

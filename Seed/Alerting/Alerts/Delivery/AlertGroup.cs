@@ -9,6 +9,7 @@ internal sealed class AlertGroup
     private readonly Dictionary<RecipientId, RecipientRecord> _records = [];
     private readonly Dictionary<string, int> _lastNumberByReceiver = new(StringComparer.Ordinal);
     private readonly HashSet<string> _alertIds = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long WallMs, long MonotonicMs)> _joinTimes = new(StringComparer.Ordinal);
     private long _announcedMs;
     private bool _hasUnannouncedAlerts;
 
@@ -19,6 +20,11 @@ internal sealed class AlertGroup
         OpenedAtMs = info.OpenedMs;
         OpenedMonotonicMs = ToMonotonic(info.OpenedMs, now);
         _alertIds.UnionWith(info.Alerts);
+        foreach (var (alertId, joinedMs) in info.JoinedMs)
+        {
+            _joinTimes[alertId] = (joinedMs, ToMonotonic(joinedMs, now));
+        }
+
         foreach (var mark in info.Records)
         {
             Add(mark, now);
@@ -93,9 +99,20 @@ internal sealed class AlertGroup
     public bool HasUsedKey(PagePlanned notification) =>
         ParseNumber(notification.Key) <= _lastNumberByReceiver.GetValueOrDefault(notification.Receiver, -1);
 
-    public void AddAlerts(IEnumerable<string> alerts)
+    /// <summary>Returns the time from which the escalation delays of an alert are measured.</summary>
+    public long GetJoinedMonotonicMs(string alertId) =>
+        _joinTimes.TryGetValue(alertId, out var joined) ? joined.MonotonicMs : OpenedMonotonicMs;
+
+    public void AddAlerts(IEnumerable<string> alertIds, long timeMs, ClockReading now)
     {
-        _alertIds.UnionWith(alerts);
+        foreach (var alertId in alertIds)
+        {
+            if (_alertIds.Add(alertId) && timeMs != OpenedAtMs)
+            {
+                _joinTimes[alertId] = (timeMs, ToMonotonic(timeMs, now));
+            }
+        }
+
         _hasUnannouncedAlerts = true;
     }
 
@@ -144,6 +161,7 @@ internal sealed class AlertGroup
         OpenedMs = OpenedAtMs,
         AnnouncedMs = _announcedMs,
         Alerts = { _alertIds },
+        JoinedMs = { _joinTimes.ToDictionary(joined => joined.Key, joined => joined.Value.WallMs) },
         Records = { _records.Values.Where(record => !IsDescribedByMark(record)).Select(record => record.ToProto()) },
         Pages = { _lastNumberByReceiver.Select(receiver => ToLegacyMark(receiver.Key, receiver.Value)) },
     };

@@ -63,7 +63,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
             _groups.Add(joined.Id, alertGroup);
         }
 
-        alertGroup.AddAlerts(joined.Alerts);
+        alertGroup.AddAlerts(joined.Alerts, joined.TimeMs, now);
         IndexGroup(alertGroup, joined.Alerts);
     }
 

@@ -70,6 +70,14 @@ internal sealed class RecipientRecord
 
     public bool Contains(string alertId) => _accepted.Contains(alertId) || _owed.Contains(alertId);
 
+    /// <summary>Returns the highest severity, not counting the pending notifications, or null if it was not recorded.</summary>
+    public Severity? GetNotifiedSeverity()
+    {
+        var pending = _pending.Find(notification => notification.AnnouncesOpenAlerts());
+        IReadOnlyList<Severity> severities = pending is null ? Severities : pending.EarlierSeverities;
+        return severities.Count > 0 ? severities[^1] : null;
+    }
+
     /// <summary>Returns the alerts that the recipient will consider firing after its pending notifications are delivered.</summary>
     public IEnumerable<string> GetExpectedAlertIds()
     {

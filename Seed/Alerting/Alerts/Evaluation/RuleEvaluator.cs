@@ -94,6 +94,19 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
             ? Rules.Find(alert.Rule)?.ResolveFor(subject.Name, subject.Labels)
             : Rules.Find(alert.Rule)?.ResolveFor(Rules.NodeNames.ApplyPendingRename(alert.NodeId, alert.Node), alert.Labels)) is not null;
 
+    /// <summary>Returns the severity with which an alert would fire now, or null if its rule or subject is unknown.</summary>
+    public Severity? FindSeverity(AlertInfo alert)
+    {
+        if (alert.NodeId == AlertKey.SeedNode && QueryRules.Find(alert.Rule) is not null)
+        {
+            return Rules.Find(alert.Rule)?.Severity;
+        }
+
+        return _nodes.GetValueOrDefault(alert.NodeId) is { HasIdentity: true, Subject: var subject }
+            ? Rules.Find(alert.Rule)?.ResolveFor(subject.Name, subject.Labels)?.Severity
+            : null;
+    }
+
     /// <summary>All known nodes and checks, including paused checks.</summary>
     public IEnumerable<AlertSubject> Subjects =>
         _nodes.Values.Where(n => n.HasIdentity && n.Subject.Id != AlertKey.SeedNode).Select(n => n.Subject).Concat(_pausedChecks);
@@ -258,8 +271,13 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     public void EvaluateSeedSample(Sample sample, IReadOnlyList<SeedProblem> problems, IEnumerable<AlertInfo> openAlerts, ClockReading now)
     {
         var node = GetOrAddNode(AlertKey.SeedNode);
-        node.Subject = AlertSubject.Seed;
-        node.HasIdentity = true;
+        if (!node.HasIdentity)
+        {
+            node.Subject = AlertSubject.Seed;
+            node.HasIdentity = true;
+            Revision++;
+        }
+
         node.QueryRules = QueryRules;
         node.Backlog = SeedCondition.DescribeBacklog();
         var hasNewText = (node.SeedProblems ??= new SeedProblemSeries()).Update(problems, openAlerts);

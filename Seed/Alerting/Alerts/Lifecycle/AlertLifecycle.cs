@@ -140,6 +140,13 @@ internal sealed class AlertLifecycle(AlertsState state)
         Emit(CreateResolution(alert, $"{subject}: {description}", alert.Value, reason, now), now);
     }
 
+    public void SetSeverity(AlertInfo alert, Severity severity, ClockReading now)
+    {
+        var change = CreateChange(alert, now);
+        change.Severity = severity;
+        Emit(change, now);
+    }
+
     public void Update(AlertInfo alert, AlertTextParts parts, double value, ClockReading now) =>
         EmitChange(alert, now, alert.State, parts, value);
 
@@ -174,19 +181,19 @@ internal sealed class AlertLifecycle(AlertsState state)
     public IMessage Acknowledge(AckAlert ack, Predicate<AlertInfo> isAnnounced, ClockReading now)
     {
         var target = AcknowledgmentTarget.Parse(ack.Id);
-        var alertGroup = state.Notifications.Groups.GetValueOrDefault(target.GroupId);
-        IEnumerable<string> ids = alertGroup is null ? [ack.Id] : alertGroup.AlertIds;
-        var members = ids.Select(state.Find).OfType<AlertInfo>().ToList();
+        var single = state.Find(ack.Id);
+        List<AlertInfo> members = single is null ? state.FindGroupMembers(target.GroupId) : [single];
+        var isGroup = single is null && members.Count > 0;
         var alerts = target.Select(members, alert => ack.Undo || isAnnounced(alert)).FindAll(a => a.State != AlertState.Resolved);
         var others = members.Where(a => a.State != AlertState.Resolved && a.Acknowledged is null).Select(a => a.Id)
             .Except(alerts.Select(a => a.Id))
             .ToList();
-        if (alertGroup is not null && !alertGroup.AlertIds.Any(target.IsInRange))
+        if (isGroup && !members.Exists(alert => target.IsInRange(alert.Id)))
         {
             return Reject($"\"{ack.Id}\" matches no alert in group {target.GroupId}");
         }
 
-        if (alerts.Count == 0 && alertGroup is not null)
+        if (alerts.Count == 0 && isGroup)
         {
             return others.Count == 0
                 ? Reject($"all alerts in {ack.Id} are already resolved")
@@ -195,7 +202,7 @@ internal sealed class AlertLifecycle(AlertsState state)
 
         if (alerts.Count == 0)
         {
-            return state.Find(ack.Id) is { } resolved
+            return single is not null
                 ? Reject($"{ack.Id} is already resolved")
                 : Reject($"alert \"{ack.Id}\" not found", hint: "run `clustermonitor alert list` to list alerts");
         }
@@ -211,7 +218,7 @@ internal sealed class AlertLifecycle(AlertsState state)
             Emit(new AlertAcknowledged { Id = alert.Id, Word = CreateAuditInfo(ack.Who, ack.Why, now), Undone = ack.Undo }, now);
         }
 
-        var subject = alerts is [var single] ? $"{single.Id}" : $"{alerts.Count} alerts";
+        var subject = alerts is [var only] ? only.Id : $"{alerts.Count} alerts";
         var texts = SeedProblem.Summarize(alerts.Select(alert => alert.Text));
         var note = others.Count == 0 ? "" : $". Still unacknowledged (not in the notification): {SeedProblem.Summarize(others)}";
         return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {texts}{note}", alerts);

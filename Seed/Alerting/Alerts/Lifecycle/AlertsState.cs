@@ -62,6 +62,11 @@ internal sealed partial class AlertsState : IEventSourcedState
 
     public AlertInfo? Find(string id) => _openAlerts.GetValueOrDefault(id) ?? _resolvedAlerts.Find(id);
 
+    /// <summary>Returns the open and resolved alerts of a group, even if the group no longer exists.</summary>
+    public List<AlertInfo> FindGroupMembers(string groupId) => Notifications.Groups.TryGetValue(groupId, out var alertGroup)
+        ? [.. alertGroup.AlertIds.Select(Find).OfType<AlertInfo>()]
+        : [.. ResolvedAlerts.Where(alert => alert.GroupIds.Contains(groupId))];
+
     /// <summary>Returns the remediation attempted for an alert, or null if there was none.</summary>
     public MachineAction? FindRemediation(string alertId) => _auditLog.FindLast(d => IsRemediation(d) && d.AlertId == alertId)?.Action;
 
@@ -104,6 +109,7 @@ internal sealed partial class AlertsState : IEventSourcedState
             case IncidentJoined joined:
                 LastGroupNumber = Math.Max(LastGroupNumber, ParseIdNumber(joined.Id));
                 Notifications.Apply(joined, now);
+                RecordGroup(joined.Id, joined.Alerts);
                 break;
             case PagePlanned planned:
                 Notifications.Apply(planned, now);
@@ -146,6 +152,12 @@ internal sealed partial class AlertsState : IEventSourcedState
         foreach (var evidence in snapshot.Evidence)
         {
             Evidence.Set(evidence);
+        }
+
+        // Releases before 0.7.0 recorded the members of a group only in the group.
+        foreach (var alertGroup in snapshot.Incidents)
+        {
+            RecordGroup(alertGroup.Id, alertGroup.Alerts);
         }
 
         Notifications.Load(snapshot, now);
@@ -209,6 +221,11 @@ internal sealed partial class AlertsState : IEventSourcedState
             AlertRenamer.SetNodeName(alert, changed.Node);
         }
 
+        if (changed.Severity != Severity.Unspecified)
+        {
+            alert.Severity = changed.Severity;
+        }
+
         if (changed.Text.Length > 0)
         {
             if (alert.FiredText.Length == 0)
@@ -239,6 +256,23 @@ internal sealed partial class AlertsState : IEventSourcedState
         else if (changed.SuppressionReason.Length > 0)
         {
             AddDelayReason(alert, changed.SuppressionReason);
+        }
+    }
+
+    private void RecordGroup(string groupId, IEnumerable<string> alertIds)
+    {
+        foreach (var alert in alertIds.Select(Find).OfType<AlertInfo>().Where(alert => !alert.GroupIds.Contains(groupId)))
+        {
+            // Clone because subscribers still reference the previous instance.
+            var member = new AlertInfo(alert) { GroupIds = { groupId } };
+            if (_openAlerts.ContainsKey(alert.Id))
+            {
+                _openAlerts[alert.Id] = member;
+            }
+            else
+            {
+                _resolvedAlerts.Replace(member);
+            }
         }
     }
 

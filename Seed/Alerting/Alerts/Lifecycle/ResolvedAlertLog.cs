@@ -26,6 +26,8 @@ internal sealed class ResolvedAlertLog(int capacity)
         return oldest;
     }
 
+    public void Replace(AlertInfo alert) => _entriesById[alert.Id].Value = alert;
+
     public void ReplaceAll(Func<AlertInfo, AlertInfo> replace)
     {
         foreach (var entry in _entriesById.Values)

@@ -3,15 +3,43 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 
-/// <param name="GroupKey">The grouping key. Alerts with the same key that fire together share one notification.</param>
+/// <param name="AfterMs">The escalation delay, or 0 for the initial step.</param>
 /// <param name="RepeatIntervalMs">The reminder interval in milliseconds, or 0 to disable reminders.</param>
-internal sealed record Destination(string GroupKey, ImmutableArray<EscalationStep> Steps, long RepeatIntervalMs);
+internal sealed record DestinationStep(long AfterMs, ImmutableArray<string> Receivers, long RepeatIntervalMs);
+
+/// <param name="GroupKey">Identifies the initial receivers and the values by which alerts are grouped. It is stored with the group.</param>
+internal sealed record Destination(string GroupKey, ImmutableArray<DestinationStep> Steps)
+{
+    /// <summary>Identifies the escalation steps and reminder intervals. Alerts share a group only if their policies are equal.</summary>
+    public string Policy => field ??=
+        string.Join(';', Steps.Select(step => $"{step.AfterMs} {step.RepeatIntervalMs} {string.Join(',', step.Receivers)}"));
+}
 
 internal static class AlertRouter
 {
     private const string OwnerPlaceholder = "{owner}";
 
-    public static IEnumerable<Destination> GetDestinations(AlertInfo alert, RuleSet rules)
+    /// <summary>Returns one destination for each distinct set of initial receivers.</summary>
+    public static List<Destination> GetDestinations(AlertInfo alert, RuleSet rules)
+    {
+        List<Destination> destinations = [];
+        foreach (var destination in GetRouteDestinations(alert, rules))
+        {
+            var index = destinations.FindIndex(other => other.GroupKey == destination.GroupKey);
+            if (index < 0)
+            {
+                destinations.Add(destination);
+            }
+            else
+            {
+                destinations[index] = Combine(destinations[index], destination);
+            }
+        }
+
+        return destinations;
+    }
+
+    private static IEnumerable<Destination> GetRouteDestinations(AlertInfo alert, RuleSet rules)
     {
         var failedReceiver = AlertLifecycle.GetFailedReceiver(alert);
         var hasDestination = false;
@@ -22,18 +50,19 @@ internal static class AlertRouter
                 continue;
             }
 
-            var steps = route.Steps.Select(s => s with { Receivers = ResolveReceivers(s, alert, rules, failedReceiver) })
+            var steps = route.Steps
+                .Select(s => new DestinationStep(s.AfterMs, ResolveReceivers(s, alert, rules, failedReceiver), route.RepeatIntervalMs))
                 .ToImmutableArray();
             if (!steps[0].Receivers.IsEmpty)
             {
                 hasDestination = true;
-                yield return new Destination(GetGroupKey(alert, rules.Grouping, steps[0].Receivers), steps, route.RepeatIntervalMs);
+                yield return new Destination(GetGroupKey(alert, rules.Grouping, steps[0].Receivers), steps);
             }
             else if (route.Steps[0].Receivers.Any(rules.PausedReceivers.Contains) && steps.Any(step => !step.Receivers.IsEmpty))
             {
                 // Keep escalating even if the initial receivers are paused. The group key includes paused receivers so that it stays
                 // stable.
-                yield return new Destination(GetGroupKey(alert, rules.Grouping, route.Steps[0].Receivers), steps, route.RepeatIntervalMs);
+                yield return new Destination(GetGroupKey(alert, rules.Grouping, route.Steps[0].Receivers), steps);
             }
 
             if (!route.Continue)
@@ -46,20 +75,26 @@ internal static class AlertRouter
             && rules.Receivers.Keys.Where(r => r != failedReceiver).ToImmutableArray() is { IsEmpty: false } otherReceivers)
         {
             // A receiver failure must not go unnoticed, so fall back to all other receivers.
-            yield return new Destination(
-                GetGroupKey(alert, rules.Grouping, otherReceivers),
-                [new EscalationStep(0, otherReceivers)],
-                rules.Grouping.RepeatIntervalMs);
+            yield return CreateFallback(alert, rules.Grouping, otherReceivers);
         }
 
         if (failedReceiver is not null && rules.Receivers.ContainsKey(failedReceiver) && rules.GetRecipients(failedReceiver).Length > 1)
         {
             // Notify the receiver's healthy recipients of its failing ones, because there may be no other receiver.
-            yield return new Destination(
-                GetGroupKey(alert, rules.Grouping, [failedReceiver]),
-                [new EscalationStep(0, [failedReceiver])],
-                rules.Grouping.RepeatIntervalMs);
+            yield return CreateFallback(alert, rules.Grouping, [failedReceiver]);
         }
+    }
+
+    private static Destination CreateFallback(AlertInfo alert, GroupingConfig grouping, ImmutableArray<string> receivers) =>
+        new(GetGroupKey(alert, grouping, receivers), [new DestinationStep(0, receivers, grouping.RepeatIntervalMs)]);
+
+    /// <summary>Combines two routes with the same initial receivers, who get one notification and the more frequent reminders.</summary>
+    private static Destination Combine(Destination first, Destination second)
+    {
+        long[] intervalsMs = [first.Steps[0].RepeatIntervalMs, second.Steps[0].RepeatIntervalMs];
+        var initial = first.Steps[0] with { RepeatIntervalMs = intervalsMs.Where(intervalMs => intervalMs > 0).DefaultIfEmpty().Min() };
+        var escalations = first.Steps.Skip(1).Concat(second.Steps.Skip(1)).OrderBy(step => step.AfterMs);
+        return new Destination(first.GroupKey, [initial, .. escalations]);
     }
 
     private static bool Matches(Route route, AlertInfo alert) =>

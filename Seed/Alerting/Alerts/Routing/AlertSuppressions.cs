@@ -114,7 +114,7 @@ internal sealed class AlertSuppressions
             view.SilencedUntilMs = suppression.SilencedUntilMs;
             view.Held = suppression.IsInMaintenance;
             view.Cause = suppression.InhibitedBy;
-            view.Incident = GetGroupId(alert.Id);
+            view.Incident = alert.GroupIds.LastOrDefault("");
         }
 
         return view;
@@ -129,8 +129,6 @@ internal sealed class AlertSuppressions
         && view.RecoveryDeliveries.SequenceEqual(State.Notifications.GetRecoveryDeliveries(view))
         && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
 
-    public string GetGroupId(string alertId) => State.Notifications.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
-
     /// <summary>Returns whether a silence can match an alert. Always true if it was created before its target existed.</summary>
     private bool CanMatch(Silence silence) => silence.Info switch
     {
@@ -141,8 +139,7 @@ internal sealed class AlertSuppressions
     };
 
     private bool HasCurrentSuppression(AlertInfo view) =>
-        Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause)
-        && view.Incident == GetGroupId(view.Id);
+        Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause);
 
     private void AddDeliveries(AlertInfo view)
     {

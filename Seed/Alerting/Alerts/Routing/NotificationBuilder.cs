@@ -10,6 +10,10 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 internal static class NotificationBuilder
 {
     private const int MaxListedNodes = 3;
+
+    /// <summary>Keeps a link within Pushover's limit of 512 characters.</summary>
+    private const int MaxLinkedAlerts = 40;
+
     private const string MissedNote = " (not delivered earlier)";
 
     /// <summary>Returns a one-line title: the alert text for a single alert, or a summary of the rules and nodes for a group.</summary>
@@ -116,10 +120,16 @@ internal static class NotificationBuilder
             FirstMessageId = record?.FirstMessageId ?? planned.FirstMessage,
             PreviousSeverities = [.. planned.EarlierSeverities],
         };
-        return externalUrl.Length == 0
-            ? notification
-            : notification with { Link = $"{externalUrl}alerts?id={Uri.EscapeDataString(notification.Id)}" };
+        return externalUrl.Length == 0 ? notification : notification with { Link = externalUrl + GetLinkPath(notification) };
     }
+
+    /// <summary>A summary of resolved alerts belongs to no group, so its link lists the alerts.</summary>
+    private static string GetLinkPath(Notification notification) => notification switch
+    {
+        { GroupId: "", Alerts.Length: > MaxLinkedAlerts } => "alerts?state=resolved",
+        { GroupId: "", Alerts.Length: > 1 } => $"alerts?id={string.Join(',', notification.Alerts.Select(alert => alert.Id))}",
+        _ => $"alerts?id={Uri.EscapeDataString(notification.Id)}",
+    };
 
     /// <summary>Merges notifications into a summary. Its key is derived from their keys, so that it is stable across retries.</summary>
     private static PagePlanned Merge(List<PagePlanned> parts, AlertsState state)

@@ -13,7 +13,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 internal sealed class NotificationPlanner(
     AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler, ReceiverFailureMonitor receiverFailures)
 {
-    private readonly Dictionary<string, long> _groupWaitStartMs = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string GroupKey, string Policy), long> _groupWaitStartMs = [];
 
     /// <summary>The deadline for the next planning run, in monotonic milliseconds.</summary>
     public long NextRunMs { get; private set; } = long.MaxValue;
@@ -32,11 +32,12 @@ internal sealed class NotificationPlanner(
             ScheduleRunAt(now.MonotonicMs + TimeSpan.MillisecondsPerMinute - (now.WallMs % TimeSpan.MillisecondsPerMinute));
         }
 
-        GroupAlerts(suppressions, now);
+        var routes = new AlertRoutes(suppressions.CurrentRules);
+        GroupAlerts(routes, suppressions, now);
         var recipients = new RecipientPlanner(state, lifecycle, scheduler, suppressions.Rules, now);
         foreach (var alertGroup in Notifications.Groups.Values.ToList())
         {
-            PlanForGroup(alertGroup, recipients, suppressions, now);
+            PlanForGroup(alertGroup, recipients, routes, suppressions, now);
         }
 
         foreach (var receiver in Notifications.DeferredAlerts.Keys.ToList())
@@ -132,17 +133,17 @@ internal sealed class NotificationPlanner(
         lifecycle.Emit(new PageHeld { Receiver = receiver }, now);
     }
 
-    private void GroupAlerts(AlertSuppressions suppressions, ClockReading now)
+    private void GroupAlerts(AlertRoutes routes, AlertSuppressions suppressions, ClockReading now)
     {
-        var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
+        var groups = new Dictionary<(string GroupKey, string Policy), List<string>>();
         foreach (var alert in state.OpenAlerts.Values.Where(suppressions.ShouldNotify))
         {
-            var destinations = AlertRouter.GetDestinations(alert, suppressions.CurrentRules).ToList();
-            foreach (var destination in destinations.Where(d => !IsAlreadyGrouped(alert, d, destinations)))
+            foreach (var destination in routes.GetDestinations(alert).Where(d => !IsAlreadyGrouped(alert, d, routes)))
             {
-                if (!groups.TryGetValue(destination.GroupKey, out var alerts))
+                var key = (destination.GroupKey, destination.Policy);
+                if (!groups.TryGetValue(key, out var alerts))
                 {
-                    groups.Add(destination.GroupKey, alerts = []);
+                    groups.Add(key, alerts = []);
                 }
 
                 alerts.Add(alert.Id);
@@ -162,23 +163,24 @@ internal sealed class NotificationPlanner(
         var existingGroups = Notifications.Groups.Values.ToLookup(g => g.GroupKey, StringComparer.Ordinal);
         var pendingDueTimes = suppressions.PendingAlerts
             .Where(p => p.DueMs <= now.MonotonicMs + suppressions.Rules.Grouping.MaxPendingWaitMs)
-            .SelectMany(p => AlertRouter.GetDestinations(p.Alert, suppressions.CurrentRules).Select(d => (d.GroupKey, p.DueMs)))
-            .ToLookup(p => p.GroupKey, p => p.DueMs, StringComparer.Ordinal);
-        foreach (var (groupKey, alerts) in groups)
+            .SelectMany(p => AlertRouter.GetDestinations(p.Alert, suppressions.CurrentRules).Select(d => (d.GroupKey, d.Policy, p.DueMs)))
+            .ToLookup(p => (p.GroupKey, p.Policy), p => p.DueMs);
+        foreach (var (key, alerts) in groups)
         {
-            _groupWaitStartMs.TryAdd(groupKey, now.MonotonicMs);
-            var flushAtMs = GetFlushTimeMs(pendingDueTimes[groupKey], _groupWaitStartMs[groupKey], suppressions);
+            _groupWaitStartMs.TryAdd(key, now.MonotonicMs);
+            var flushAtMs = GetFlushTimeMs(pendingDueTimes[key], _groupWaitStartMs[key], suppressions);
             if (now.MonotonicMs < flushAtMs)
             {
                 ScheduleRunAt(flushAtMs);
                 continue;
             }
 
-            _groupWaitStartMs.Remove(groupKey);
+            _groupWaitStartMs.Remove(key);
+            var candidates = existingGroups[key.GroupKey].Where(alertGroup => HasPolicy(alertGroup, key.Policy, routes));
             var joined = new IncidentJoined
             {
-                Id = FindJoinableGroup(existingGroups[groupKey], suppressions, now) ?? $"i{state.LastGroupNumber + 1}",
-                Group = groupKey,
+                Id = FindJoinableGroup(candidates, suppressions, now) ?? $"i{state.LastGroupNumber + 1}",
+                Group = key.GroupKey,
                 TimeMs = now.WallMs,
             };
             joined.Alerts.Add(alerts);
@@ -221,15 +223,15 @@ internal sealed class NotificationPlanner(
     private List<AlertInfo> GetOpenAlerts(AlertGroup alertGroup) =>
         [.. alertGroup.AlertIds.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>()];
 
-    /// <summary>If receivers were added, paused or renamed, falls back to a route that includes a receiver of the group.</summary>
-    private static Destination? FindDestination(AlertGroup alertGroup, List<Destination> destinations) =>
-        destinations.Find(d => d.GroupKey == alertGroup.GroupKey) ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.HasRecord));
+    private bool HasPolicy(AlertGroup alertGroup, string policy, AlertRoutes routes) =>
+        GetOpenAlerts(alertGroup).TrueForAll(alert => routes.FindDestination(alert, alertGroup)?.Policy == policy);
 
-    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination, List<Destination> destinations) =>
-        Notifications.GetGroups(alert.Id).Any(alertGroup => FindDestination(alertGroup, destinations)?.GroupKey == destination.GroupKey
+    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination, AlertRoutes routes) =>
+        Notifications.GetGroups(alert.Id).Any(alertGroup => routes.FindDestination(alert, alertGroup)?.GroupKey == destination.GroupKey
             || destination.Steps[0].Receivers.Any(receiver => alertGroup.IsAddressedTo(receiver, alert.Id)));
 
-    private void PlanForGroup(AlertGroup alertGroup, RecipientPlanner recipients, AlertSuppressions suppressions, ClockReading now)
+    private void PlanForGroup(
+        AlertGroup alertGroup, RecipientPlanner recipients, AlertRoutes routes, AlertSuppressions suppressions, ClockReading now)
     {
         foreach (var record in alertGroup.Records.Where(record => !suppressions.Rules.HasRecipient(record.Recipient)).ToList())
         {
@@ -238,58 +240,93 @@ internal sealed class NotificationPlanner(
 
         var open = GetOpenAlerts(alertGroup);
         var alerts = new GroupAlerts(alertGroup, open, open.FindAll(suppressions.IsActive));
-        var dueRecipients = alerts.Active.Count > 0 ? PlanSteps(alerts, recipients, suppressions, now) : [];
+        var dueAlerts = GetDueAlerts(alerts, routes, suppressions.Rules, now);
+        foreach (var (recipient, due) in dueAlerts)
+        {
+            recipients.Plan(alerts, recipient, due);
+        }
+
         foreach (var record in alertGroup.Records)
         {
-            if (!dueRecipients.Contains(record.Recipient) && suppressions.Rules.HasRecipient(record.Recipient))
+            if (!dueAlerts.ContainsKey(record.Recipient) && suppressions.Rules.HasRecipient(record.Recipient))
             {
-                recipients.Plan(alerts, record.Recipient, step: null);
+                recipients.Plan(alerts, record.Recipient, []);
             }
         }
     }
 
-    /// <summary>Plans for the escalation steps that are due, and returns their recipients.</summary>
-    private List<RecipientId> PlanSteps(GroupAlerts alerts, RecipientPlanner recipients, AlertSuppressions suppressions, ClockReading now)
+    /// <summary>
+    /// Returns the alerts whose escalation has reached each recipient. Each alert follows its own routes, because the policies within a
+    /// group can diverge after a route, a severity or a shift has changed.
+    /// </summary>
+    private OrderedDictionary<RecipientId, List<DueAlerts>> GetDueAlerts(
+        GroupAlerts alerts, AlertRoutes routes, RuleSet rules, ClockReading now)
     {
         var alertGroup = alerts.Group;
-        var destination = FindDestination(alertGroup, [.. AlertRouter.GetDestinations(alerts.Active[0], suppressions.CurrentRules)]);
-        var remindBeforeMs = alerts.Active.Max(receiverFailures.GetLatestUnannouncedMs);
-        List<RecipientId> dueRecipients = [];
-        var hasPreviousStepFailed = false;
-        for (var step = 0; step < destination?.Steps.Length; step++)
+        var batches =
+            from alert in alerts.Active
+            let destination = routes.FindDestination(alert, alertGroup)
+            where destination is not null
+            group alert by (destination.GroupKey, destination.Policy, JoinedMs: alertGroup.GetJoinedMonotonicMs(alert.Id));
+        OrderedDictionary<RecipientId, List<DueAlerts>> dueAlerts = [];
+        foreach (var batch in batches)
         {
-            var dueMs = alertGroup.OpenedMonotonicMs + destination.Steps[step].AfterMs;
-            if (step > 0 && now.MonotonicMs < dueMs && !hasPreviousStepFailed && !alertGroup.Records.Any(record => record.Step >= step))
+            var destination = routes.FindDestination(batch.First(), alertGroup)!;
+            foreach (var (recipient, due) in FollowSteps(alertGroup, [.. batch], destination, rules, now).DistinctBy(d => d.Recipient))
+            {
+                dueAlerts.TryAdd(recipient, []);
+                dueAlerts[recipient].Add(due);
+            }
+        }
+
+        return dueAlerts;
+    }
+
+    /// <summary>Returns the recipients of the escalation steps that are due for alerts that joined a group together.</summary>
+    private IEnumerable<(RecipientId Recipient, DueAlerts Due)> FollowSteps(
+        AlertGroup alertGroup, List<AlertInfo> alerts, Destination destination, RuleSet rules, ClockReading now)
+    {
+        var joinedMs = alertGroup.GetJoinedMonotonicMs(alerts[0].Id);
+        var remindBeforeMs = alerts.Max(receiverFailures.GetLatestUnannouncedMs);
+        var hasPreviousStepFailed = false;
+        foreach (var (number, step) in destination.Steps.Index())
+        {
+            var dueMs = joinedMs + step.AfterMs;
+            if (number > 0 && now.MonotonicMs < dueMs && !hasPreviousStepFailed && !HasReachedStep(alertGroup, alerts, number))
             {
                 ScheduleRunAt(dueMs);
-                break;
+                yield break;
             }
 
             hasPreviousStepFailed = true;
-            foreach (var receiver in destination.Steps[step].Receivers)
+            foreach (var receiver in step.Receivers)
             {
-                var isServedElsewhere = step == 0 && destination.GroupKey != alertGroup.GroupKey && !alertGroup.HasRecord(receiver)
-                    && alerts.Active.TrueForAll(a => Notifications.GetGroups(a.Id).Any(other => other.IsAddressedTo(receiver, a.Id)));
-                foreach (var recipient in suppressions.Rules.GetRecipients(receiver).Select(address => new RecipientId(receiver, address)))
+                var due = number == 0 && destination.GroupKey != alertGroup.GroupKey
+                    ? alerts.FindAll(alert => !IsServedElsewhere(alert, receiver, alertGroup))
+                    : alerts;
+                foreach (var recipient in rules.GetRecipients(receiver).Select(address => new RecipientId(receiver, address)))
                 {
-                    if (!isServedElsewhere && !dueRecipients.Contains(recipient) && !IsAboutOwnFailure(alerts, recipient))
+                    if (due.Count > 0 && !IsAboutOwnFailure(due, recipient))
                     {
-                        dueRecipients.Add(recipient);
-                        recipients.Plan(alerts, recipient, new DueStep(step, destination.RepeatIntervalMs, remindBeforeMs));
+                        yield return (recipient, new DueAlerts(due, number, joinedMs, step.RepeatIntervalMs, remindBeforeMs));
                     }
 
                     hasPreviousStepFailed &= IsUnreached(alertGroup.FindRecord(recipient));
                 }
             }
         }
-
-        return dueRecipients;
     }
 
+    private static bool HasReachedStep(AlertGroup alertGroup, List<AlertInfo> alerts, int step) =>
+        alertGroup.Records.Any(record => record.Step >= step && alerts.Exists(alert => record.Contains(alert.Id)));
+
+    private bool IsServedElsewhere(AlertInfo alert, string receiver, AlertGroup alertGroup) => !alertGroup.IsAddressedTo(receiver, alert.Id)
+        && Notifications.GetGroups(alert.Id).Any(other => other.IsAddressedTo(receiver, alert.Id));
+
     /// <summary>An address is notified of its own receiver's failure only if it is healthy and another address is unreachable.</summary>
-    private bool IsAboutOwnFailure(GroupAlerts alerts, RecipientId recipient)
+    private bool IsAboutOwnFailure(List<AlertInfo> alerts, RecipientId recipient)
     {
-        var isAboutOwnReceiver = alerts.Active.TrueForAll(alert => AlertLifecycle.GetFailedReceiver(alert) == recipient.Receiver);
+        var isAboutOwnReceiver = alerts.TrueForAll(alert => AlertLifecycle.GetFailedReceiver(alert) == recipient.Receiver);
         return isAboutOwnReceiver
             && (Notifications.Log.Failures.ContainsKey(recipient) || !scheduler.HasUnreachableRecipient(recipient.Receiver));
     }

@@ -10,16 +10,15 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 /// <param name="Active">The open alerts that are neither acknowledged nor suppressed.</param>
 internal sealed record GroupAlerts(AlertGroup Group, List<AlertInfo> Open, List<AlertInfo> Active);
 
-/// <summary>The escalation step that currently includes a recipient.</summary>
+/// <summary>Alerts that joined a group together, and whose escalation has reached a recipient.</summary>
+/// <param name="Step">The first escalation step that includes the recipient.</param>
+/// <param name="JoinedMs">The monotonic time at which the alerts joined the group.</param>
 /// <param name="RemindBeforeMs">A reminder is also due if the last notification was accepted before this wall-clock time.</param>
-internal readonly record struct DueStep(int Number, long RepeatIntervalMs, long RemindBeforeMs)
-{
-    public NotificationKind FirstKind => Number == 0 ? NotificationKind.Firing : NotificationKind.Escalation;
-}
+internal sealed record DueAlerts(List<AlertInfo> Alerts, int Step, long JoinedMs, long RepeatIntervalMs, long RemindBeforeMs);
 
 /// <summary>
 /// Reconciles a recipient's pending notifications with the difference between the alerts it has accepted and the current alerts of a group.
-/// A notification keeps its key as long as its kind and alerts are unchanged. Each instance is used for one planning run.
+/// A notification keeps its key as long as its kind, severity and alerts are unchanged. Each instance serves one planning run.
 /// </summary>
 internal sealed class RecipientPlanner(
     AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler, RuleSet rules, ClockReading now)
@@ -62,8 +61,8 @@ internal sealed class RecipientPlanner(
         }
     }
 
-    /// <param name="step">The recipient's step, or null if the routes do not send the open alerts to it.</param>
-    public void Plan(GroupAlerts alerts, RecipientId recipient, DueStep? step)
+    /// <param name="due">The alerts that the routes currently send to the recipient.</param>
+    public void Plan(GroupAlerts alerts, RecipientId recipient, List<DueAlerts> due)
     {
         var record = alerts.Group.FindRecord(recipient);
         if (record is not null && IsAwaitingResult(record))
@@ -73,16 +72,17 @@ internal sealed class RecipientPlanner(
 
         var channel = rules.FindChannel(recipient.Receiver);
         var isOnCall = channel is { TracksIncidents: true };
-        List<Draft> drafts = step is { } due ? GetAnnouncements(alerts, record, due, isOnCall) : [];
+        List<Draft> drafts = due.Count > 0 ? GetAnnouncements(due, record, isOnCall) : [];
         if (record is not null)
         {
             AbandonUnacceptable(record);
-            if (channel is { AcceptsAcknowledgments: true } && GetAcknowledgment(alerts, record) is { } acknowledgment)
+            var needsAttention = due.Count > 0 || alerts.Active.Exists(alert => record.Contains(alert.Id));
+            if (channel is { AcceptsAcknowledgments: true } && !needsAttention && GetAcknowledgment(alerts, record) is { } acknowledgment)
             {
                 drafts.Add(acknowledgment);
             }
 
-            if (GetRecovery(alerts, record, isOnCall) is { } recovery)
+            if (GetRecovery(alerts, record, isOnCall, needsAttention) is { } recovery)
             {
                 drafts.Add(recovery);
             }
@@ -112,19 +112,21 @@ internal sealed class RecipientPlanner(
         return isInFlight;
     }
 
-    private List<Draft> GetAnnouncements(GroupAlerts alerts, RecipientRecord? record, DueStep step, bool isOnCall)
+    private List<Draft> GetAnnouncements(List<DueAlerts> due, RecipientRecord? record, bool isOnCall)
     {
         // An alert with missing data is announced only if it was already due before.
-        var due = alerts.Active.FindAll(alert => alert.State == AlertState.Firing || record?.Owed.Contains(alert.Id) == true);
+        var alerts = due.SelectMany(batch => batch.Alerts)
+            .Where(alert => alert.State == AlertState.Firing || record?.Owed.Contains(alert.Id) == true)
+            .ToList();
         List<Draft> drafts = [];
         if (record?.Rejected is { } rejected)
         {
-            var parts = due.ToLookup(alert => record.Owed.Contains(alert.Id) ? rejected.GetPart(alert.Id) : 0);
-            drafts.AddRange(parts.Where(part => part.Key > 0).Select(part => Draft.For(step.FirstKind, step.Number, [.. part])));
-            due = [.. parts[0]];
+            var parts = alerts.ToLookup(alert => record.Owed.Contains(alert.Id) ? rejected.GetPart(alert.Id) : 0);
+            drafts.AddRange(parts.Where(part => part.Key > 0).Select(part => Draft.ForFirst(due[0].Step, [.. part])));
+            alerts = [.. parts[0]];
         }
 
-        if (GetAnnouncement(due, record, step, isOnCall) is { } announcement)
+        if (GetAnnouncement(alerts, due, record, isOnCall) is { } announcement)
         {
             drafts.Add(announcement);
         }
@@ -132,41 +134,64 @@ internal sealed class RecipientPlanner(
         return drafts;
     }
 
-    private Draft? GetAnnouncement(List<AlertInfo> due, RecipientRecord? record, DueStep step, bool isOnCall)
+    private Draft? GetAnnouncement(List<AlertInfo> alerts, List<DueAlerts> due, RecipientRecord? record, bool isOnCall)
     {
-        if (due.Count == 0)
+        if (alerts.Count == 0)
         {
             return null;
         }
 
+        var step = due[0].Step;
         if (record?.AcceptedMonotonicMs is not { } acceptedMs)
         {
-            return Draft.For(step.FirstKind, step.Number, due);
+            return Draft.ForFirst(step, alerts);
         }
 
         if (record.IsAcknowledged)
         {
-            return Draft.For(NotificationKind.Firing, step.Number, due);
+            return Draft.For(NotificationKind.Firing, step, alerts);
         }
 
-        var newAlerts = due.FindAll(alert => !record.Accepted.Contains(alert.Id));
+        var notifiedSeverity = record.GetNotifiedSeverity();
+        var newAlerts = alerts.FindAll(alert => !record.Accepted.Contains(alert.Id) || alert.Severity > notifiedSeverity);
         if (newAlerts.Count > 0)
         {
             // On-call services replace the alert text on update, so include the earlier alerts.
-            return IsDue(acceptedMs + rules.Grouping.IntervalMs)
-                ? Draft.For(NotificationKind.Firing, step.Number, isOnCall ? due : newAlerts)
-                : null;
+            return IsDue(acceptedMs + rules.Grouping.IntervalMs) ? Draft.ForFirst(step, isOnCall ? alerts : newAlerts) : null;
         }
 
-        var isReminderDue = (step.RepeatIntervalMs > 0 && IsDue(acceptedMs + step.RepeatIntervalMs))
-            || (record.AcceptedMs < step.RemindBeforeMs && IsDue(acceptedMs + rules.Grouping.IntervalMs));
-        return isReminderDue ? Draft.For(NotificationKind.Reminder, step.Number, due) : null;
+        var repeated = GetRepeatedAlerts(due, record.AcceptedMs, acceptedMs).Select(alert => alert.Id).ToHashSet(StringComparer.Ordinal);
+        var reminded = alerts.FindAll(alert => repeated.Contains(alert.Id));
+        return reminded.Count > 0 ? Draft.For(NotificationKind.Reminder, step, reminded) : null;
+    }
+
+    /// <summary>
+    /// Reminders follow the shortest interval. An alert with a longer interval is included whenever another one of its intervals has ended.
+    /// </summary>
+    private IEnumerable<AlertInfo> GetRepeatedAlerts(List<DueAlerts> due, long acceptedWallMs, long acceptedMs)
+    {
+        if (due.Exists(batch => acceptedWallMs < batch.RemindBeforeMs) && IsDue(acceptedMs + rules.Grouping.IntervalMs))
+        {
+            return due.SelectMany(batch => batch.Alerts);
+        }
+
+        var repeating = due.FindAll(batch => batch.RepeatIntervalMs > 0);
+        if (repeating.Count == 0 || !IsDue(acceptedMs + repeating.Min(batch => batch.RepeatIntervalMs)))
+        {
+            return [];
+        }
+
+        return repeating.Where(batch => CountIntervals(batch, now.MonotonicMs) > CountIntervals(batch, acceptedMs))
+            .SelectMany(batch => batch.Alerts);
+
+        static double CountIntervals(DueAlerts batch, long untilMs) =>
+            Math.Floor((double)(untilMs - batch.JoinedMs) / batch.RepeatIntervalMs);
     }
 
     /// <summary>The service has one incident for the group, which must keep escalating while any alert needs attention.</summary>
     private static Draft? GetAcknowledgment(GroupAlerts alerts, RecipientRecord record)
     {
-        if (record.IsAcknowledged || alerts.Active.Count > 0)
+        if (record.IsAcknowledged)
         {
             return null;
         }
@@ -181,10 +206,10 @@ internal sealed class RecipientPlanner(
     /// While the group is open, waits until no alert has resolved for an interval, so that related recoveries are sent in one message. An
     /// on-call service has one incident per group, which must stay open while any alert that was delivered to it or is due is open.
     /// </summary>
-    private Draft? GetRecovery(GroupAlerts alerts, RecipientRecord record, bool isOnCall)
+    private Draft? GetRecovery(GroupAlerts alerts, RecipientRecord record, bool isOnCall, bool needsAttention)
     {
         var isGroupOpen = isOnCall
-            ? alerts.Active.Count > 0 || alerts.Open.Exists(alert => record.Contains(alert.Id))
+            ? needsAttention || alerts.Open.Exists(alert => record.Contains(alert.Id))
             : alerts.Open.Count > 0;
         if (isGroupOpen && (isOnCall || alerts.Open.Count == alerts.Group.AlertIds.Count))
         {
@@ -331,11 +356,15 @@ internal sealed class RecipientPlanner(
         public static Draft For(NotificationKind kind, int step, List<AlertInfo> alerts) =>
             new(kind, step, alerts.Count == 0 ? Severity.Info : alerts.Max(alert => alert.Severity), alerts.ConvertAll(alert => alert.Id));
 
+        public static Draft ForFirst(int step, List<AlertInfo> alerts) =>
+            For(step == 0 ? NotificationKind.Firing : NotificationKind.Escalation, step, alerts);
+
         public bool UpdatesIncident(bool isOnCall) =>
             Kind == NotificationKind.Acknowledged || (Kind == NotificationKind.Resolved && isOnCall);
 
         public bool Matches(PagePlanned notification) => notification.GetKind() == Kind
             && notification.IsPartial == IsPartial
+            && (notification.Severity == Severity || !notification.AnnouncesOpenAlerts())
             && notification.Alerts.Count == AlertIds.Count
             && (notification.Alerts.SequenceEqual(AlertIds) || !notification.Alerts.Except(AlertIds).Any());
     }

@@ -38,6 +38,8 @@ const DEFAULT_HISTORY_RANGE = '7d';
 const live = { alerts: null, omitted: [], silences: [], frame: 0 };
 /** @type {Alert[] | null} */
 let pastAlerts = null;
+/** The filter with which the seed selected the past alerts. */
+let pastFilter = '';
 let omittedHistoryCount = 0;
 /**
  * The matches found by the seed while the live list is truncated.
@@ -55,7 +57,7 @@ const reloadMuted = initMuted(find('#silences'),
   id => openSilenceDialog({ ...getPreview(), silence: live.silences.find(silence => silence.id === id) }));
 const getMutedIds = () => [...live.silences, ...getActive().filter(alert => alert.acknowledged)].map(({ id }) => id).join();
 const getFilter = () => getParam('id') || getParam('filter').trim();
-const getHistoryKey = () => getParam('id') ? '365d' : getParam('state') === 'resolved' ? getParam('range', DEFAULT_HISTORY_RANGE) : '';
+const getHistoryKey = () => getParam('id') || (getParam('state') === 'resolved' ? getParam('range', DEFAULT_HISTORY_RANGE) : '');
 
 /** @type {Record<string, { appliesTo: (selected: Alert[]) => boolean, run: (selected: Alert[]) => Promise<unknown> }>} */
 const COMMANDS = {
@@ -113,14 +115,33 @@ function formatCount(alerts, omitted, category) {
 }
 
 /**
- * Returns the alerts that match the alert ID or group ID in a notification link.
+ * Returns the alerts of a notification link. Only the seed knows all groups of an alert, but the live list has the newer state.
  * @param {Alert[]} current
- * @param {string} id
+ * @param {string} id An alert ID, a group ID, or several IDs separated by commas.
  */
 function findLinked(current, id) {
-  const currentIds = new Set(current.map(alert => alert.id));
-  return [...current, ...(pastAlerts ?? []).filter(alert => !currentIds.has(alert.id))]
-    .filter(alert => alert.id === id || alert.incident === id);
+  const found = new Map((pastAlerts ?? []).map(alert => [alert.id, alert]));
+  for (const alert of current) {
+    if (found.has(alert.id) || alert.id === id || alert.incident === id) {
+      found.set(alert.id, alert);
+    }
+  }
+  return [...found.values()];
+}
+
+/**
+ * @param {Alert[]} linked
+ * @param {string} id
+ */
+function describeLink(linked, id) {
+  const isList = id.includes(',');
+  if (linked.length === 0) {
+    return `${isList ? 'These alerts were' : `${id} was`} not found. ${isList ? 'They' : 'It'} may have been resolved long ago.`;
+  }
+  if (linked.every(alert => alert.resolved)) {
+    return isList ? 'These alerts are resolved.' : `${id} is resolved.`;
+  }
+  return `Showing only ${id}.`;
 }
 
 function render() {
@@ -139,16 +160,16 @@ function render() {
   const filtered = withoutSymptoms(alerts.filter(matchesFilter));
   const linked = id ? findLinked(alerts, id) : [];
   const isHistory = category === 'resolved' && linked.length === 0;
+  const history = pastFilter === getFilter() ? pastAlerts ?? [] : (pastAlerts ?? []).filter(matchesFilter);
   const visible = linked.length ? linked
-    : (isHistory ? withoutSymptoms((pastAlerts ?? []).filter(matchesFilter)) : filtered).filter(alert => getCategory(alert) === category);
+    : (isHistory ? withoutSymptoms(history) : filtered).filter(alert => getCategory(alert) === category);
 
   renderHeading(withoutSymptoms(live.alerts));
   findAll('[data-category]').forEach(element =>
     setText(element, isSearching ? '…' : formatCount(filtered, omitted, element.dataset.category)));
   table.update(groupAlerts(lockOrder(visible.toSorted(compareAlerts)), getParam('group', 'auto')));
   find('#linked').hidden = !id || (linked.length === 0 && !pastAlerts);
-  setText(find('#linked span'), linked.length === 0 ? `${id} was not found. It may have been resolved long ago.`
-    : linked.every(alert => alert.resolved) ? `${id} is resolved.` : `Showing only ${id}.`);
+  setText(find('#linked span'), describeLink(linked, id));
   find('#controls').hidden = linked.length > 0;
   find('[name=range]').hidden = !isHistory;
   setText(find('#alerts caption'), isHistory ? 'Alerts, most recently resolved first' : 'Alerts, most severe first');
@@ -164,7 +185,7 @@ function render() {
   setText(find('#omitted'), `${pluralize(omittedCount, 'more alert')} not shown. Use the filter to search all alerts.`);
 
   // A phone has no buttons in the rows. Alerts that join the group later are not selected, because the user may not notice them.
-  if (linked.length > 0 && preselectedId !== id) {
+  if (linked.length > 0 && preselectedId !== id && (pastAlerts || linked[0].id === id)) {
     preselectedId = id;
     table.select(linked, true);
   }
@@ -241,10 +262,11 @@ subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, omitted_gr
 let historyKey = getHistoryKey();
 const reloadHistory = poll(HISTORY_POLL_INTERVAL_MS, async signal => {
   if (historyKey) {
-    const id = /^a\d+$/.test(getParam('id')) ? getParam('id') : null;
-    const query = { since: historyKey, id, filter: getFilter(), state: id ? null : 'resolved' };
+    const [id, filter] = [getParam('id'), getFilter()];
+    const query = id ? { id } : { since: historyKey, filter, state: 'resolved' };
     const { json, headers } = await send('GET', withQuery('alerts/history', query), { signal });
     pastAlerts = json;
+    pastFilter = filter;
     omittedHistoryCount = Number(headers.get('X-Omitted-Count'));
     render();
   }
