@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth;

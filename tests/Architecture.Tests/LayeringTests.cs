@@ -49,6 +49,14 @@ public sealed class LayeringTests
         "Tui.Rendering",
     ];
 
+    /// <summary>The folders of the alerting pipeline. A folder may use only those in later rows, and not its neighbors in a row.</summary>
+    private static readonly string[][] AlertLayers =
+    [
+        ["Lifecycle", "Routing", "Delivery"],
+        ["Suppressions", "Status"],
+        ["State"],
+    ];
+
     private static readonly (string Source, string Target)[] Dependencies =
         [.. new[] { "Seed", "NodeAgent", "Tui", "ClusterMonitor.Client" }.SelectMany(TypeDependencies.Read)];
 
@@ -79,6 +87,24 @@ public sealed class LayeringTests
         let target = FindLayer(dependency.Target)
         where source is not null && target is not null && Array.IndexOf(Layers, target) < Array.IndexOf(Layers, source)
         select $"{source} may not use {target}: {dependency.Source} -> {dependency.Target}");
+
+    [Fact]
+    public void The_stages_of_alerting_do_not_use_each_other()
+    {
+        var folders = AlertLayers
+            .SelectMany((row, level) => row.Select(name => (Name: $"Seed.Alerting.Alerts.{name}", Level: level)))
+            .ToList();
+        var dependencies = Dependencies.Where(dependency => IsIn(dependency.Source, "Seed.Alerting.Alerts")).ToList();
+
+        Assert.All(folders, folder => Assert.Contains(dependencies, dependency => IsIn(dependency.Source, folder.Name)));
+        Violations.AssertNone(
+            from source in folders
+            from target in folders
+            where target != source && target.Level <= source.Level
+            from dependency in dependencies
+            where IsIn(dependency.Source, source.Name) && IsIn(dependency.Target, target.Name)
+            select $"{source.Name} may not use {target.Name}: {dependency.Source} -> {dependency.Target}");
+    }
 
     [Fact]
     [LinuxOnly]

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Changes;
 using ClusterMonitor.Seed.History.Query;

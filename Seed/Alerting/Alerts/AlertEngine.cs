@@ -4,7 +4,10 @@ using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Queries;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Status;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
+using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
@@ -12,7 +15,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts;
 /// <summary>
 /// Implements the core alerting logic without depending on clocks, files or actors. Converts node and receiver updates into events,
 /// including notifications. The events are applied to the state immediately and must then be written to the journal. The engine consists of
-/// <see cref="RuleEvaluator"/>, <see cref="AlertLifecycle"/>, <see cref="NotificationPlanner"/> and <see cref="DeliveryScheduler"/>.
+/// <see cref="RuleEvaluator"/>, <see cref="AlertLifecycle"/>, <see cref="NotificationPipeline"/> and <see cref="DeliveryScheduler"/>.
 /// </summary>
 internal sealed class AlertEngine
 {
@@ -25,7 +28,8 @@ internal sealed class AlertEngine
     private readonly LagTracker _lag = new();
     private readonly FailureLog _failureLog;
     private readonly Random _random;
-    private NotificationPlanner _planner = null!;
+    private AlertEventLog _events = null!;
+    private NotificationPipeline _planner = null!;
     private DeliveryScheduler _deliveries = null!;
     private ReceiverFailureMonitor _receiverFailures = null!;
     private InhibitionExtender _inhibitions = null!;
@@ -68,10 +72,11 @@ internal sealed class AlertEngine
         State = state;
         _appliedRenames = null;
         _appliedRevision = null;
-        Lifecycle = new AlertLifecycle(state) { GetSuppression = id => Suppressions.Get(id) };
-        _deliveries = new DeliveryScheduler(state, Lifecycle, _random);
-        _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle, _deliveries);
-        _planner = new NotificationPlanner(state, Lifecycle, _deliveries, _receiverFailures);
+        _events = new AlertEventLog(state);
+        Lifecycle = new AlertLifecycle(state, _events) { GetSuppression = id => Suppressions.Get(id) };
+        _deliveries = new DeliveryScheduler(state, _events, _random);
+        _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle);
+        _planner = new NotificationPipeline(_events);
         Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _failureLog);
         SilenceTargets = new SilenceTargets(Evaluator);
         _inhibitions = new InhibitionExtender(state, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert))?.RecoveryStartMs);
@@ -198,7 +203,14 @@ internal sealed class AlertEngine
         _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.
     }
 
-    public void PlanReports(ClockReading now) => _hasChanges |= ReportPlanner.Plan(State, Lifecycle, Evaluator.Rules, now);
+    public void PlanReports(ClockReading now)
+    {
+        foreach (var e in ReportPlanner.Plan(State, Evaluator.Rules, now))
+        {
+            _events.Emit(e, now);
+            _hasChanges |= e is NotificationPlanned;
+        }
+    }
 
     public IMessage ExecuteCommand(IMessage request, ClockReading now)
     {
@@ -206,7 +218,7 @@ internal sealed class AlertEngine
         _isPlanOutdated |= request is SetSilence;
         return request switch
         {
-            AckAlert ack => Lifecycle.Acknowledge(ack, IsAnnounced, now),
+            AckAlert ack => Acknowledge(ack, now),
             SetSilence set => CreateSilence(set, now),
             EndSilence end => Lifecycle.ExpireSilence(end, now),
             _ => throw new ArgumentException($"unsupported command: {request.Descriptor.Name}", nameof(request)),
@@ -214,14 +226,10 @@ internal sealed class AlertEngine
     }
 
     /// <summary>Prepares to send the notifications that an earlier process or another seed has planned.</summary>
-    public void TakeOverDeliveries(ClockReading now)
-    {
-        _receiverFailures.AdoptLegacyAlerts(Evaluator.Rules, now);
-        _deliveries.TakeOver(Evaluator.Rules);
-    }
+    public void TakeOverDeliveries(ClockReading now) => _deliveries.TakeOver(Evaluator.Rules, now);
 
     /// <inheritdoc cref="DeliveryScheduler.Add"/>
-    public void AddNotification(OwedNotification notification, bool isNew, ClockReading now)
+    public void AddNotification(QueuedNotification notification, bool isNew, ClockReading now)
     {
         _deliveries.Add(notification, isNew, now);
         _hasChanges |= State.Notifications.Log.Failures.ContainsKey(RecipientId.Of(notification.Planned));
@@ -230,7 +238,7 @@ internal sealed class AlertEngine
     /// <summary>
     /// Starts the attempts that are due. None are started after a restart, a new silence or a rule change until the planner has run.
     /// </summary>
-    public IReadOnlyList<IReadOnlyList<OwedNotification>> StartDueAttempts(ClockReading now) =>
+    public IReadOnlyList<IReadOnlyList<QueuedNotification>> StartDueAttempts(ClockReading now) =>
         _isPlanOutdated || !ReferenceEquals(Suppressions.Rules, Evaluator.Rules) ? [] : _deliveries.StartDueAttempts(Suppressions, now);
 
     public void Apply(AttemptCompleted completed, ClockReading now)
@@ -240,7 +248,7 @@ internal sealed class AlertEngine
         if (failure is { IsConfirmed: true } && !State.Notifications.Log.Failures.ContainsKey(completed.Recipient))
         {
             // Update the alert now. After a restart, an alert without a recorded failure would be treated as a legacy alert.
-            _receiverFailures.Update(Evaluator.Rules, now);
+            _receiverFailures.Update(Evaluator.Rules, _deliveries.GetStatus(), now);
         }
     }
 
@@ -248,7 +256,7 @@ internal sealed class AlertEngine
     {
         _deliveries.Configure(Evaluator.Rules, now);
         _deliveries.Apply(tested, now);
-        _receiverFailures.Update(Evaluator.Rules, now);
+        _receiverFailures.Update(Evaluator.Rules, _deliveries.GetStatus(), now);
         _hasChanges = true;
     }
 
@@ -256,7 +264,7 @@ internal sealed class AlertEngine
     {
         if (State.Find(evidence.AlertId) is not null && !evidence.Equals(State.Evidence.Find(evidence.AlertId)))
         {
-            Lifecycle.Emit(new AlertChanged { Evidence = evidence }, now);
+            _events.Emit(evidence, now);
             _hasChanges = true;
         }
     }
@@ -348,14 +356,15 @@ internal sealed class AlertEngine
         }
 
         _deliveries.Configure(Evaluator.Rules, now);
-        _receiverFailures.Update(Evaluator.Rules, now);
-        var eventCount = Lifecycle.EventCount;
-        _planner.Plan(RefreshSuppressions(now), now);
+        var status = _deliveries.GetStatus();
+        var remindBeforeMs = _receiverFailures.Update(Evaluator.Rules, status, now);
+        var eventCount = _events.Count;
+        _planner.Run(new PlanningContext(RefreshSuppressions(now), status, remindBeforeMs, now));
         Lifecycle.RecordDelays(now);
         _isPlanOutdated = false;
 
         // Run again, because the planner may have abandoned the last pending notification of a failing recipient.
-        _hasChanges = Lifecycle.EventCount > eventCount && State.Notifications.Log.Failures.Count > 0;
+        _hasChanges = _events.Count > eventCount && State.Notifications.Log.Failures.Count > 0;
     }
 
     public AlertSuppressions RefreshSuppressions(ClockReading now) => Suppressions = new AlertSuppressions(
@@ -371,13 +380,13 @@ internal sealed class AlertEngine
     };
 
     /// <summary>Returns an event that records all <c>for</c> timers, including those that have only just started.</summary>
-    public AlertChanged? CreateFinalCheckpoint(ClockReading now) =>
+    public IMessage? CreateFinalCheckpoint(ClockReading now) =>
         State.PendingTimers.CreateCheckpoint(Evaluator.GetPendingTimers(now), now.WallMs, minElapsedMs: 0) is { } checkpoint
-            ? new AlertChanged { PendingTimers = checkpoint }
+            ? AlertEventMapper.ToMessage(checkpoint)
             : null;
 
     /// <summary>Returns the events produced since the previous call, in the order in which they must be journaled.</summary>
-    public IReadOnlyList<IMessage> DrainEvents() => Lifecycle.DrainEvents();
+    public IReadOnlyList<IMessage> DrainEvents() => _events.Drain();
 
     /// <summary>
     /// Creates a silence. A silence that matches nothing is accepted with a warning, because it may target a node that has not joined yet.
@@ -394,16 +403,22 @@ internal sealed class AlertEngine
         return response;
     }
 
+    private IMessage Acknowledge(AckAlert ack, ClockReading now)
+    {
+        var status = _deliveries.GetStatus();
+        return Lifecycle.Acknowledge(ack, alert => IsAnnounced(alert, status), now);
+    }
+
     private bool IsReachable(string receiver) =>
         Evaluator.Rules.GetRecipients(receiver).Any(address => _deliveries.IsReachable(new RecipientId(receiver, address)));
 
     /// <summary>
     /// Includes attempts in flight, because a webhook handler can acknowledge an alert before it responds to the request.
     /// </summary>
-    private bool IsAnnounced(AlertInfo alert) => State.Notifications.GetNotifiedReceivers(alert.Id).Any()
+    private bool IsAnnounced(AlertInfo alert, DeliveryStatus status) => State.Notifications.GetNotifiedReceivers(alert.Id).Any()
         || State.Notifications.GetGroups(alert.Id)
             .SelectMany(alertGroup => alertGroup.Records)
-            .Any(record => record.Owed.Contains(alert.Id) && record.Pending.Any(_deliveries.IsInFlight));
+            .Any(record => record.Owed.Contains(alert.Id) && record.Pending.Any(status.IsInFlight));
 
     private void ApplyResults(ClockReading now)
     {
@@ -431,7 +446,7 @@ internal sealed class AlertEngine
         _nextTimerCheckpointMs = now.MonotonicMs + PendingTimerTable.CheckpointIntervalMs;
         if (State.PendingTimers.CreateCheckpoint(Evaluator.GetPendingTimers(now), now.WallMs) is { } checkpoint)
         {
-            Lifecycle.Emit(new AlertChanged { PendingTimers = checkpoint }, now);
+            _events.Emit(checkpoint, now);
         }
     }
 

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 

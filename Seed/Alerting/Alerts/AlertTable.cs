@@ -1,7 +1,7 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Status;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet;
 using Google.Protobuf.Collections;

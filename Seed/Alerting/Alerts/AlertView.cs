@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet;
 

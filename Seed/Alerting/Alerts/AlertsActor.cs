@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Status;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Storage.Journal;
 using ClusterMonitor.Seed.Storage.Legacy;
@@ -88,7 +88,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     protected override void OnClockCorrected(ClockCorrection correction)
     {
         _leader.PersistEvents();
-        IMessage[] events = [new AlertChanged { Correction = correction }];
+        IMessage[] events = [AlertEventMapper.ToMessage(correction)];
         ApplyEvents(events);
         _engine.MarkChanged();
         if (!_peers.IsFollower)

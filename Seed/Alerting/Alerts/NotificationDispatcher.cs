@@ -1,6 +1,6 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
@@ -34,7 +34,8 @@ internal sealed class NotificationDispatcher(
     /// <summary>Makes the notifications in journaled events available for delivery, and logs those that were abandoned.</summary>
     public void Release(IReadOnlyList<IMessage> events)
     {
-        foreach (var dropped in events.OfType<PageTaken>().Where(completed => completed is { DeliveredMs: 0, IsStillOwed: false }))
+        var canceled = events.Select(AlertEventMapper.ToEvent).OfType<NotificationCanceled>();
+        foreach (var dropped in canceled.Where(e => e is not NotificationWithdrawn))
         {
             var reason = string.Join("; ", dropped.Causes.Values.Distinct().Append(dropped.Reason));
             log.Warning("Notification {Key} was not delivered: {Reason}", dropped.Key, reason);
@@ -50,7 +51,7 @@ internal sealed class NotificationDispatcher(
 
     public void Apply(ChangesRead read)
     {
-        engine.AddNotification(OwedNotification.Create(read.Notification, engine.State, read.Changes), read.IsNew, Now);
+        engine.AddNotification(QueuedNotification.Create(read.Notification, engine.State, read.Changes), read.IsNew, Now);
         SendDue();
     }
 
@@ -60,7 +61,7 @@ internal sealed class NotificationDispatcher(
         {
             foreach (var notification in notifications)
             {
-                engine.AddNotification(OwedNotification.Create(notification, engine.State, report: generated.Report), isNew: true, Now);
+                engine.AddNotification(QueuedNotification.Create(notification, engine.State, report: generated.Report), isNew: true, Now);
             }
 
             SendDue();
@@ -77,8 +78,13 @@ internal sealed class NotificationDispatcher(
     {
         foreach (var attempt in engine.StartDueAttempts(Now))
         {
-            var notification = NotificationBuilder.Build(attempt, engine.State, settings.GetExternalUrl());
-            dependencies.NotificationSender.Tell(new SendNotification(notification, [.. attempt.Select(owed => owed.Planned.Key)]), owner);
+            List<PagePlanned> parts = [.. attempt.Select(queued => queued.Planned)];
+            var notification = NotificationBuilder.Build(parts, engine.State, settings.GetExternalUrl()) with
+            {
+                Changes = attempt[0].Changes,
+                Report = attempt[0].Report,
+            };
+            dependencies.NotificationSender.Tell(new SendNotification(notification, [.. parts.Select(part => part.Key)]), owner);
         }
     }
 
@@ -105,7 +111,7 @@ internal sealed class NotificationDispatcher(
         }
         else
         {
-            engine.AddNotification(OwedNotification.Create(notification, engine.State, reading?.Result), isNew, Now);
+            engine.AddNotification(QueuedNotification.Create(notification, engine.State, reading?.Result), isNew, Now);
         }
     }
 }

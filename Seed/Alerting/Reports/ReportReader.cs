@@ -166,7 +166,7 @@ internal sealed class ReportReader(ReportSources sources)
     private static void AddAlerts(
         ReportAnswer report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes, ScopeMatcher scope)
     {
-        if (alerts.Count >= Alerts.Lifecycle.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs
+        if (alerts.Count >= Alerts.State.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs
             && oldestFiredMs > report.FromMs)
         {
             report.AlertsFromMs = oldestFiredMs;

@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerting;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 

@@ -1,8 +1,8 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Checks;
 using ClusterMonitor.Seed.Alerting.Notifications;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.Alerting.Outputs;
 using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.Api;

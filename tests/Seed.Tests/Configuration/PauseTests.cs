@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.Status;
 using ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;

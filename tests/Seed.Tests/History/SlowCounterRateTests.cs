@@ -1,6 +1,6 @@
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Outputs;
 using ClusterMonitor.Seed.Alerting.Outputs.Exporters;
 using ClusterMonitor.Seed.History;

@@ -1,5 +1,5 @@
 using ClusterMonitor.Client.Fleet;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Web.Live;
 
 namespace ClusterMonitor.Seed.Tests.Web;

@@ -1,7 +1,7 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Notifications;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.Common.Health;
 using ClusterMonitor.Seed.Common.Time;
 using ClusterMonitor.Seed.Fleet;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Status;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.Alerting.Notifications;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
@@ -12,13 +12,14 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 /// Failures are journaled only if they change the state that clients see.
 /// </summary>
 /// <param name="random">The source of retry jitter.</param>
-internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecycle, Random random)
+internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events, Random random)
 {
     /// <summary>Limits journal writes for errors that differ on every attempt, such as those that contain a request ID.</summary>
     private const int MaxErrorUpdates = 5;
 
     private readonly Dictionary<RecipientId, RecipientSchedule> _schedules = [];
-    private readonly Dictionary<string, OwedNotification> _owedByKey = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, QueuedNotification> _queuedByKey = new(StringComparer.Ordinal);
+    private readonly FailedAttemptTable _failedAttempts = new(state.Notifications);
     private RuleSet _rules = RuleSet.Empty;
 
     private NotificationState Notifications => state.Notifications;
@@ -28,6 +29,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     {
         _rules = rules;
         RemoveSettledNotifications();
+        _failedAttempts.Update(rules);
         foreach (var (recipient, schedule) in _schedules.ToList())
         {
             if (!rules.HasRecipient(recipient) && schedule.IsIdle)
@@ -49,18 +51,16 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
 
     /// <summary>Makes a pending notification available for attempts. Must be called only after it has been journaled.</summary>
     /// <param name="isNew">False for a notification that was planned before this seed became the leader.</param>
-    public void Add(OwedNotification notification, bool isNew, ClockReading now)
+    public void Add(QueuedNotification notification, bool isNew, ClockReading now)
     {
         var planned = notification.Planned;
         var recipient = RecipientId.Of(planned);
-        var isKnown = ReferenceEquals(_owedByKey.GetValueOrDefault(planned.Key)?.Planned, planned);
+        var isKnown = ReferenceEquals(_queuedByKey.GetValueOrDefault(planned.Key)?.Planned, planned);
         if (!isKnown && IsPending(notification))
         {
-            var isPartOfRejected = Notifications.FindRecord(planned) is { Rejected: { } rejected } record
-                && planned.AnnouncesOpenAlerts()
-                && planned.Alerts.Any(id => rejected.GetPart(id) > 0 && record.Owed.Contains(id));
-            notification.HasFailed = isPartOfRejected || (!isNew && Notifications.Log.Failures.ContainsKey(recipient));
-            _owedByKey[planned.Key] = notification;
+            notification.HasFailed =
+                _failedAttempts.IsPartOfRejected(planned) || (!isNew && Notifications.Log.Failures.ContainsKey(recipient));
+            _queuedByKey[planned.Key] = notification;
             GetSchedule(recipient, now).Add(notification, isNew, now.MonotonicMs);
         }
     }
@@ -68,26 +68,31 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     /// <summary>
     /// Marks undelivered alerts as possibly delivered, because the previous leader may have sent them without recording the result.
     /// </summary>
-    public void TakeOver(RuleSet rules)
+    public void TakeOver(RuleSet rules, ClockReading now)
     {
         _rules = rules;
-        foreach (var record in Notifications.Groups.Values.SelectMany(alertGroup => alertGroup.Records).Where(r => r.Owed.Count > 0))
+        AdoptFailureAlerts(now);
+        foreach (var alertGroup in Notifications.Groups.Values)
         {
-            record.MayHaveArrived = Notifications.Log.Failures.GetValueOrDefault(record.Recipient) is not { MayHaveArrived: false };
+            foreach (var record in alertGroup.Records.Where(record => record.Owed.Count > 0))
+            {
+                var mayHaveArrived = Notifications.Log.Failures.GetValueOrDefault(record.Recipient) is not { MayHaveArrived: false };
+                _failedAttempts.SetMayHaveArrived(record.Recipient, alertGroup.Id, mayHaveArrived);
+            }
         }
     }
 
     /// <summary>
     /// Starts the attempts that are due and returns the notifications of each. An attempt is in flight until its result is applied.
     /// </summary>
-    public IReadOnlyList<IReadOnlyList<OwedNotification>> StartDueAttempts(AlertSuppressions suppressions, ClockReading now)
+    public IReadOnlyList<IReadOnlyList<QueuedNotification>> StartDueAttempts(AlertSuppressions suppressions, ClockReading now)
     {
-        if (_owedByKey.Count == 0)
+        if (_queuedByKey.Count == 0)
         {
             return [];
         }
 
-        List<IReadOnlyList<OwedNotification>> attempts = [];
+        List<IReadOnlyList<QueuedNotification>> attempts = [];
         foreach (var (recipient, schedule) in _schedules)
         {
             if (_rules.HasRecipient(recipient) && schedule.TryStartAttempt(now.MonotonicMs, IsCurrent))
@@ -99,7 +104,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         return attempts;
 
         // The planner runs at most four times per second, and replaces the notifications that fail this check.
-        bool IsCurrent(OwedNotification notification) => IsPending(notification)
+        bool IsCurrent(QueuedNotification notification) => IsPending(notification)
             && !IsAboutToResolve(notification)
             && (!notification.Planned.AnnouncesOpenAlerts()
                 || notification.Planned.Incident.Length == 0
@@ -149,57 +154,56 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         }
     }
 
-    /// <summary>Records that a pending notification will not be sent.</summary>
-    /// <param name="cause">The reason, or an empty string if the alerts have changed.</param>
-    /// <param name="isUnacceptable">
-    /// Whether the recipient rejects the content of the alerts. If so, no resolved notification is sent either.
-    /// </param>
-    /// <param name="causesByAlertId">The reasons that apply to individual alerts instead of <paramref name="cause"/>.</param>
-    public void Abandon(
-        PagePlanned notification,
-        string cause,
-        bool isStillOwed,
-        ClockReading now,
-        bool isUnacceptable = false,
-        Dictionary<string, string>? causesByAlertId = null)
-    {
-        var abandoned = new PageTaken
-        {
-            Key = notification.Key,
-            Reason = Notifications.Log.FormatReason(RecipientId.Of(notification), cause),
-            IsStillOwed = isStillOwed,
-            IsUnacceptable = isUnacceptable,
-            Causes = { causesByAlertId ?? [] },
-        };
-        lifecycle.Emit(abandoned, now);
-    }
-
-    public bool IsInFlight(PagePlanned notification) =>
-        _schedules.TryGetValue(RecipientId.Of(notification), out var schedule)
-        && schedule.InFlight.Count > 0
-        && _owedByKey.TryGetValue(notification.Key, out var owed)
-        && schedule.InFlight.Contains(owed);
-
-    /// <summary>Returns true if the notification was rejected, or is waiting for a recipient that is confirmed to be failing.</summary>
-    public bool IsStuck(PagePlanned notification)
-    {
-        var recipient = RecipientId.Of(notification);
-        if (!_owedByKey.TryGetValue(notification.Key, out var owed))
-        {
-            return false;
-        }
-
-        var isWaiting = owed.FailureCount > 0 || _schedules.GetValueOrDefault(recipient) is { IsBackingOff: true };
-        return owed.IsRejected || (isWaiting && Notifications.Log.Failures.GetValueOrDefault(recipient) is { IsConfirmed: true });
-    }
+    public DeliveryStatus GetStatus() =>
+        new(_schedules.Keys.Union(Notifications.Log.Failures.Keys).Union(_failedAttempts.Recipients).ToDictionary(r => r, GetStatus));
 
     /// <summary>Returns true if the recipient has no confirmed failure, or if it rejects only specific notifications.</summary>
     public bool IsReachable(RecipientId recipient) => Notifications.Log.Failures.GetValueOrDefault(recipient) is not { IsConfirmed: true }
         || _schedules.GetValueOrDefault(recipient) is { IsAccepting: true };
 
-    /// <summary>Returns true if the receiver has an unreachable recipient that is not currently being probed.</summary>
-    public bool HasUnreachableRecipient(string receiver) => Notifications.Log.Failures.Keys
-        .Any(r => r.Receiver == receiver && !IsReachable(r) && _schedules.GetValueOrDefault(r) is not { IsProbing: true });
+    private RecipientStatus GetStatus(RecipientId recipient)
+    {
+        var schedule = _schedules.GetValueOrDefault(recipient);
+        var isConfirmed = Notifications.Log.Failures.GetValueOrDefault(recipient) is { IsConfirmed: true };
+        return new RecipientStatus
+        {
+            InFlightKeys = GetKeys(schedule?.InFlight ?? []),
+            StuckKeys = GetKeys(schedule?.GetStuck(isConfirmed) ?? []),
+            IsReachable = IsReachable(recipient),
+            IsProbing = schedule is { IsProbing: true },
+            FailedAttemptsByGroup = _failedAttempts.Get(recipient),
+        };
+
+        ImmutableHashSet<string> GetKeys(IEnumerable<QueuedNotification> notifications) =>
+            [.. notifications.Where(IsPending).Select(notification => notification.Planned.Key)];
+    }
+
+    /// <summary>Creates failure records for the alerts raised by releases before 0.6.0, which would otherwise be resolved.</summary>
+    private void AdoptFailureAlerts(ClockReading now)
+    {
+        foreach (var receiver in _rules.Receivers.Keys.Except(Notifications.Log.Failures.Keys.Select(r => r.Receiver)).ToList())
+        {
+            if (state.Find(ReceiverFailureAlerts.GetKey(receiver)) is not { } alert)
+            {
+                continue;
+            }
+
+            foreach (var address in _rules.GetRecipients(receiver))
+            {
+                var failure = new RecipientFailure
+                {
+                    Receiver = receiver,
+                    Recipient = address,
+                    Error = ReceiverStatusReader.GetLegacyError(alert),
+                    SinceMs = alert.SinceMs,
+                    TimeMs = now.WallMs,
+                    MayHaveArrived = true,
+                    IsConfirmed = true,
+                };
+                events.Emit(new RecipientFailed(failure), now);
+            }
+        }
+    }
 
     /// <summary>
     /// Returns a nonzero hash. It is truncated to 16 bits so that it cannot be used to verify a guessed secret in the settings.
@@ -209,12 +213,12 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     private string GetDefinition(RecipientId recipient) => _rules.Channels.ByName.GetValueOrDefault(recipient.Receiver)?.Definition ?? "";
 
     /// <summary>Prevents receivers that recover at the same time from being notified of each other's failure.</summary>
-    private bool IsAboutToResolve(OwedNotification notification) => notification.FailedReceivers.Length > 0
+    private bool IsAboutToResolve(QueuedNotification notification) => notification.FailedReceivers.Length > 0
         && notification.FailedReceivers.All(receiver => Notifications.Log.Failures.Keys
             .Where(recipient => recipient.Receiver == receiver)
             .All(recipient => _schedules.GetValueOrDefault(recipient) is { IsRecovering: true }));
 
-    private bool IsPending(OwedNotification notification) =>
+    private bool IsPending(QueuedNotification notification) =>
         ReferenceEquals(Notifications.Pending.GetValueOrDefault(notification.Planned.Key), notification.Planned);
 
     private void CompleteSuccess(RecipientId recipient, RecipientSchedule schedule, DeliveryResult result, ClockReading now)
@@ -238,7 +242,11 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         var isOutdated = schedule.IsAttemptOutdated;
         schedule.Complete(result, now.MonotonicMs, random.NextDouble());
         var record = first.Planned.AnnouncesOpenAlerts() ? Notifications.FindRecord(first.Planned) : null;
-        record?.MayHaveArrived |= result.MayHaveArrived;
+        if (record is not null && result.MayHaveArrived)
+        {
+            _failedAttempts.SetMayHaveArrived(recipient, first.Planned.Incident, mayHaveArrived: true);
+        }
+
         if (isOutdated)
         {
             return true;
@@ -250,33 +258,15 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             first.HasFailed = false;
             if (first.Planned.IsMissed)
             {
-                lifecycle.Emit(new PageTaken { Key = first.Planned.Key, Reason = $"rejected: {result.Reason}" }, now);
+                events.Emit(new NotificationAbandoned(first.Planned.Key, $"rejected: {result.Reason}"), now);
             }
 
             return hadFailed;
         }
 
-        var isSplit = first.IsRejected && record is not null && TrySplit(first, record);
+        var isSplit = first.IsRejected && record is not null && _failedAttempts.TrySplit(first, record);
         return RecordFailure(recipient, schedule, result, now)
             || isSplit || wasProbing || hadFailed != first.HasFailed || wasBackingOff != schedule.IsBackingOff;
-    }
-
-    private static bool TrySplit(OwedNotification rejected, RecipientRecord record)
-    {
-        List<string> owedIds = [.. rejected.Planned.Alerts.Where(record.Owed.Contains)];
-        if (owedIds.Count == 0 || (owedIds.Count > 1 && record.Pending.Count >= RejectedAlerts.MaxParts))
-        {
-            return false;
-        }
-
-        record.Rejected ??= new RejectedAlerts();
-        record.Rejected.Split(owedIds);
-        if (rejected is { WasOvertaken: true, Planned.Alerts: [var alertId] })
-        {
-            record.Rejected.MarkUnacceptable(alertId);
-        }
-
-        return rejected.Planned.Alerts.Count > 1;
     }
 
     private RecipientSchedule GetSchedule(RecipientId recipient, ClockReading now)
@@ -326,11 +316,11 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             schedule.RemoveAll(notification => !IsPending(notification));
         }
 
-        foreach (var (key, notification) in _owedByKey)
+        foreach (var (key, notification) in _queuedByKey)
         {
             if (!IsPending(notification))
             {
-                _owedByKey.Remove(key);
+                _queuedByKey.Remove(key);
             }
         }
     }
@@ -338,9 +328,13 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
     private void RecordAcceptance(RecipientId recipient, ImmutableArray<string> keys, DeliveryResult result, ClockReading now)
     {
         var isQueued = _rules.FindChannel(recipient.Receiver) is { OnlyQueues: true };
-        foreach (var key in keys.Where(Notifications.Pending.ContainsKey))
+        foreach (var planned in keys.Select(Notifications.Pending.GetValueOrDefault).OfType<PagePlanned>())
         {
-            lifecycle.Emit(new PageTaken { Key = key, MessageId = result.MessageId, DeliveredMs = now.WallMs, IsQueued = isQueued }, now);
+            events.Emit(new NotificationAccepted(planned.Key, now.WallMs, result.MessageId, isQueued), now);
+            if (Notifications.FindRecord(planned) is not { Owed.Count: > 0 })
+            {
+                _failedAttempts.SetMayHaveArrived(recipient, planned.Incident, mayHaveArrived: false);
+            }
         }
     }
 
@@ -385,12 +379,11 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             schedule.ErrorUpdateCount++;
         }
 
-        Emit(failure, now);
+        events.Emit(new RecipientFailed(failure), now);
         return true;
     }
 
-    private bool HasUnansweredAttempt(RecipientId recipient) =>
-        Notifications.Groups.Values.Any(alertGroup => alertGroup.FindRecord(recipient) is { MayHaveArrived: true });
+    private bool HasUnansweredAttempt(RecipientId recipient) => _failedAttempts.Get(recipient).Values.Any(group => group.MayHaveArrived);
 
     private void ReviewFailure(RecipientId recipient, ClockReading now)
     {
@@ -407,12 +400,12 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
             if (failure.IsConfirmed || failure.SettingsHash != 0)
             {
                 // Without a hash, the recipient is retried as soon as the receiver is resumed.
-                Emit(new RecipientFailure(failure) { IsConfirmed = false, SettingsHash = 0 }, now);
+                events.Emit(new RecipientFailed(new RecipientFailure(failure) { IsConfirmed = false, SettingsHash = 0 }), now);
             }
         }
         else if (!_rules.HasRecipient(recipient) || HasRecovered(recipient, failure, GetSchedule(recipient, now)))
         {
-            Emit(new RecipientFailure { Receiver = recipient.Receiver, Recipient = recipient.Address }, now);
+            events.Emit(new RecipientFailureCleared(recipient), now);
         }
     }
 
@@ -429,6 +422,4 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertLifecycle lifecy
         // Clear an unconfirmed failure if nothing is pending, because no further attempt would confirm or clear it.
         return schedule.IsAccepting || !Notifications.Pending.Values.Any(notification => RecipientId.Of(notification) == recipient);
     }
-
-    private void Emit(RecipientFailure failure, ClockReading now) => lifecycle.Emit(new AlertChanged { RecipientFailure = failure }, now);
 }

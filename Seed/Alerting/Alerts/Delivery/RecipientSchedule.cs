@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
@@ -11,7 +12,7 @@ internal sealed class RecipientSchedule(string definition)
 {
     private const long SkippedAttemptDelayMs = 1_000;
 
-    private readonly List<OwedNotification> _owed = [];
+    private readonly List<QueuedNotification> _queue = [];
     private int _consecutiveFailures;
     private long _attemptStartMs;
     private long _firstFailureMs;
@@ -35,7 +36,7 @@ internal sealed class RecipientSchedule(string definition)
     public string Definition { get; set; } = definition;
 
     /// <summary>The notifications of the attempt in progress. There are several if they were merged into a summary.</summary>
-    public IReadOnlyList<OwedNotification> InFlight { get; private set; } = [];
+    public IReadOnlyList<QueuedNotification> InFlight { get; private set; } = [];
 
     /// <summary>Whether the last attempt or test succeeded, apart from repeated rejections of the same content.</summary>
     public bool IsAccepting { get; private set; }
@@ -52,11 +53,11 @@ internal sealed class RecipientSchedule(string definition)
     /// <summary>Whether the next attempts are expected to end the failure.</summary>
     /// <remarks>Notifications about failing receivers are ignored, because two receivers could otherwise wait for each other.</remarks>
     public bool IsRecovering =>
-        _owed.Exists(n => n.FailedReceivers.IsEmpty && (_isProbeDue || (IsAccepting && n is { HasFailed: true, IsRejected: false })));
+        _queue.Exists(n => n.FailedReceivers.IsEmpty && (_isProbeDue || (IsAccepting && n is { HasFailed: true, IsRejected: false })));
 
-    public bool IsIdle => _owed.Count == 0 && InFlight.Count == 0;
+    public bool IsIdle => _queue.Count == 0 && InFlight.Count == 0;
 
-    public bool HasFailedNotifications => _owed.Exists(notification => notification is { HasFailed: true, FailedReceivers: [] });
+    public bool HasFailedNotifications => _queue.Exists(notification => notification is { HasFailed: true, FailedReceivers: [] });
 
     /// <summary>The number of times that the error of the current failure was rewritten in the journal.</summary>
     public int ErrorUpdateCount { get; set; }
@@ -74,9 +75,9 @@ internal sealed class RecipientSchedule(string definition)
     }
 
     /// <param name="isNew">False for a notification that was planned before this seed became the leader.</param>
-    public void Add(OwedNotification notification, bool isNew, long nowMs)
+    public void Add(QueuedNotification notification, bool isNew, long nowMs)
     {
-        _owed.Add(notification);
+        _queue.Add(notification);
         if (isNew)
         {
             _hasNewNotification = true;
@@ -84,7 +85,11 @@ internal sealed class RecipientSchedule(string definition)
         }
     }
 
-    public void RemoveAll(Predicate<OwedNotification> isSettled) => _owed.RemoveAll(isSettled);
+    /// <summary>Returns the notifications that were rejected, or that wait for a recipient whose failure is confirmed.</summary>
+    public IEnumerable<QueuedNotification> GetStuck(bool isFailureConfirmed) =>
+        _queue.Where(notification => notification.IsRejected || (isFailureConfirmed && (notification.FailureCount > 0 || IsBackingOff)));
+
+    public void RemoveAll(Predicate<QueuedNotification> isSettled) => _queue.RemoveAll(isSettled);
 
     /// <summary>Clears all delays because the cause of the failures may have been fixed.</summary>
     public void RetryNow()
@@ -94,7 +99,7 @@ internal sealed class RecipientSchedule(string definition)
         _isProbeDue = true;
         IsBackingOff = false;
         ErrorUpdateCount = 0;
-        foreach (var notification in _owed)
+        foreach (var notification in _queue)
         {
             notification.IsRejected = false;
         }
@@ -117,7 +122,7 @@ internal sealed class RecipientSchedule(string definition)
         _retryAtMs = long.MinValue;
         IsAccepting = true;
         IsBackingOff = false;
-        foreach (var notification in _owed)
+        foreach (var notification in _queue)
         {
             if (notification is { HasFailed: true, WasOvertaken: false })
             {
@@ -130,7 +135,7 @@ internal sealed class RecipientSchedule(string definition)
 
     /// <summary>Starts an attempt if one is due, and sets <see cref="InFlight"/>.</summary>
     /// <param name="isCurrent">Returns false for a notification whose alerts have changed since it was planned.</param>
-    public bool TryStartAttempt(long nowMs, Predicate<OwedNotification> isCurrent)
+    public bool TryStartAttempt(long nowMs, Predicate<QueuedNotification> isCurrent)
     {
         if (InFlight.Count > 0 || nowMs < _blockedUntilMs || (nowMs < _retryAtMs && !_hasNewNotification)
             || SelectNext(nowMs, isCurrent) is not { } next)
@@ -141,7 +146,7 @@ internal sealed class RecipientSchedule(string definition)
         var recovery = _recoveryOrder == RecoveryOrder.Failed ? null : FindEarlierRecovery(next, isCurrent);
         _recoveryOrder = recovery is null ? RecoveryOrder.None : RecoveryOrder.Attempting;
         next = recovery ?? next;
-        InFlight = next.CanMerge ? _owed.FindAll(other => other.CanMerge && isCurrent(other)) : [next];
+        InFlight = next.CanMerge ? _queue.FindAll(other => other.CanMerge && isCurrent(other)) : [next];
         _hasNewNotification = false;
         _attemptStartMs = nowMs;
         return true;
@@ -195,7 +200,7 @@ internal sealed class RecipientSchedule(string definition)
     public bool IsPersistentlyFailing(long nowMs) => nowMs - _firstFailureMs
         >= (_consecutiveFailures >= RetryPolicy.FailureThreshold ? RetryPolicy.MinFailureDurationMs : RetryPolicy.MaxDelayMs);
 
-    private void Reject(IReadOnlyList<OwedNotification> attempted, long nowMs)
+    private void Reject(IReadOnlyList<QueuedNotification> attempted, long nowMs)
     {
         _retryAtMs = long.MinValue;
         _retryRejectedAtMs = nowMs + RetryPolicy.LongDelayMs;
@@ -209,11 +214,11 @@ internal sealed class RecipientSchedule(string definition)
         }
     }
 
-    private void BackOff(IReadOnlyList<OwedNotification> attempted, DeliveryResult result, long nowMs, double jitter)
+    private void BackOff(IReadOnlyList<QueuedNotification> attempted, DeliveryResult result, long nowMs, double jitter)
     {
         // A mail server can ban a client that keeps trying an unknown address, which would cut off the other addresses.
         var usesLongDelay = result.MayHaveArrived
-            || (result.IsConfigError && !_owed.Exists(n => n.Planned.Severity == Severity.Critical && n.Planned.AnnouncesOpenAlerts()));
+            || (result.IsConfigError && !_queue.Exists(n => n.Planned.Severity == Severity.Critical && n.Planned.AnnouncesOpenAlerts()));
         _retryAtMs = nowMs + RetryPolicy.GetDelayMs(_consecutiveFailures, usesLongDelay, jitter);
         if (result.RetryAfter is { } retryAfter)
         {
@@ -238,10 +243,10 @@ internal sealed class RecipientSchedule(string definition)
         IsBackingOff = !_hasNewNotification;
     }
 
-    private OwedNotification? SelectNext(long nowMs, Predicate<OwedNotification> isCurrent)
+    private QueuedNotification? SelectNext(long nowMs, Predicate<QueuedNotification> isCurrent)
     {
-        OwedNotification? best = null;
-        foreach (var candidate in _owed)
+        QueuedNotification? best = null;
+        foreach (var candidate in _queue)
         {
             var isEligible = !candidate.IsRejected || nowMs >= _retryRejectedAtMs;
             if (isEligible && (best is null || Precedes(candidate, best)) && isCurrent(candidate))
@@ -252,17 +257,17 @@ internal sealed class RecipientSchedule(string definition)
 
         return best;
 
-        bool Precedes(OwedNotification first, OwedNotification second) => Rank(first).CompareTo(Rank(second)) < 0;
+        bool Precedes(QueuedNotification first, QueuedNotification second) => Rank(first).CompareTo(Rank(second)) < 0;
 
         // Retry notifications about failing receivers last, because they page someone even if that receiver has also recovered.
-        (bool IsDeferred, int Failures, int Urgency) Rank(OwedNotification notification) => (
+        (bool IsDeferred, int Failures, int Urgency) Rank(QueuedNotification notification) => (
             !IsAccepting && notification is { HasFailed: true, FailedReceivers.IsEmpty: false },
             notification.FailureCount,
             -notification.Priority);
     }
 
     /// <summary>Finds a resolved notification that must be sent first. Otherwise, the new alert would appear to be resolved.</summary>
-    private OwedNotification? FindEarlierRecovery(OwedNotification next, Predicate<OwedNotification> isCurrent)
+    private QueuedNotification? FindEarlierRecovery(QueuedNotification next, Predicate<QueuedNotification> isCurrent)
     {
         if (!next.Planned.AnnouncesOpenAlerts())
         {
@@ -270,7 +275,7 @@ internal sealed class RecipientSchedule(string definition)
         }
 
         var keys = next.AlertKeys.ToHashSet();
-        return _owed.Find(other => other.Planned.GetKind() == NotificationKind.Resolved
+        return _queue.Find(other => other.Planned.GetKind() == NotificationKind.Resolved
             && !other.IsRejected
             && other.AlertKeys.Any(keys.Contains)
             && isCurrent(other));

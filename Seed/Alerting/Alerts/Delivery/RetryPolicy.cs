@@ -15,9 +15,6 @@ internal static class RetryPolicy
     /// <summary>The maximum delay if a retry could cause a duplicate, and the delay after a rejection.</summary>
     public const long LongDelayMs = 600_000;
 
-    /// <summary>How long a report or a resolved notification is retried for a failing recipient.</summary>
-    public const long MaxAgeMs = 3 * TimeSpan.MillisecondsPerDay;
-
     private const long InitialDelayMs = 5_000;
     private const double JitterFactor = 0.2;
 

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
@@ -9,28 +10,12 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 /// Converts evaluation results and operator commands into journal events. Each event is applied to the state immediately, so an alert
 /// cannot fire twice or resolve without having fired.
 /// </summary>
-/// <param name="state">The alert state to which events are applied.</param>
-internal sealed class AlertLifecycle(AlertsState state)
+internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
 {
-    /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
-    public const string ReceiverAttribute = "receiver";
-
-    private List<IMessage> _events = [];
     private int _retainedSilenceCount;
 
     /// <summary>Returns the current suppression of an open alert, given its ID.</summary>
     public Func<string, Suppression> GetSuppression { get; init; } = static _ => Suppression.None;
-
-    /// <summary>The number of events that <see cref="DrainEvents"/> would return.</summary>
-    public int EventCount => _events.Count;
-
-    /// <summary>Returns the events emitted since the previous call. They are already applied and must be journaled in order.</summary>
-    public IReadOnlyList<IMessage> DrainEvents()
-    {
-        var events = _events;
-        _events = [];
-        return events;
-    }
 
     public void ApplyResult(ConditionResult result, FlappingConfig flapping, ClockReading now)
     {
@@ -62,9 +47,6 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
     }
 
-    /// <summary>Returns what suppresses an open alert, such as <c>muted by ann (s3)</c>, or an empty string.</summary>
-    public string DescribeSuppression(string alertId) => Describe(GetSuppression(alertId));
-
     /// <summary>Records what suppresses the alerts that have not been sent, because a silence is deleted when it ends.</summary>
     public void RecordDelays(ClockReading now)
     {
@@ -73,7 +55,7 @@ internal sealed class AlertLifecycle(AlertsState state)
             .Where(alert => !state.Notifications.Log.IsSentOrPending(alert.Id));
         foreach (var alert in suppressed.ToList())
         {
-            if (DescribeSuppression(alert.Id) is { Length: > 0 } reason && !alert.DelayReasons.Contains(reason))
+            if (GetSuppression(alert.Id).Describe(state) is { Length: > 0 } reason && !alert.DelayReasons.Contains(reason))
             {
                 var change = CreateChange(alert, now);
                 change.SuppressionReason = reason;
@@ -86,18 +68,10 @@ internal sealed class AlertLifecycle(AlertsState state)
     public static AlertChanged CreateChange(AlertInfo alert, ClockReading now) =>
         new() { Id = alert.Id, TimeMs = now.WallMs, State = alert.State, Flapping = alert.Flapping };
 
-    /// <summary>Returns the key of the built-in alert for an unreachable receiver, which has no rule in the rules file.</summary>
-    public static AlertKey GetReceiverFailureKey(string receiver) =>
-        new(Rule.ReceiverFailureRuleName, AlertKey.SeedNode, $"{ReceiverAttribute}={receiver}");
-
-    /// <summary>Returns the receiver whose failure an alert reports, or null for any other alert.</summary>
-    public static string? GetFailedReceiver(AlertInfo alert) =>
-        alert.Rule == Rule.ReceiverFailureRuleName ? alert.Attributes.GetValueOrDefault(ReceiverAttribute) : null;
-
     /// <summary>Fires the alert for a failing receiver or updates its text, and returns the alert.</summary>
     public AlertInfo FireReceiverFailure(string receiver, string text, long sinceMs, ClockReading now)
     {
-        var key = GetReceiverFailureKey(receiver);
+        var key = ReceiverFailureAlerts.GetKey(receiver);
         if (state.Find(key) is not { } open)
         {
             var alert = new AlertInfo
@@ -110,7 +84,7 @@ internal sealed class AlertLifecycle(AlertsState state)
                 State = AlertState.Firing,
                 TextParts = new AlertTextParts { Summary = text },
                 SinceMs = sinceMs,
-                Attributes = { [ReceiverAttribute] = receiver },
+                Attributes = { [ReceiverFailureAlerts.ReceiverAttribute] = receiver },
             };
             Fire(alert, double.NaN, now);
         }
@@ -127,7 +101,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <param name="description">The text to display instead of the reason, or null to display the reason.</param>
     public void Resolve(AlertInfo alert, string reason, ClockReading now, string? description = null)
     {
-        var subject = alert.Attributes.TryGetValue(ReceiverAttribute, out var receiver)
+        var subject = alert.Attributes.TryGetValue(ReceiverFailureAlerts.ReceiverAttribute, out var receiver)
             ? $"receiver {receiver}"
             : AlertTargets.GetTitle(alert);
         description ??= reason;
@@ -171,11 +145,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     }
 
     /// <summary>Applies an event to the state and queues it for the journal.</summary>
-    public void Emit(IMessage e, ClockReading now)
-    {
-        state.Apply(e, now);
-        _events.Add(e);
-    }
+    public void Emit(IMessage e, ClockReading now) => events.Emit(e, now);
 
     /// <param name="isAnnounced">Returns true for an alert that has been delivered or is being sent.</param>
     public IMessage Acknowledge(AckAlert ack, Predicate<AlertInfo> isAnnounced, ClockReading now)
@@ -248,7 +218,7 @@ internal sealed class AlertLifecycle(AlertsState state)
             Rule = request.Rule,
             Node = request.Node,
             AlertId = request.AlertId,
-            Subject = alert is null ? null : Lifecycle.Silence.CreateSubject(alert),
+            Subject = alert is null ? null : Silence.CreateSubject(alert),
             HadTarget = hasTarget,
             FromMs = now.WallMs,
             UntilMs = now.WallMs + request.ForMs,
@@ -264,7 +234,7 @@ internal sealed class AlertLifecycle(AlertsState state)
 
         Emit(new SilenceChanged { Silence = silence }, now);
         var period = $"for {Durations.Say(request.ForMs)}, until {TimestampFormat.Format(silence.UntilMs)} UTC";
-        return CreateResult($"Muted {Lifecycle.Silence.Describe(silence)} {period} ({silence.Id})", silence);
+        return CreateResult($"Muted {Silence.Describe(silence)} {period} ({silence.Id})", silence);
     }
 
     public IMessage ExpireSilence(EndSilence request, ClockReading now)
@@ -276,7 +246,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
 
         Emit(new SilenceChanged { Silence = silence, Ended = CreateAuditInfo(request.Who, "", now) }, now);
-        return CreateResult($"Unmuted {Lifecycle.Silence.Describe(silence)}", silence);
+        return CreateResult($"Unmuted {Silence.Describe(silence)}", silence);
     }
 
     private static bool HasSameMatchers(SilenceInfo first, SilenceInfo second) =>
@@ -366,16 +336,8 @@ internal sealed class AlertLifecycle(AlertsState state)
             Value = value,
             Ended = reason,
             Cause = state.Find(suppression.InhibitedBy)?.Id ?? "",
-            SuppressionReason = Describe(suppression),
+            SuppressionReason = suppression.Describe(state),
             Flapping = alert.Flapping,
         };
     }
-
-    private string Describe(Suppression suppression) => suppression switch
-    {
-        _ when state.Silences.TryGetValue(suppression.SilenceId, out var silence) => DelayReasons.FormatMute(silence.Info),
-        { IsInMaintenance: true } => DelayReasons.Maintenance,
-        { InhibitedBy.Length: > 0 } => DelayReasons.FormatInhibition(suppression.InhibitedBy),
-        _ => "",
-    };
 }

@@ -1,5 +1,5 @@
-using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 
@@ -72,18 +72,6 @@ internal static class AlertRenamer
         }
 
         return namesById.Count > 0;
-    }
-
-    /// <summary>Also changes the alert's texts, because they are not rendered again while its node reports no data.</summary>
-    public static void SetNodeName(AlertInfo alert, string name)
-    {
-        var previous = new Regex($@"(?<![\w.-]){Regex.Escape(alert.Node)}(?![\w-]|\.\w)", RegexOptions.CultureInvariant);
-        var firedAs = alert.FormerNode.Length > 0 ? alert.FormerNode : alert.Node;
-        alert.FormerNode = firedAs == name ? "" : firedAs;
-        alert.Node = name;
-        alert.Text = previous.Replace(alert.Text, name, count: 1);
-        alert.FiredText = previous.Replace(alert.FiredText, name, count: 1);
-        alert.TextParts?.Summary = previous.Replace(alert.TextParts.Summary, name, count: 1);
     }
 
     /// <summary>Finds the renames that happened while no seed evaluated alerts. Only an open alert records the previous name.</summary>

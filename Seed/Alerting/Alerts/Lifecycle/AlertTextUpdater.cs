@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 

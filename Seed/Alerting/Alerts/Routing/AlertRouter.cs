@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 
@@ -41,7 +41,7 @@ internal static class AlertRouter
 
     private static IEnumerable<Destination> GetRouteDestinations(AlertInfo alert, RuleSet rules)
     {
-        var failedReceiver = AlertLifecycle.GetFailedReceiver(alert);
+        var failedReceiver = ReceiverFailureAlerts.GetReceiver(alert);
         var hasDestination = false;
         foreach (var route in rules.Routes)
         {

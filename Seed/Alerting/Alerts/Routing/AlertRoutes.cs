@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 

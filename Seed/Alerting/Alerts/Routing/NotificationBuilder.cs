@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
-using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 
@@ -88,11 +87,8 @@ internal static class NotificationBuilder
 
     /// <summary>Builds the notification of one attempt. Several notifications about missed alerts are merged into a summary.</summary>
     /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>
-    public static Notification Build(IReadOnlyList<OwedNotification> attempt, AlertsState state, string externalUrl)
-    {
-        var planned = attempt is [var single] ? single.Planned : Merge([.. attempt.Select(owed => owed.Planned)], state);
-        return Build(planned, state, externalUrl) with { Changes = attempt[0].Changes, Report = attempt[0].Report };
-    }
+    public static Notification Build(List<PagePlanned> parts, AlertsState state, string externalUrl) =>
+        Build(parts is [var single] ? single : Merge(parts, state), state, externalUrl);
 
     /// <summary>Builds the complete notification from the current state of its alerts.</summary>
     /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>

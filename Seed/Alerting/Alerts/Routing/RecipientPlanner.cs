@@ -1,8 +1,7 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Status;
 using ClusterMonitor.Seed.Alerting.Notifications;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
 
@@ -18,98 +17,63 @@ internal sealed record DueAlerts(List<AlertInfo> Alerts, int Step, long JoinedMs
 
 /// <summary>
 /// Reconciles a recipient's pending notifications with the difference between the alerts it has accepted and the current alerts of a group.
-/// A notification keeps its key as long as its kind, severity and alerts are unchanged. Each instance serves one planning run.
+/// A notification keeps its key as long as its kind, severity and alerts are unchanged.
 /// </summary>
-internal sealed class RecipientPlanner(
-    AlertsState state, AlertLifecycle lifecycle, DeliveryScheduler scheduler, RuleSet rules, ClockReading now)
+/// <param name="result">Collects the events for all recipients of the group.</param>
+internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId recipient, PlanningContext context, PlanResult result)
 {
-    public const long QuietHoursRecheckMs = 15_000;
-    public const string PausedReason = "receiver paused";
-    public const string RemovedReason = "recipient removed";
-
     private const int MaxRecoveryWaitIntervals = 4;
 
-    /// <summary>The deadline for the next planning run, in monotonic milliseconds.</summary>
-    public long NextRunMs { get; private set; } = long.MaxValue;
+    private readonly FailedAttempts _failedAttempts = context.Status.GetFailedAttempts(recipient, groupAlerts.Group.Id);
 
-    /// <summary>Whether a recipient was skipped because the result of its attempt is not known yet.</summary>
-    public bool HasSkippedRecipient { get; private set; }
+    private AlertsState State => context.State;
 
-    public void ScheduleRunAt(long monotonicMs) => NextRunMs = Math.Min(NextRunMs, monotonicMs);
+    private ClockReading Now => context.Now;
 
-    /// <summary>Abandons the notifications of a recipient that is paused or no longer configured.</summary>
-    public void Retire(AlertGroup alertGroup, RecipientRecord record)
-    {
-        if (IsAwaitingResult(record))
-        {
-            return;
-        }
-
-        var (receiver, address) = record.Recipient;
-        var isPaused = rules.PausedReceivers.Contains(receiver);
-        var successors = address.Length == 0 && rules.Receivers.ContainsKey(receiver) ? rules.GetRecipients(receiver) : [];
-        foreach (var pending in record.Pending.ToList())
-        {
-            scheduler.Abandon(pending, isPaused ? PausedReason : RemovedReason, isStillOwed: isPaused || !successors.IsEmpty, now);
-        }
-
-        if (!isPaused)
-        {
-            var change = new RecipientsChanged { Incident = alertGroup.Id, Receiver = receiver, Removed = address };
-            change.Successors.Add(successors);
-            lifecycle.Emit(new AlertChanged { RecipientsChanged = change }, now);
-        }
-    }
+    private long GroupIntervalMs => context.Rules.Grouping.IntervalMs;
 
     /// <param name="due">The alerts that the routes currently send to the recipient.</param>
-    public void Plan(GroupAlerts alerts, RecipientId recipient, List<DueAlerts> due)
+    public void Plan(List<DueAlerts> due)
     {
-        var record = alerts.Group.FindRecord(recipient);
-        if (record is not null && IsAwaitingResult(record))
+        var record = groupAlerts.Group.FindRecord(recipient);
+        if (record is not null && context.IsAwaitingResult(record))
         {
+            result.IsAwaitingResult = true;
             return;
         }
 
-        var channel = rules.FindChannel(recipient.Receiver);
+        var channel = context.Rules.FindChannel(recipient.Receiver);
         var isOnCall = channel is { TracksIncidents: true };
         List<Draft> drafts = due.Count > 0 ? GetAnnouncements(due, record, isOnCall) : [];
         if (record is not null)
         {
-            AbandonUnacceptable(record);
-            var needsAttention = due.Count > 0 || alerts.Active.Exists(alert => record.Contains(alert.Id));
-            if (channel is { AcceptsAcknowledgments: true } && !needsAttention && GetAcknowledgment(alerts, record) is { } acknowledgment)
+            var needsAttention = due.Count > 0 || groupAlerts.Active.Exists(alert => record.Contains(alert.Id));
+            if (channel is { AcceptsAcknowledgments: true } && !needsAttention && GetAcknowledgment(record) is { } acknowledgment)
             {
                 drafts.Add(acknowledgment);
             }
 
-            if (GetRecovery(alerts, record, isOnCall, needsAttention) is { } recovery)
+            if (GetRecovery(record, isOnCall, needsAttention) is { } recovery)
             {
                 drafts.Add(recovery);
             }
         }
 
-        if (rules.QuietHoursByReceiver.TryGetValue(recipient.Receiver, out var quiet))
+        if (context.Rules.QuietHoursByReceiver.TryGetValue(recipient.Receiver, out var quiet))
         {
             // Incident updates bypass quiet hours, because the on-call service would otherwise keep escalating.
-            drafts.RemoveAll(draft => !draft.UpdatesIncident(isOnCall) && TryDefer(draft, quiet, recipient.Receiver, record));
+            drafts.RemoveAll(draft => !draft.UpdatesIncident(isOnCall) && TryDefer(draft, quiet, record));
         }
 
         if (record is { Pending.Count: > 0 })
         {
-            AbandonOutdated(record, drafts, mayHaveArrived: isOnCall || record.MayHaveArrived);
+            CancelOutdated(record, drafts, mayHaveArrived: isOnCall || _failedAttempts.MayHaveArrived);
         }
 
-        foreach (var draft in drafts)
+        foreach (var draft in drafts.Where(draft => record?.Pending.Any(draft.Matches) != true))
         {
-            Add(draft, alerts.Group, recipient, isOnCall);
+            result.Events.Add(new NotificationPlanned(CreateNotification(draft, record, isOnCall)));
         }
-    }
-
-    private bool IsAwaitingResult(RecipientRecord record)
-    {
-        var isInFlight = record.Pending.Count > 0 && record.Pending.Any(scheduler.IsInFlight);
-        HasSkippedRecipient |= isInFlight;
-        return isInFlight;
     }
 
     private List<Draft> GetAnnouncements(List<DueAlerts> due, RecipientRecord? record, bool isOnCall)
@@ -119,9 +83,9 @@ internal sealed class RecipientPlanner(
             .Where(alert => alert.State == AlertState.Firing || record?.Owed.Contains(alert.Id) == true)
             .ToList();
         List<Draft> drafts = [];
-        if (record?.Rejected is { } rejected)
+        if (record is not null && _failedAttempts.Rejected != RejectedAlerts.None)
         {
-            var parts = alerts.ToLookup(alert => record.Owed.Contains(alert.Id) ? rejected.GetPart(alert.Id) : 0);
+            var parts = alerts.ToLookup(alert => record.Owed.Contains(alert.Id) ? _failedAttempts.Rejected.GetPart(alert.Id) : 0);
             drafts.AddRange(parts.Where(part => part.Key > 0).Select(part => Draft.ForFirst(due[0].Step, [.. part])));
             alerts = [.. parts[0]];
         }
@@ -157,7 +121,7 @@ internal sealed class RecipientPlanner(
         if (newAlerts.Count > 0)
         {
             // On-call services replace the alert text on update, so include the earlier alerts.
-            return IsDue(acceptedMs + rules.Grouping.IntervalMs) ? Draft.ForFirst(step, isOnCall ? alerts : newAlerts) : null;
+            return IsDue(acceptedMs + GroupIntervalMs) ? Draft.ForFirst(step, isOnCall ? alerts : newAlerts) : null;
         }
 
         var repeated = GetRepeatedAlerts(due, record.AcceptedMs, acceptedMs).Select(alert => alert.Id).ToHashSet(StringComparer.Ordinal);
@@ -170,7 +134,7 @@ internal sealed class RecipientPlanner(
     /// </summary>
     private IEnumerable<AlertInfo> GetRepeatedAlerts(List<DueAlerts> due, long acceptedWallMs, long acceptedMs)
     {
-        if (due.Exists(batch => acceptedWallMs < batch.RemindBeforeMs) && IsDue(acceptedMs + rules.Grouping.IntervalMs))
+        if (due.Exists(batch => acceptedWallMs < batch.RemindBeforeMs) && IsDue(acceptedMs + GroupIntervalMs))
         {
             return due.SelectMany(batch => batch.Alerts);
         }
@@ -181,7 +145,7 @@ internal sealed class RecipientPlanner(
             return [];
         }
 
-        return repeating.Where(batch => CountIntervals(batch, now.MonotonicMs) > CountIntervals(batch, acceptedMs))
+        return repeating.Where(batch => CountIntervals(batch, Now.MonotonicMs) > CountIntervals(batch, acceptedMs))
             .SelectMany(batch => batch.Alerts);
 
         static double CountIntervals(DueAlerts batch, long untilMs) =>
@@ -189,14 +153,14 @@ internal sealed class RecipientPlanner(
     }
 
     /// <summary>The service has one incident for the group, which must keep escalating while any alert needs attention.</summary>
-    private static Draft? GetAcknowledgment(GroupAlerts alerts, RecipientRecord record)
+    private Draft? GetAcknowledgment(RecipientRecord record)
     {
         if (record.IsAcknowledged)
         {
             return null;
         }
 
-        var acknowledged = alerts.Open.FindAll(alert => alert.Acknowledged is not null && record.Contains(alert.Id));
+        var acknowledged = groupAlerts.Open.FindAll(alert => alert.Acknowledged is not null && record.Contains(alert.Id));
         return acknowledged.Count == 0
             ? null
             : Draft.For(NotificationKind.Acknowledged, record.Step, acknowledged) with { Severity = Severity.Info };
@@ -206,18 +170,18 @@ internal sealed class RecipientPlanner(
     /// While the group is open, waits until no alert has resolved for an interval, so that related recoveries are sent in one message. An
     /// on-call service has one incident per group, which must stay open while any alert that was delivered to it or is due is open.
     /// </summary>
-    private Draft? GetRecovery(GroupAlerts alerts, RecipientRecord record, bool isOnCall, bool needsAttention)
+    private Draft? GetRecovery(RecipientRecord record, bool isOnCall, bool needsAttention)
     {
         var isGroupOpen = isOnCall
-            ? needsAttention || alerts.Open.Exists(alert => record.Contains(alert.Id))
-            : alerts.Open.Count > 0;
-        if (isGroupOpen && (isOnCall || alerts.Open.Count == alerts.Group.AlertIds.Count))
+            ? needsAttention || groupAlerts.Open.Exists(alert => record.Contains(alert.Id))
+            : groupAlerts.Open.Count > 0;
+        if (isGroupOpen && (isOnCall || groupAlerts.Open.Count == groupAlerts.Group.AlertIds.Count))
         {
             return null;
         }
 
-        var resolvedIds = record.AlertIds.Where(id => !state.OpenAlerts.ContainsKey(id)).ToList();
-        var resolved = resolvedIds.Select(state.Find).OfType<AlertInfo>().ToList();
+        var resolvedIds = record.AlertIds.Where(id => !State.OpenAlerts.ContainsKey(id)).ToList();
+        var resolved = resolvedIds.Select(State.Find).OfType<AlertInfo>().ToList();
         if (resolvedIds.Count == 0)
         {
             return null;
@@ -227,9 +191,9 @@ internal sealed class RecipientPlanner(
         if (isGroupOpen && resolved.Count > 0 && !isAlreadyOwed)
         {
             // The absolute value limits the delay after the clock was set back.
-            var agesMs = resolved.ConvertAll(alert => Math.Abs(now.WallMs - alert.ResolvedMs));
-            var intervalMs = rules.Grouping.IntervalMs;
-            if (!IsDue(now.MonotonicMs + Math.Min(intervalMs - agesMs.Min(), (MaxRecoveryWaitIntervals * intervalMs) - agesMs.Max())))
+            var agesMs = resolved.ConvertAll(alert => Math.Abs(Now.WallMs - alert.ResolvedMs));
+            var waitMs = Math.Min(GroupIntervalMs - agesMs.Min(), (MaxRecoveryWaitIntervals * GroupIntervalMs) - agesMs.Max());
+            if (!IsDue(Now.MonotonicMs + waitMs))
             {
                 return null;
             }
@@ -238,92 +202,76 @@ internal sealed class RecipientPlanner(
         return Draft.For(NotificationKind.Resolved, record.Step, resolved) with
         {
             AlertIds = resolvedIds,
-            IsPartial = record.AlertIds.Any(id => state.OpenAlerts.ContainsKey(id) && record.Rejected?.IsUnacceptable(id) != true),
-            IsMissed = !isOnCall && !record.MayHaveArrived && !resolvedIds.Exists(record.Accepted.Contains),
+            IsPartial = record.AlertIds.Any(id => State.OpenAlerts.ContainsKey(id) && !_failedAttempts.Rejected.IsUnacceptable(id)),
+            IsMissed = !isOnCall && !_failedAttempts.MayHaveArrived && !resolvedIds.Exists(record.Accepted.Contains),
         };
     }
 
-    private bool TryDefer(Draft draft, QuietHours quiet, string receiver, RecipientRecord? record)
+    private bool TryDefer(Draft draft, QuietHours quiet, RecipientRecord? record)
     {
-        if (!quiet.ShouldDefer(draft.Severity, now.WallMs))
+        if (!quiet.ShouldDefer(draft.Severity, Now.WallMs))
         {
             return false;
         }
 
-        ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
+        result.ScheduleRunAt(Now.MonotonicMs + QuietHoursPlanner.RecheckMs);
+        var deferredByOtherAddresses = result.Events.OfType<AlertsDeferred>().Where(e => e.Receiver == recipient.Receiver);
         var deferred = draft.AlertIds
             .Where(id => record?.Contains(id) != true)
-            .Except(state.Notifications.DeferredAlerts.GetValueOrDefault(receiver) ?? [])
+            .Except(State.Notifications.DeferredAlerts.GetValueOrDefault(recipient.Receiver) ?? [])
+            .Except(deferredByOtherAddresses.SelectMany(e => e.AlertIds))
             .ToList();
         if (deferred.Count > 0)
         {
-            lifecycle.Emit(new PageHeld { Receiver = receiver, Alerts = { deferred } }, now);
+            result.Events.Add(new AlertsDeferred(recipient.Receiver, deferred));
         }
 
         return true;
     }
 
-    /// <summary>
-    /// Abandons resolved alerts whose content the recipient rejects. Their resolved notification would be rejected too, which would block
-    /// the other recoveries of the group.
-    /// </summary>
-    private void AbandonUnacceptable(RecipientRecord record)
-    {
-        if (record.Rejected is not { } rejected || record.MayHaveArrived)
-        {
-            return;
-        }
-
-        foreach (var pending in record.Pending.Where(p => p.AnnouncesOpenAlerts()).ToList())
-        {
-            if (pending.Alerts is [var id] && rejected.IsUnacceptable(id) && record.Owed.Contains(id) && !state.OpenAlerts.ContainsKey(id))
-            {
-                scheduler.Abandon(pending, cause: "", isStillOwed: false, now, isUnacceptable: true);
-            }
-        }
-    }
-
     /// <param name="mayHaveArrived">
     /// Whether to send a resolved notification even for alerts that were muted before they were delivered.
     /// </param>
-    private void AbandonOutdated(RecipientRecord record, List<Draft> drafts, bool mayHaveArrived)
+    private void CancelOutdated(RecipientRecord record, List<Draft> drafts, bool mayHaveArrived)
     {
         var current = drafts.ConvertAll(draft => record.Pending.FirstOrDefault(draft.Matches));
-        foreach (var pending in record.Pending.Where(p => !current.Exists(kept => ReferenceEquals(kept, p))).ToList())
+        foreach (var pending in record.Pending.Where(p => !current.Exists(kept => ReferenceEquals(kept, p))))
         {
-            var omitted = state.Notifications.GetOwedAlerts(pending).ExceptBy(drafts.SelectMany(d => d.AlertIds), a => a.Id).ToList();
-            var isDropped = omitted.Count > 0 && !mayHaveArrived;
-            scheduler.Abandon(pending, cause: "", isStillOwed: !isDropped, now, causesByAlertId: GetOmissionCauses(omitted));
-            if (isDropped)
+            var omitted = State.Notifications.GetOwedAlerts(pending).ExceptBy(drafts.SelectMany(d => d.AlertIds), a => a.Id).ToList();
+            var reason = context.FormatReason(pending, cause: "");
+            if (omitted.Count == 0 || mayHaveArrived)
             {
-                // Run again, so that quiet hours can defer the alerts that were just removed from Owed.
-                ScheduleRunAt(now.MonotonicMs);
+                result.Events.Add(new NotificationWithdrawn(pending.Key, reason) { Causes = GetOmissionCauses(omitted) });
+                continue;
             }
+
+            result.Events.Add(new NotificationAbandoned(pending.Key, reason) { Causes = GetOmissionCauses(omitted) });
+
+            // Run again, so that quiet hours can defer the alerts that are no longer owed.
+            result.ScheduleRunAt(Now.MonotonicMs);
         }
     }
 
     private Dictionary<string, string> GetOmissionCauses(List<AlertInfo> omitted) => omitted
-        .Select(alert => (alert.Id, Cause: alert.Acknowledged is null ? lifecycle.DescribeSuppression(alert.Id) : "acknowledged"))
+        .Select(alert => (alert.Id, Cause: DescribeOmission(alert)))
         .Where(alert => alert.Cause.Length > 0)
         .ToDictionary(alert => alert.Id, alert => $"alert {alert.Cause}", StringComparer.Ordinal);
 
-    private void Add(Draft draft, AlertGroup alertGroup, RecipientId recipient, bool isOnCall)
-    {
-        var record = alertGroup.FindRecord(recipient);
-        if (record?.Pending.Any(draft.Matches) == true)
-        {
-            return;
-        }
+    private string DescribeOmission(AlertInfo alert) =>
+        alert.Acknowledged is null ? context.Suppressions.Get(alert.Id).Describe(State) : "acknowledged";
 
+    private PagePlanned CreateNotification(Draft draft, RecipientRecord? record, bool isOnCall)
+    {
+        var plannedCount = result.Events.OfType<NotificationPlanned>().Count(e => e.Notification.Receiver == recipient.Receiver);
         var notification = new PagePlanned
         {
-            Key = alertGroup.GetNextNotificationKey(recipient.Receiver),
+            Key = groupAlerts.Group.GetNextNotificationKey(recipient.Receiver, plannedCount),
             Receiver = recipient.Receiver,
             Recipient = recipient.Address,
             Kind = (int)draft.Kind,
-            Incident = alertGroup.Id,
+            Incident = groupAlerts.Group.Id,
             Alerts = { draft.AlertIds },
-            TimeMs = now.WallMs,
+            TimeMs = Now.WallMs,
             Step = draft.Step,
             Severity = draft.Severity,
             FirstMessage = record?.FirstMessageId ?? "",
@@ -332,15 +280,15 @@ internal sealed class RecipientPlanner(
             IsMissed = draft.IsMissed,
             OnlyUpdatesIncident = draft.UpdatesIncident(isOnCall),
         };
-        notification.Title = NotificationBuilder.FormatTitle(notification, state);
-        lifecycle.Emit(notification, now);
+        notification.Title = NotificationBuilder.FormatTitle(notification, State);
+        return notification;
     }
 
     private bool IsDue(long monotonicMs)
     {
-        if (now.MonotonicMs < monotonicMs)
+        if (Now.MonotonicMs < monotonicMs)
         {
-            ScheduleRunAt(monotonicMs);
+            result.ScheduleRunAt(monotonicMs);
             return false;
         }
 

@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Routing;
@@ -10,17 +10,16 @@ internal static class ReportPlanner
     /// <summary>The maximum number of missed reports to send after an outage. The most recent ones are sent.</summary>
     private const int MaxMissedReports = 2;
 
-    /// <returns>True if a report was planned.</returns>
-    public static bool Plan(AlertsState state, AlertLifecycle lifecycle, RuleSet rules, ClockReading now)
+    public static List<DeliveryEvent> Plan(AlertsState state, RuleSet rules, ClockReading now)
     {
-        var hasPlanned = false;
+        List<DeliveryEvent> events = [];
         foreach (var (receiver, schedule) in rules.Reports)
         {
             var current = ReportPeriod.FromTimestamp(schedule.PeriodKind, schedule.Zone, now.WallMs);
             if (!state.ReportedUntilMs.TryGetValue(receiver, out var untilMs) || untilMs >= current.ToMs)
             {
                 // Start from the current period on first use, or if the stored time is in the future because of a clock error.
-                RecordProgress(current.FromMs);
+                events.Add(new ReportsPlanned(receiver, current.FromMs));
                 continue;
             }
 
@@ -31,27 +30,23 @@ internal static class ReportPlanner
 
             foreach (var period in GetDuePeriods(current, untilMs))
             {
-                lifecycle.Emit(
-                    new PagePlanned
-                    {
-                        // The key includes the time, so that a report resent after a clock correction is not dropped as a duplicate.
-                        Key = $"report-{period.Id}-{now.WallMs:x}/{receiver}",
-                        Receiver = receiver,
-                        Kind = (int)NotificationKind.Report,
-                        TimeMs = now.WallMs,
-                        Title = $"{period.Name} report",
-                        Severity = Severity.Info,
-                        Report = new ReportQuery { Period = period.Id, Zone = period.Zone.Id, DecimalComma = schedule.UseDecimalComma },
-                    },
-                    now);
-                RecordProgress(period.ToMs);
-                hasPlanned = true;
+                var report = new PagePlanned
+                {
+                    // The key includes the time, so that a report resent after a clock correction is not dropped as a duplicate.
+                    Key = $"report-{period.Id}-{now.WallMs:x}/{receiver}",
+                    Receiver = receiver,
+                    Kind = (int)NotificationKind.Report,
+                    TimeMs = now.WallMs,
+                    Title = $"{period.Name} report",
+                    Severity = Severity.Info,
+                    Report = new ReportQuery { Period = period.Id, Zone = period.Zone.Id, DecimalComma = schedule.UseDecimalComma },
+                };
+                events.Add(new NotificationPlanned(report));
+                events.Add(new ReportsPlanned(receiver, period.ToMs));
             }
-
-            void RecordProgress(long toMs) => lifecycle.Emit(new ReportsTold { Receiver = receiver, UntilMs = toMs }, now);
         }
 
-        return hasPlanned;
+        return events;
     }
 
     /// <summary>Returns the completed periods that have not been reported, oldest first.</summary>

@@ -1,7 +1,6 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Maintenance;
 using ClusterMonitor.Seed.Alerting.Notifications;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
 using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
@@ -64,6 +63,10 @@ internal sealed record RuleSet(
     /// <summary>Returns false if the recipient has been removed, or if its receiver is paused.</summary>
     public bool HasRecipient(RecipientId recipient) =>
         Receivers.ContainsKey(recipient.Receiver) && GetRecipients(recipient.Receiver).Contains(recipient.Address);
+
+    /// <summary>Returns the addresses that replace a removed recipient which stood for a whole receiver.</summary>
+    public ImmutableArray<string> GetSuccessors(RecipientId removed) =>
+        removed.Address.Length == 0 && Receivers.ContainsKey(removed.Receiver) ? GetRecipients(removed.Receiver) : [];
 
     /// <summary>Removes the routes that do not apply at a time.</summary>
     public RuleSet WithActiveRoutes(long timeMs) =>

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Outbound;
 using ClusterMonitor.Seed.ControlPlane.Store;

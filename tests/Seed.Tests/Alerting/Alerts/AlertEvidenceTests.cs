@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;

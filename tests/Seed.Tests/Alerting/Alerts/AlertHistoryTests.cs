@@ -2,8 +2,8 @@ using System.Text.Json.Nodes;
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Client.Formatting;
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Notifications.Formatting;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;

@@ -1,6 +1,6 @@
 using ClusterMonitor.Client.Formatting;
 using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 

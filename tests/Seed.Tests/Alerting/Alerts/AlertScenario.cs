@@ -5,7 +5,8 @@ using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
@@ -393,7 +394,8 @@ internal sealed class AlertScenario
         {
             foreach (var attempt in attempts)
             {
-                Send(new SendNotification(NotificationBuilder.Build(attempt, EngineState, ""), [.. attempt.Select(a => a.Planned.Key)]));
+                List<PagePlanned> parts = [.. attempt.Select(queued => queued.Planned)];
+                Send(new SendNotification(NotificationBuilder.Build(parts, EngineState, ""), [.. parts.Select(part => part.Key)]));
             }
         }
 
@@ -404,7 +406,7 @@ internal sealed class AlertScenario
     {
         foreach (var planned in notifications)
         {
-            _engine.AddNotification(OwedNotification.Create(planned, EngineState), isNew, Now);
+            _engine.AddNotification(QueuedNotification.Create(planned, EngineState), isNew, Now);
         }
     }
 

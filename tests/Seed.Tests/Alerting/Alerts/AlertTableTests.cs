@@ -1,8 +1,8 @@
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 using ClusterMonitor.Seed.Web.Live;
 using Xunit.Abstractions;

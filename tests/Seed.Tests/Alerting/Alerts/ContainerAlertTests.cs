@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 

@@ -1,7 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
-using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;

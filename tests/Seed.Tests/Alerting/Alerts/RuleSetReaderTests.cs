@@ -1,7 +1,7 @@
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerting.Notifications.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Notifications;
 

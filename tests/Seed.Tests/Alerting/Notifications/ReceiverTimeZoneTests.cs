@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Tests.Configuration;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Notifications;

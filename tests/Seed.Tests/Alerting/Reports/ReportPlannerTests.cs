@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Reports;
@@ -71,10 +71,14 @@ public sealed class ReportPlannerTests
     private List<string> Plan(string receiverConfig, string time)
     {
         var rules = AlertScenario.ParseRules($"receivers.boss {{ {receiverConfig} }}");
-        var lifecycle = new AlertLifecycle(_state);
+        var events = new AlertEventLog(_state);
         var now = new ClockReading(DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds(), 1);
-        ReportPlanner.Plan(_state, lifecycle, rules, now);
-        var planned = lifecycle.DrainEvents().OfType<PagePlanned>().ToList();
+        foreach (var e in ReportPlanner.Plan(_state, rules, now))
+        {
+            events.Emit(e, now);
+        }
+
+        var planned = events.Drain().OfType<PagePlanned>().ToList();
         Assert.Equal(planned.Count, planned.DistinctBy(p => p.Key).Count());
         Assert.All(planned, p => Assert.Contains(p.Key, _state.Notifications.Pending));
         _keys.AddRange(planned.Select(p => p.Key));

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Fleet.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Common.Time;
@@ -162,7 +163,7 @@ public sealed class ClockMonitorTests : DataFolderTestBase
     {
         Restart(Jump);
         var state = new AlertsState();
-        var lifecycle = new AlertLifecycle(state);
+        var lifecycle = new AlertLifecycle(state, new AlertEventLog(state));
         var silence = new SilenceInfo { Id = "s1", FromMs = StartMs, UntilMs = StartMs + HourMs, Set = new AlertWord() };
         state.Apply(new SilenceChanged { Silence = silence }, ClockReading.From(_clock));
         lifecycle.Tick(ClockReading.From(_clock));

@@ -262,7 +262,8 @@ subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, omitted_gr
 let historyKey = getHistoryKey();
 const reloadHistory = poll(HISTORY_POLL_INTERVAL_MS, async signal => {
   if (historyKey) {
-    const [id, filter] = [getParam('id'), getFilter()];
+    const id = getParam('id');
+    const filter = getFilter();
     const query = id ? { id } : { since: historyKey, filter, state: 'resolved' };
     const { json, headers } = await send('GET', withQuery('alerts/history', query), { signal });
     pastAlerts = json;

@@ -1,6 +1,6 @@
 using ClusterMonitor.Client.Formatting;
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts.Delivery;

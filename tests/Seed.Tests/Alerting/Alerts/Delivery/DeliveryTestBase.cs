@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.Status;
 using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts.Delivery;

@@ -1,9 +1,9 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Backtesting;
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerting.Alerts.Queries;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Mapping;
 using ClusterMonitor.Seed.History.Selection;

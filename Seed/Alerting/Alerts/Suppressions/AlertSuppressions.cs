@@ -1,0 +1,168 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
+
+/// <summary>The reasons why notifications for an alert are suppressed.</summary>
+/// <param name="InhibitedBy">
+/// The ID of the inhibiting alert, its rule name if that alert is pending, or an empty string if there is none.
+/// </param>
+/// <param name="RemediationWaitMs">The remaining time to wait for a remediation, in milliseconds.</param>
+internal readonly record struct Suppression(
+    string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
+{
+    public static Suppression None { get; } = new("", 0, false, "");
+
+    public bool IsEmpty => SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0;
+
+    /// <summary>Returns text such as <c>muted by ann (s3)</c>, or an empty string.</summary>
+    public string Describe(AlertsState state) => this switch
+    {
+        _ when state.Silences.TryGetValue(SilenceId, out var silence) => DelayReasons.FormatMute(silence.Info),
+        { IsInMaintenance: true } => DelayReasons.Maintenance,
+        { InhibitedBy.Length: > 0 } => DelayReasons.FormatInhibition(InhibitedBy),
+        _ => "",
+    };
+}
+
+/// <summary>A snapshot of the open and pending alerts and their suppressions. A new snapshot is built after every change.</summary>
+internal sealed class AlertSuppressions
+{
+    private const int MaxActionsPerAlert = 5;
+
+    private readonly Dictionary<string, Suppression> _suppressions = new(StringComparer.Ordinal);
+    private readonly ILookup<string, MachineAction> _actions;
+    private readonly ClockReading _now;
+
+    /// <param name="pending">The pending alerts, which have no IDs yet, and the monotonic times at which they will fire.</param>
+    public AlertSuppressions(
+        AlertsState state,
+        RuleSet rules,
+        IReadOnlyList<(AlertInfo Alert, long DueMs)> pending,
+        Func<string, bool> isInMaintenance,
+        IReadOnlyDictionary<string, long> bootTimes,
+        ClockReading now,
+        InhibitionExtender? extender = null)
+    {
+        _now = now;
+        BootTimes = bootTimes;
+        State = state;
+        Rules = rules;
+        CurrentRules = rules.WithActiveRoutes(now.WallMs);
+        PendingAlerts = pending;
+        _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
+        var inhibitor = new Inhibitor(rules, state.OpenAlerts.Values.Concat(pending.Select(p => p.Alert)));
+        List<Silence> silences = [.. ActiveSilences];
+        foreach (var alert in state.OpenAlerts.Values)
+        {
+            var silence = silences.Find(s => s.Matches(alert));
+            var inhibitedBy = inhibitor.FindInhibitingAlert(alert);
+            _suppressions.Add(
+                alert.Id,
+                new Suppression(
+                    silence?.Info.Id ?? "",
+                    silence?.Info.UntilMs ?? 0,
+                    isInMaintenance(alert.NodeId) || (alert.MachineId.Length > 0 && isInMaintenance(alert.MachineId)),
+                    extender?.Apply(alert, inhibitedBy) ?? inhibitedBy,
+                    AutoRemediation.GetRemainingWaitMs(alert, this, now)));
+        }
+    }
+
+    /// <summary>
+    /// The milliseconds until the earliest remediation wait expires, or <see cref="long.MaxValue"/> if no alert is waiting.
+    /// </summary>
+    public long NextRemediationWaitMs =>
+        _suppressions.Values.Where(h => h.RemediationWaitMs > 0).Select(h => h.RemediationWaitMs).DefaultIfEmpty(long.MaxValue).Min();
+
+    public AlertsState State { get; }
+
+    public IEnumerable<Silence> ActiveSilences => State.Silences.Values.Where(s => !s.IsExpired(_now));
+
+    /// <inheritdoc cref="SilenceTargets.IsRemoved"/>
+    public Func<SilenceInfo, bool> IsTargetRemoved { get; init; } = static _ => false;
+
+    public RuleSet Rules { get; }
+
+    /// <summary>Gets the rules with only the routes that apply at the time of this snapshot.</summary>
+    public RuleSet CurrentRules { get; }
+
+    /// <summary>The boot time of each node in Unix milliseconds, keyed by node ID.</summary>
+    public IReadOnlyDictionary<string, long> BootTimes { get; }
+
+    public IReadOnlyList<(AlertInfo Alert, long DueMs)> PendingAlerts { get; }
+
+    /// <summary>Returns the silences that can match an alert. The others are kept, because a node, check or rule can come back.</summary>
+    public IEnumerable<SilenceInfo> ListSilences() => ActiveSilences.Where(CanMatch).Select(silence => silence.Info);
+
+    public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, Suppression.None);
+
+    /// <summary>Returns true if the alert is firing, unacknowledged and not suppressed.</summary>
+    public bool ShouldNotify(AlertInfo alert) => alert.State == AlertState.Firing && IsActive(alert);
+
+    /// <summary>Returns true if an open alert is neither acknowledged nor suppressed, even if its data is missing.</summary>
+    public bool IsActive(AlertInfo alert) => alert.Acknowledged is null && Get(alert.Id).IsEmpty;
+
+    /// <summary>Returns an open or resolved alert with its suppression, deliveries, evidence and actions.</summary>
+    public AlertInfo ToView(AlertInfo alert)
+    {
+        var view = alert.Clone();
+        view.Actions.Add(_actions[alert.Id].TakeLast(MaxActionsPerAlert));
+        view.Evidence = State.Evidence.Find(alert.Id);
+        AddDeliveries(view);
+        view.RecoveryDeliveries.Add(State.Notifications.GetRecoveryDeliveries(alert));
+        if (!State.Notifications.IsDueOrDeferred(alert.Id))
+        {
+            view.DelayReasons.Clear();
+        }
+
+        if (alert.State != AlertState.Resolved)
+        {
+            var suppression = Get(alert.Id);
+            view.TextParts = null;
+            view.SilenceId = suppression.SilenceId;
+            view.SilencedUntilMs = suppression.SilencedUntilMs;
+            view.Held = suppression.IsInMaintenance;
+            view.Cause = suppression.InhibitedBy;
+            view.Incident = alert.GroupIds.LastOrDefault("");
+        }
+
+        return view;
+    }
+
+    /// <summary>Returns true if the fields that <see cref="ToView"/> added to an unchanged alert are still up to date.</summary>
+    public bool IsUpToDate(AlertInfo view) =>
+        (view.State == AlertState.Resolved || HasCurrentSuppression(view))
+        && (view.DelayReasons.Count == 0 || State.Notifications.IsDueOrDeferred(view.Id))
+        && ReferenceEquals(view.Evidence, State.Evidence.Find(view.Id))
+        && view.Deliveries.SequenceEqual(State.Notifications.Log.GetView(view.Id))
+        && view.RecoveryDeliveries.SequenceEqual(State.Notifications.GetRecoveryDeliveries(view))
+        && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
+
+    /// <summary>Returns whether a silence can match an alert. Always true if it was created before its target existed.</summary>
+    private bool CanMatch(Silence silence) => silence.Info switch
+    {
+        { Subject: { } subject } info => State.Find(AlertsState.GetKey(subject)) is not null || !IsTargetRemoved(info),
+        { AlertId.Length: > 0 } info => State.OpenAlerts.ContainsKey(info.AlertId),
+        { HadTarget: true } info => !IsTargetRemoved(info) || State.OpenAlerts.Values.Any(silence.Matches),
+        _ => true,
+    };
+
+    private bool HasCurrentSuppression(AlertInfo view) =>
+        Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause);
+
+    private void AddDeliveries(AlertInfo view)
+    {
+        var deliveries = State.Notifications.Log.GetView(view.Id);
+        if (deliveries.Count == 0)
+        {
+            return;
+        }
+
+        // For an alert that a release before 0.6.0 resolved, only the notifications that were still pending have an entry.
+        var withoutEntry = view.Told.Except(deliveries.Select(delivery => delivery.Receiver)).ToList();
+        view.Deliveries.Add(deliveries);
+        view.Deliveries.Add(withoutEntry.Select(receiver => new AlertDelivery { Receiver = receiver, State = DeliveryState.Delivered }));
+        view.Told.Clear();
+        view.Told.Add(State.Notifications.GetNotifiedReceivers(view.Id).Concat(withoutEntry).Order(StringComparer.Ordinal));
+    }
+}
