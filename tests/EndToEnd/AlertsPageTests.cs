@@ -32,6 +32,49 @@ public sealed class AlertsPageTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
+    public async Task The_link_of_each_group_shows_its_alerts_while_they_fire_and_after_they_resolve()
+    {
+        const string HasBothRows = "document.querySelectorAll('#alerts tr[data-id]').length === 2";
+        await using var server = FakeHttpServer.WithResponse("200 OK");
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        foreach (var name in (string[])["pager", "chat"])
+        {
+            await SendAsync("PUT", $"config/receivers/{name}", $$"""{"type": "webhook", "url": "{{server.Url}}"}""");
+            await SendAsync("PUT", $"config/routes/{name}", $$"""{"match": {"node": "db-*"}, "receivers": "{{name}}", "continue": true}""");
+        }
+
+        await SendAsync("PUT", "config/checks/db-1", """{"tcp": "127.0.0.1:1", "every": "1s"}""");
+        await SendAsync("PUT", "config/checks/db-2", """{"tcp": "127.0.0.1:1", "every": "1s"}""");
+        await WaitForExpressionAsync(
+            "fetch('api/v1/alerts?filter=db-').then(r => r.json()).then(body => body.alerts.filter(alert => alert.incident).length === 2)");
+
+        // An alert names only its newest group, which was opened right after the other one.
+        var newest = await Page.EvaluateExpressionAsync<int>(
+            "fetch('api/v1/alerts?filter=db-1').then(r => r.json()).then(body => Number(body.alerts[0].incident.slice(1)))");
+        string[] groupIds = [$"i{newest - 1}", $"i{newest}"];
+        foreach (var id in groupIds)
+        {
+            await NavigateAsync($"alerts?id={id}");
+            await WaitForTextAsync("#linked", $"Showing only {id}.");
+            await WaitForTextAsync(".bulk output", "2 selected");
+        }
+
+        await SendAsync("DELETE", "config/checks/db-1");
+        await SendAsync("DELETE", "config/checks/db-2");
+        foreach (var id in groupIds)
+        {
+            await NavigateAsync($"alerts?id={id}");
+            await WaitForTextAsync("#linked", $"{id} is resolved.");
+            await WaitForExpressionAsync(HasBothRows);
+            await NavigateAsync($"alerts?state=resolved&filter={id}");
+            await WaitForExpressionAsync(HasBothRows);
+        }
+
+        AssertNoBrowserErrors();
+    }
+
+    [FactRequires("chromium")]
     public async Task An_operator_acknowledges_silences_and_schedules_maintenance()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
