@@ -1,3 +1,4 @@
+using ClusterMonitor.Client;
 using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Seed.Host.Startup;
@@ -8,7 +9,9 @@ if (!SupportedPlatforms.Check(Console.Error))
 }
 
 var context = ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random());
-return await (OperatingSystem.IsWindows() ? WindowsSeedProgram.RunAsync(context, args, RunAsync) : RunAsync(context, args));
+return await (OperatingSystem.IsWindows()
+    ? WindowsSeedProgram.RunAsync(context, args, RunAsync)
+    : RunAsync(PosixTimeZone.Apply(context), args));
 
 static Task<int> RunAsync(ProgramContext context, string[] args)
 {

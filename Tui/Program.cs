@@ -16,6 +16,10 @@ if (OperatingSystem.IsWindows())
 {
     context = WindowsEnvironment.Apply(context);
 }
+else
+{
+    context = PosixTimeZone.Apply(context);
+}
 
 var runner = UnifiedCli.IsRequested(ref args, Environment.ProcessPath) ? ClientCommands.Build(context) : TuiCommand.Build(context);
 return await runner.RunAsync(args).ConfigureAwait(false);
