@@ -25,6 +25,18 @@ public sealed class AlertTextTests
         Assert.Equal(("db-1: space free on /srv is 0 B (threshold 20.0 GiB)", ""), (alert.Text, alert.Instance));
     }
 
+    /// <summary>A pending alert has the same text as a firing one, and an override can change either delay.</summary>
+    [Fact]
+    public void No_default_rule_states_a_fixed_duration()
+    {
+        var texts = File.ReadLines(Path.Combine(RepositoryPaths.Root, "hocon", "rules.conf"))
+            .Where(line => line.Contains("text = ", StringComparison.Ordinal) && !line.TrimStart().StartsWith('#'))
+            .ToList();
+
+        Assert.NotEmpty(texts);
+        Assert.All(texts, text => Assert.DoesNotMatch(@"\b(\d+ ?[smhd]|(second|minute|hour|day|week|month)s?)\b", text));
+    }
+
     [Fact]
     public void An_outage_names_the_title_and_the_URL_of_its_check()
     {
