@@ -31,7 +31,8 @@ internal static partial class PosixTimeZone
 
     public static ProgramContext Apply(ProgramContext context)
     {
-        if (context.Environment.GetValueOrDefault("TZ") is not { Length: > 0 } value || TimeZoneInfo.TryFindSystemTimeZoneById(value, out _))
+        var value = context.Environment.GetValueOrDefault("TZ");
+        if (string.IsNullOrEmpty(value) || TimeZoneInfo.TryFindSystemTimeZoneById(value, out _))
         {
             return context;
         }

@@ -17,6 +17,7 @@ install_tools() {
   local missing=()
   find_postgres >/dev/null || missing+=(postgresql)
   [[ -x /lib/systemd/systemd-journal-remote ]] || missing+=(systemd-journal-remote)
+  infocmp putty >/dev/null 2>&1 || missing+=(ncurses-term)
   [[ -x /usr/lib/wine/wine64 ]] || missing+=(wine64)
   install_programs "${!tools[@]}" && install_packages "${missing[@]}"
 }

@@ -80,7 +80,7 @@ internal static class DashboardCommand
 
     public static DashboardOptions CreateOptions(CommandInvocation run, HostPort seed)
     {
-        var themes = ThemeCatalog.Read(run.Settings, run.Context.Environment.GetValueOrDefault);
+        var themes = ThemeCatalog.Read(run.Settings);
         return new()
         {
             Themes = themes,

@@ -234,10 +234,7 @@ internal sealed class FormButton(Theme theme) : Button
     {
         var bounds = FrameToScreen();
         var style = HasFocus
-            ? new Style(
-                theme.IsMonochrome ? Rgb.Default : theme.Panel,
-                theme.IsMonochrome ? Rgb.Default : theme.Accent,
-                TextStyle.Bold | theme.SelectionAttributes)
+            ? theme.GetBadgeStyle(theme.Accent)
             : new Style(theme.Accent, theme.IsMonochrome ? Rgb.Default : theme.Selection);
         new Screen(App!.Driver!.GetOutputBuffer()).DrawText(bounds.X, bounds.Y, $" {Text} ", style);
         return true;

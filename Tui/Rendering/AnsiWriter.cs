@@ -31,6 +31,8 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
     private uint _background;
     private TextStyle _attributes;
 
+    public ColorDepth Depth => depth;
+
     /// <summary>The bytes to send to the terminal. Empty if nothing changed.</summary>
     public ReadOnlySpan<byte> Bytes => _buffer.AsSpan(0, _length);
 

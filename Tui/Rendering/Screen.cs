@@ -15,6 +15,8 @@ namespace ClusterMonitor.Tui.Rendering;
 /// </remarks>
 internal sealed class Screen
 {
+    private const char ZeroWidthJoiner = '\u200D';
+
     private readonly IOutputBuffer _buffer;
     private Cell[,] _cells = new Cell[0, 0];
 
@@ -33,6 +35,9 @@ internal sealed class Screen
 
     /// <summary>The character appended to truncated text.</summary>
     public char Ellipsis { get; set; } = '…';
+
+    /// <summary>The row in which panel titles are labeled as live, or null if no label is needed.</summary>
+    public int? LiveTitleRow { get; set; }
 
     public Cell this[int x, int y] => _cells[y, x];
 
@@ -77,6 +82,21 @@ internal sealed class Screen
             {
                 ref var cell = ref _cells[y, x];
                 cell.Attribute = (cell.Attribute ?? default) with { Foreground = Rgb.ToGuiColor(color) };
+            }
+        }
+    }
+
+    public void ReplaceDefaultColors(uint foreground, uint background)
+    {
+        for (var y = 0; y < Height; y++)
+        {
+            foreach (ref var cell in GetRow(y))
+            {
+                var attribute = cell.Attribute ?? default;
+                cell.Attribute = new Attribute(
+                    Rgb.From(attribute.Foreground) == Rgb.Default ? Rgb.ToGuiColor(foreground) : attribute.Foreground,
+                    Rgb.From(attribute.Background) == Rgb.Default ? Rgb.ToGuiColor(background) : attribute.Background,
+                    attribute.Style);
             }
         }
     }
@@ -182,6 +202,8 @@ internal sealed class Screen
 
     private void PutCluster(int x, int y, ReadOnlySpan<char> cluster, int columns, Style style)
     {
+        // The kernel cuts a process name after 15 bytes, even inside an emoji. tmux would join the next cell to a trailing joiner.
+        cluster = cluster.TrimEnd(ZeroWidthJoiner);
         Rune.DecodeFromUtf16(cluster, out _, out var charsConsumed);
         var grapheme = columns < 0 || !IsPrintable(cluster[charsConsumed..]) ? GraphemeCache.Replacement : GraphemeCache.Intern(cluster);
 

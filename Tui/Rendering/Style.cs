@@ -12,6 +12,8 @@ internal readonly record struct Style(uint Foreground, uint Background = 0, Text
 internal static class Rgb
 {
     public const uint Default = 0;
+    public const uint Black = 0xFF00_0000;
+    public const uint White = 0xFFFF_FFFF;
 
     /// <summary>Converts a color to a Terminal.Gui color, mapping the default color to <c>Color.None</c>.</summary>
     public static Color ToGuiColor(uint color) => color == Default ? Color.None : new Color(color);
@@ -28,6 +30,16 @@ internal static class Rgb
     public static int Green(uint color) => (int)(color >> 8) & 255;
 
     public static int Blue(uint color) => (int)color & 255;
+
+    /// <summary>Returns whether black text has more contrast on the color than white text, by the relative luminance of WCAG 2.</summary>
+    public static bool IsLight(uint color)
+    {
+        const double EqualContrastLuminance = 0.179;
+        return (0.2126 * ToLinear(Red(color))) + (0.7152 * ToLinear(Green(color))) + (0.0722 * ToLinear(Blue(color)))
+            > EqualContrastLuminance;
+
+        static double ToLinear(int channel) => Math.Pow(channel / 255.0, 2.2);
+    }
 
     /// <summary>Interpolates linearly between <paramref name="a"/> (t = 0) and <paramref name="b"/> (t = 1).</summary>
     public static uint Mix(uint a, uint b, double t)

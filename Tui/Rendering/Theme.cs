@@ -88,8 +88,21 @@ internal sealed record Theme : ThemeColors
     public char DotGlyph => IsAscii ? '.' : '·';
     public char BreadcrumbGlyph => Tier == GlyphTier.Full ? '›' : '>';
     public char DegreeGlyph => IsAscii ? ' ' : '°';
-    public TextStyle SelectionAttributes => IsMonochrome ? TextStyle.Reverse : TextStyle.None;
+
+    /// <summary>Gets whether selections and overlays have no background color, so that they need reverse video or a border.</summary>
+    public bool UsesReverseVideo => IsMonochrome || Selection == Rgb.Default;
+
+    public TextStyle SelectionAttributes => UsesReverseVideo ? TextStyle.Reverse : TextStyle.None;
+
+    /// <summary>The text color on <see cref="ThemeColors.TileColors"/>, which the terminal's default color may not contrast with.</summary>
+    public uint TileText => Text == Rgb.Default ? Rgb.White : Text;
+
     public Style HeadingStyle => new(Muted, 0, TextStyle.Bold);
+
+    /// <summary>Returns the style of a label on a colored background.</summary>
+    public Style GetBadgeStyle(uint color) => UsesReverseVideo
+        ? new Style(Rgb.Default, Rgb.Default, TextStyle.Reverse | TextStyle.Bold)
+        : new Style(Panel, color, TextStyle.Bold);
 
     /// <summary>Returns the heat color for a fraction between 0 and 1.</summary>
     public uint GetHeatColor(double fraction) =>

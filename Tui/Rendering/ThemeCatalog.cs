@@ -32,20 +32,15 @@ internal sealed class ThemeCatalog
     ];
 
     private readonly ImmutableSortedDictionary<string, ThemeColors> _themes;
-    private readonly bool _isLightTerminal;
 
-    private ThemeCatalog(ImmutableSortedDictionary<string, ThemeColors> themes, bool isLightTerminal)
-    {
-        _themes = themes;
-        _isLightTerminal = isLightTerminal;
-    }
+    private ThemeCatalog(ImmutableSortedDictionary<string, ThemeColors> themes) => _themes = themes;
 
-    public static ThemeCatalog Default { get; } = new(BuiltInThemes, isLightTerminal: false);
+    public static ThemeCatalog Default { get; } = new(BuiltInThemes);
 
     public IEnumerable<string> Names => _themes.Keys.Prepend(Auto);
 
     /// <exception cref="UserError">A theme definition is invalid.</exception>
-    public static ThemeCatalog Read(MonitorSettings settings, Func<string, string?> getEnvironmentVariable)
+    public static ThemeCatalog Read(MonitorSettings settings)
     {
         var themes = BuiltInThemes;
         foreach (var (name, value) in settings.GetObject(ConfigKey).Fields)
@@ -55,11 +50,30 @@ internal sealed class ThemeCatalog
                 : throw CreateInvalidValueError(value, name, "an object such as { good = \"#73daca\" }");
         }
 
-        return new ThemeCatalog(themes, IsLightBackground(getEnvironmentVariable("COLORFGBG")));
+        return new ThemeCatalog(themes);
     }
 
-    public ThemeColors? Find(string name) =>
-        name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(ResolveName(name));
+    /// <summary>Returns the colors of a theme for a terminal, or null if the theme does not exist.</summary>
+    public ThemeColors? Find(string name, TerminalBackground background, ColorDepth depth)
+    {
+        if (name == Auto)
+        {
+            return background switch
+            {
+                TerminalBackground.Dark => ThemeColors.Dark,
+                TerminalBackground.Light => ThemeColors.Light,
+                _ => depth == ColorDepth.Ansi16 ? ThemeColors.NeutralAnsi16 : ThemeColors.Neutral,
+            };
+        }
+
+        if (!_themes.TryGetValue(ResolveName(name), out var colors))
+        {
+            return null;
+        }
+
+        var (expected, canvas) = Rgb.IsLight(colors.Text) ? (TerminalBackground.Dark, Rgb.Black) : (TerminalBackground.Light, Rgb.White);
+        return background == expected || depth == ColorDepth.None ? colors : colors with { Canvas = canvas };
+    }
 
     /// <exception cref="UserError">The configured theme does not exist.</exception>
     public string GetConfiguredName(MonitorSettings settings) =>
@@ -70,12 +84,6 @@ internal sealed class ThemeCatalog
 
     private static string ResolveName(string name, ImmutableSortedDictionary<string, ThemeColors> themes) =>
         name == LegacyColorBlindThemeName && !themes.ContainsKey(name) ? ColorBlindThemeName : name;
-
-    /// <summary>
-    /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c>. The last field is the background color. Colors 7 and 15
-    /// are white.
-    /// </summary>
-    private static bool IsLightBackground(string? colors) => colors?.Split(';')[^1] is "7" or "15";
 
     private static ThemeColors ParseTheme(string name, HoconObject config, ImmutableSortedDictionary<string, ThemeColors> themes)
     {

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui.Rendering;
 
-/// <summary>The colors of a theme by role, in <see cref="Rgb"/> format. The terminal's default background is always used.</summary>
+/// <summary>The colors of a theme by role, in <see cref="Rgb"/> format.</summary>
 internal record ThemeColors
 {
     public static ThemeColors Dark { get; } = new();
@@ -22,6 +22,43 @@ internal record ThemeColors
         GradientBase = Rgb.FromHex(0xE4E7F0),
         HeatGradientStops = FromHex(0x2B6CB0, 0x00796B, 0x4E7A12, 0x8A6A00, 0xB04A00, 0xC01F3C),
         TileColors = FromHex(0xDADADA, 0xAFD7D7, 0xAFD7D7, 0xAFD7AF, 0xD7D7AF, 0xD7D787, 0xFFD787, 0xFFAF87, 0xFF8787),
+    };
+
+    /// <summary>
+    /// The colors for a terminal with an unknown background. Text has the terminal's default color. The other colors are the entries of
+    /// the xterm palette that have about the same contrast on black as on white.
+    /// </summary>
+    public static ThemeColors Neutral { get; } = new()
+    {
+        Text = Rgb.Default,
+        Muted = Rgb.FromHex(0x767676),
+        Faint = Rgb.FromHex(0x808080),
+        Accent = Rgb.FromHex(0x5F5FFF),
+        Selection = Rgb.Default,
+        Panel = Rgb.Default,
+        Success = Rgb.FromHex(0x00875F),
+        Warning = Rgb.FromHex(0xAF5F00),
+        SevereWarning = Rgb.FromHex(0xD75F00),
+        Error = Rgb.FromHex(0xFF0000),
+        Mauve = Rgb.FromHex(0x875FD7),
+        Cyan = Rgb.FromHex(0x008787),
+        GradientBase = Rgb.FromHex(0x767676),
+        HeatGradientStops = FromHex(0x0087AF, 0x00875F, 0x5F8700, 0x878700, 0xD75F00, 0xFF0000),
+    };
+
+    /// <summary>The variant of <see cref="Neutral"/> for 16 colors, whose actual values are set by the terminal's own palette.</summary>
+    public static ThemeColors NeutralAnsi16 { get; } = Neutral with
+    {
+        Muted = Rgb.Default,
+        Faint = Rgb.FromHex(0x6C6C6C),
+        Accent = Rgb.FromHex(0x7878FF),
+        Success = Rgb.FromHex(0x00CD00),
+        Warning = Rgb.FromHex(0xCDCD00),
+        SevereWarning = Rgb.FromHex(0xFF5050),
+        Error = Rgb.FromHex(0xCD0000),
+        Mauve = Rgb.FromHex(0xCD00CD),
+        Cyan = Rgb.FromHex(0x00CDCD),
+        HeatGradientStops = FromHex(0x00CDCD, 0x00CD00, 0xCDCD00, 0xFF5050),
     };
 
     /// <summary>A high-contrast theme with no dim colors, for low vision, poor displays and bright rooms.</summary>
@@ -59,6 +96,9 @@ internal record ThemeColors
         HeatGradientStops = FromHex(0x3D8FD1, 0x8FC7E8, 0xDDD6B0, 0xF0E442, 0xE69F00, 0xE0561B),
         TileColors = FromHex(0x303030, 0x303030, 0x005F87, 0x005F87, 0x005FAF, 0x5F5F5F, 0x875F00, 0x875F00, 0xAF5F00),
     };
+
+    /// <summary>The background of the whole screen, which is set only if the terminal's own background may not suit the theme.</summary>
+    public uint Canvas { get; init; } = Rgb.Default;
 
     public uint Text { get; init; } = Rgb.FromHex(0xD5D9E6);
     public uint Muted { get; init; } = Rgb.FromHex(0x7A83A3);

@@ -36,6 +36,7 @@ internal sealed class AppState
     private readonly List<IView> _backStack = [];
     private Prompt? _activePrompt;
     private long _lastInputTimestamp;
+    private TerminalBackground _background;
 
     public AppState(Clock clock, string seedAddress, Theme theme, ViewSet viewSet, Func<QuitDecision>? confirmQuit = null)
     {
@@ -74,6 +75,7 @@ internal sealed class AppState
     public Func<string>? GetFirstAdminLink { get; init; }
     public Theme Theme { get; private set; }
     public ThemeCatalog Themes { get; init; } = ThemeCatalog.Default;
+    public string ConfiguredThemeName { get; init; } = ThemeCatalog.Auto;
 
     /// <summary>The theme selected by the user, or an empty string to use the configured theme.</summary>
     public string ThemeName { get; private set; } = "";
@@ -280,15 +282,28 @@ internal sealed class AppState
 
     public bool TrySetTheme(string name)
     {
-        if (Themes.Find(name) is not { } colors)
+        if (!Themes.Names.Contains(Themes.ResolveName(name)))
         {
             return false;
         }
 
-        Theme = new Theme(Theme.Depth, Theme.Tier, colors);
         ThemeName = Themes.ResolveName(name);
-        Node.Charts = ChartDefinition.GetDefaults(Theme);
+        UpdateTheme();
         return true;
+    }
+
+    /// <summary>Adapts the theme to the background color that the terminal has reported.</summary>
+    public void SetBackground(uint color)
+    {
+        _background = Rgb.IsLight(color) ? TerminalBackground.Light : TerminalBackground.Dark;
+        UpdateTheme();
+    }
+
+    public void UpdateTheme()
+    {
+        var name = ThemeName.Length > 0 ? ThemeName : ConfiguredThemeName;
+        Theme = new Theme(Theme.Depth, Theme.Tier, Themes.Find(name, _background, Theme.Depth));
+        Node.Charts = ChartDefinition.GetDefaults(Theme);
     }
 
     public Preferences GetPreferences() => new()

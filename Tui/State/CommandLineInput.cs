@@ -105,7 +105,7 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
         var nameWidth = Math.Min(screen.Width / 2, _suggestions.Max(s => DisplayWidth.GetTextWidth(s.Text)) + 1);
         var width = screen.Width - 2;
         var area = new Rect(1, screen.Height - 1 - rows, width, rows);
-        if (theme.IsMonochrome)
+        if (theme.UsesReverseVideo)
         {
             // Without a background color, the suggestions would merge with the view.
             var frame = new Rect(0, area.Y - 2, width + 2, rows + 2);

@@ -31,6 +31,9 @@ internal interface IView
     /// </summary>
     long? GetArrowStepMs(AppState state) => null;
 
+    /// <summary>Returns whether the view shows current data although a past time is selected. Its title then says so.</summary>
+    bool IgnoresSelectedTime(AppState state) => GetArrowStepMs(state) is null;
+
     /// <summary>The argument placeholder shown on the command line, or an empty string if the view takes no argument.</summary>
     string ArgumentName => "";
 

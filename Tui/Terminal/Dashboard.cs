@@ -60,7 +60,6 @@ internal static class Dashboard
     public static async Task<ExitReason> RunAsync(Task<SeedLink> linkTask, DashboardOptions options, CancellationToken cancellationToken)
     {
         var theme = Theme.Detect(options.GetEnvironmentVariable, options.ColorDepthOverride, options.GlyphTierOverride);
-        theme = new Theme(theme.Depth, theme.Tier, options.Themes.Find(options.Theme));
         var state = new AppState(
             new Clock(options.Time) { ShowTimeZone = CurrentUser.MayBeRemote(options.GetEnvironmentVariable) },
             options.SeedAddress,
@@ -71,9 +70,11 @@ internal static class Dashboard
             User = options.User,
             IsOperator = options.IsOperator,
             Themes = options.Themes,
+            ConfiguredThemeName = options.Theme,
             GetFirstAdminLink = options.GetFirstAdminLink,
             StartHints = options.StartHints,
         };
+        state.UpdateTheme();
         if (options.Preferences?.Read(out var error) is { } preferences)
         {
             state.RestorePreferences(preferences);

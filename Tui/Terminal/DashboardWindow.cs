@@ -121,6 +121,14 @@ internal sealed class DashboardWindow : Runnable
         return true;
     }
 
+    protected override void OnDrawComplete(DrawContext? context)
+    {
+        if (_state.Theme.Canvas != Rgb.Default)
+        {
+            new Screen(App!.Driver!.GetOutputBuffer()).ReplaceDefaultColors(_state.Theme.Text, _state.Theme.Canvas);
+        }
+    }
+
     private void OnPaste(object? sender, PasteEventArgs e)
     {
         if (_form is not null)

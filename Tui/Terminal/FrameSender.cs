@@ -9,22 +9,19 @@ namespace ClusterMonitor.Tui.Terminal;
 /// <param name="write">Writes bytes to the terminal. Returns false if the terminal is disconnected.</param>
 internal sealed class FrameSender(IOutputBuffer buffer, AnsiWriter writer, FrameSender.WriteCallback write, TimeProvider time)
 {
-    private readonly TerminalFlowController _flowControl = new();
     private bool _isFramePending;
 
     public delegate bool WriteCallback(ReadOnlySpan<byte> bytes);
 
-    public bool IsAwaitingResponse => _flowControl.IsAwaitingResponse;
+    public TerminalFlowController FlowControl { get; } = new();
 
     /// <summary>
     /// The maximum time that the pending frame waits for the previous frame to be acknowledged, or null if no frame is pending.
     /// </summary>
-    public TimeSpan? TimeUntilNextFrame => _isFramePending ? _flowControl.GetRemainingTime(time.GetUtcNow()) : null;
+    public TimeSpan? TimeUntilNextFrame => _isFramePending ? FlowControl.GetRemainingTime(time.GetUtcNow()) : null;
 
     /// <summary>Forces a full redraw because the terminal contents no longer match the last frame sent.</summary>
     public void Invalidate() => writer.Invalidate();
-
-    public void OnResponseReceived() => _flowControl.OnResponseReceived();
 
     /// <summary>
     /// Marks a frame as pending and clears the dirty lines. Must be called after drawing, before Terminal.Gui writes its own output.
@@ -41,7 +38,7 @@ internal sealed class FrameSender(IOutputBuffer buffer, AnsiWriter writer, Frame
     /// </returns>
     public bool TrySend()
     {
-        if (!_isFramePending || !_flowControl.CanDraw(time.GetUtcNow()))
+        if (!_isFramePending || !FlowControl.CanDraw(time.GetUtcNow()))
         {
             return false;
         }
@@ -53,10 +50,10 @@ internal sealed class FrameSender(IOutputBuffer buffer, AnsiWriter writer, Frame
             return true;
         }
 
-        if (_flowControl.IsEnabled)
+        if (FlowControl.IsEnabled)
         {
             writer.WriteRaw(TerminalFlowController.StatusRequest);
-            _flowControl.OnRequestSent(time.GetUtcNow());
+            FlowControl.OnRequestSent(time.GetUtcNow());
         }
 
         return write(writer.Bytes);

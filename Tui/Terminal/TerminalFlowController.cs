@@ -10,29 +10,33 @@ namespace ClusterMonitor.Tui.Terminal;
 /// </remarks>
 internal sealed class TerminalFlowController
 {
+    public const string StatusResponse = "\e[0n";
+
     public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The timeout that applies until the terminal has responded for the first time.</summary>
     public static readonly TimeSpan InitialResponseTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>The time after the first request at which a silent terminal is assumed not to support status requests.</summary>
+    public static readonly TimeSpan DetectionTimeout = TimeSpan.FromSeconds(2);
+
     private const int MaxConsecutiveTimeouts = 3;
 
     private int _pendingResponseCount;
+
+    /// <summary>Includes the requests that have timed out, because a slow connection still delivers their responses.</summary>
+    private int _unansweredCount;
     private int _consecutiveTimeouts;
     private bool _hasResponded;
+    private DateTimeOffset? _firstRequestedAt;
     private DateTimeOffset _requestedAt;
 
     public static ReadOnlySpan<byte> StatusRequest => "\e[5n"u8;
 
-    /// <summary>
-    /// Gets whether a response is outstanding. Callers should wait briefly before exiting, or the shell will receive the response as input.
-    /// </summary>
-    public bool IsAwaitingResponse => _pendingResponseCount > 0;
-
     public bool IsEnabled => _consecutiveTimeouts < MaxConsecutiveTimeouts;
 
-    /// <summary>The parameter of the expected response, <c>CSI 0 n</c>.</summary>
-    public const string StatusOkValue = "0";
+    /// <summary>The time between the last response and the request before it.</summary>
+    public TimeSpan RoundTripTime { get; private set; }
 
     public bool CanDraw(DateTimeOffset now)
     {
@@ -54,14 +58,34 @@ internal sealed class TerminalFlowController
     public void OnRequestSent(DateTimeOffset now)
     {
         _pendingResponseCount++;
+        _unansweredCount++;
+        _firstRequestedAt ??= now;
         _requestedAt = now;
     }
 
-    public void OnResponseReceived()
+    public void OnResponseReceived(DateTimeOffset now)
     {
+        if (_unansweredCount > 0)
+        {
+            _unansweredCount--;
+            RoundTripTime = now > _requestedAt ? now - _requestedAt : TimeSpan.Zero;
+        }
+
         _pendingResponseCount = Math.Max(0, _pendingResponseCount - 1);
         _consecutiveTimeouts = 0;
         _hasResponded = true;
+    }
+
+    /// <summary>Returns how much longer to wait for outstanding responses before the terminal is returned to the shell.</summary>
+    public TimeSpan GetRemainingDrainTime(DateTimeOffset now)
+    {
+        if (_unansweredCount == 0 || _firstRequestedAt is not { } firstRequestedAt)
+        {
+            return TimeSpan.Zero;
+        }
+
+        var deadline = _hasResponded ? _requestedAt + ResponseTimeout : firstRequestedAt + DetectionTimeout;
+        return deadline > now ? deadline - now : TimeSpan.Zero;
     }
 
     /// <summary>Returns the time until <see cref="CanDraw"/> returns true if no response arrives.</summary>

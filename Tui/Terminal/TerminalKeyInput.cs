@@ -10,19 +10,13 @@ namespace ClusterMonitor.Tui.Terminal;
 /// <remarks>The base class enables raw mode and restores the previous mode.</remarks>
 internal sealed class TerminalKeyInput : AnsiInput, IInput<char>
 {
-    private readonly Decoder _decoder = Encoding.UTF8.GetDecoder();
     private ConcurrentQueue<char> _queue = new();
 
-    public void ReadFrom(TerminalDevice port)
+    public void Enqueue(string text)
     {
-        Span<byte> bytes = stackalloc byte[1024];
-        Span<char> characters = stackalloc char[1024];
-        while (port.Read(bytes) is > 0 and var count)
+        foreach (var character in text)
         {
-            foreach (var character in characters[.._decoder.GetChars(bytes[..count], characters, flush: false)])
-            {
-                _queue.Enqueue(character);
-            }
+            _queue.Enqueue(character);
         }
     }
 

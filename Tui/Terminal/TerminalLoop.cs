@@ -16,10 +16,8 @@ internal enum ExitReason
 /// </summary>
 internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, DashboardOptions options)
 {
-    private const string StatusResponseTerminator = "n";
-
-    private static readonly TimeSpan ResponseDrainTimeout = TimeSpan.FromMilliseconds(600);
     private const int ShortPollIntervalMs = 4;
+    private const int ReadBufferSize = 4096;
 
     /// <summary>
     /// Samples normally arrive within this many milliseconds after the start of each second. If none arrive, the displayed times are
@@ -28,13 +26,14 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
     private const int TickOffsetMs = 100;
 
     private readonly TimeProvider _time = options.Time;
+    private readonly InputSplitter _splitter = new(options.Time);
+    private readonly InputTranslator _translator = new(options.GetEnvironmentVariable("TERM") ?? "");
     private IApplication _app = null!;
     private TerminalKeyInput _input = null!;
     private DashboardWindow _window = null!;
     private FrameSender _frameSender = null!;
     private Action<Action>? _suspend;
     private readonly TaskCompletionSource<ExitReason> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _exitStartTimestamp;
     private volatile bool _suspendRequested;
     private volatile bool _redrawRequested;
 
@@ -61,6 +60,7 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
             {
                 ConfigureDriver(_app.Driver!);
                 _app.Run(window);
+                DiscardResponses();
             }
             finally
             {
@@ -75,7 +75,7 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         return _exit.Task.IsCompleted ? _exit.Task.Result : ExitReason.Terminated;
     }
 
-    /// <summary>Ends the loop after the terminal has responded or a short timeout has elapsed. Can be called from any thread.</summary>
+    /// <summary>Ends the loop. Can be called from any thread.</summary>
     public void RequestExit(ExitReason reason)
     {
         _exit.TrySetResult(reason);
@@ -104,16 +104,7 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         }
 
         _frameSender = new FrameSender(driver.GetOutputBuffer(), writer, port.Write, _time);
-        driver
-            .GetInputProcessor()
-            .GetParser()
-            .ExpectResponse(
-                StatusResponseTerminator,
-                TerminalFlowController.StatusOkValue,
-                _ => _frameSender.OnResponseReceived(),
-                null,
-                persistent: true);
-        port.Write(TerminalModes.GetSetupSequence(options.EnableMouse));
+        SetTerminalModes();
         _window.DrawComplete += (_, _) =>
         {
             _frameSender.OnDrawComplete();
@@ -147,24 +138,22 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         WaitForInput();
     }
 
+    private void SetTerminalModes()
+    {
+        port.Write(TerminalModes.GetSetupSequence(options.EnableMouse));
+
+        // Terminal.Gui asks only after it has received the foreground color, and reports a missing response as black. Consoles and
+        // hardware terminals have at most 16 colors, and some would print the query.
+        if (writer.Depth >= ColorDepth.Xterm256)
+        {
+            port.Write(TerminalModes.BackgroundQuery);
+        }
+    }
+
     private void ResetTerminalModes() => port.WriteWithTimeout(Encoding.ASCII.GetBytes(TerminalModes.ResetSequence));
 
-    /// <summary>
-    /// Exits or suspends after the outstanding status response has arrived, because the shell would treat a late response as keyboard
-    /// input.
-    /// </summary>
     private void ExitOrSuspend()
     {
-        if (_exitStartTimestamp == 0)
-        {
-            _exitStartTimestamp = _time.GetTimestamp();
-        }
-
-        if (!IsDisconnected && _frameSender.IsAwaitingResponse && _time.GetElapsedTime(_exitStartTimestamp) < ResponseDrainTimeout)
-        {
-            return;
-        }
-
         if (_exit.Task.IsCompleted)
         {
             _app.RequestStop(_window);
@@ -172,43 +161,114 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         }
 
         _suspendRequested = false;
-        _exitStartTimestamp = 0;
         if (_suspend is not null)
         {
+            DiscardResponses();
             ResetTerminalModes();
             _suspend(port.SuspendJob);
-            port.Write(TerminalModes.GetSetupSequence(options.EnableMouse));
+            SetTerminalModes();
             RequestRedraw();
+        }
+    }
+
+    /// <summary>
+    /// Reads everything that the terminal has yet to send, because the shell would treat it as keyboard input. A terminal responds in
+    /// order, so nothing follows the response to a last status request.
+    /// </summary>
+    private void DiscardResponses()
+    {
+        if (IsDisconnected || !port.IsWritable)
+        {
+            return;
+        }
+
+        port.WriteWithTimeout(TerminalModes.StopReportsSequence);
+        port.WriteWithTimeout(TerminalFlowController.StatusRequest);
+        var flowControl = _frameSender.FlowControl;
+        flowControl.OnRequestSent(_time.GetUtcNow());
+        while (flowControl.GetRemainingDrainTime(_time.GetUtcNow()) is { Ticks: > 0 } remaining && ReadInput(ToMilliseconds(remaining)))
+        {
+            while (_splitter.Dequeue() is { } input)
+            {
+                if (input == TerminalFlowController.StatusResponse)
+                {
+                    flowControl.OnResponseReceived(_time.GetUtcNow());
+                }
+            }
         }
     }
 
     /// <summary>Reads keyboard input, blocking if there is no other work to do.</summary>
     private void WaitForInput()
     {
-        var hasPendingWork = _app.Driver!.GetInputProcessor().GetParser().State != AnsiResponseParserState.Normal
-            || _app.TimedEvents!.Timeouts.Count > 0;
-        var timeoutMs = _window.NeedsDraw
-            ? 0
-            : hasPendingWork || _exitStartTimestamp != 0 ? ShortPollIntervalMs : 1000 + TickOffsetMs - _time.GetUtcNow().Millisecond;
-        if (_frameSender.TimeUntilNextFrame is { } untilNextFrame)
-        {
-            timeoutMs = Math.Min(timeoutMs, (int)untilNextFrame.TotalMilliseconds + 1);
-        }
-
         if (!_window.NeedsDraw)
         {
             _window.OnIdle();
         }
 
+        ReadInput(GetWaitTimeMs());
+        while (_splitter.Dequeue() is { } input)
+        {
+            if (input == TerminalFlowController.StatusResponse)
+            {
+                _frameSender.FlowControl.OnResponseReceived(_time.GetUtcNow());
+                _splitter.RoundTripTime = _frameSender.FlowControl.RoundTripTime;
+                continue;
+            }
+
+            var translated = _translator.Translate(input);
+            if (TerminalModes.ParseBackgroundResponse(translated) is { } color)
+            {
+                // Apply it before the next frame is drawn, so that a local terminal never shows the theme for an unknown background.
+                _window.Post(state => state.SetBackground(color));
+                _window.ProcessPendingUpdates();
+            }
+
+            _input.Enqueue(translated);
+        }
+    }
+
+    private int GetWaitTimeMs()
+    {
+        if (_window.NeedsDraw || _exit.Task.IsCompleted)
+        {
+            return 0;
+        }
+
+        var hasPendingWork = _app.Driver!.GetInputProcessor().GetParser().State != AnsiResponseParserState.Normal
+            || _app.TimedEvents!.Timeouts.Count > 0;
+        var timeoutMs = hasPendingWork ? ShortPollIntervalMs : 1000 + TickOffsetMs - _time.GetUtcNow().Millisecond;
+        if (_frameSender.TimeUntilNextFrame is { } untilNextFrame)
+        {
+            timeoutMs = Math.Min(timeoutMs, ToMilliseconds(untilNextFrame));
+        }
+
+        if (_splitter.TimeUntilExpiration is { } untilExpiration)
+        {
+            timeoutMs = Math.Min(timeoutMs, ToMilliseconds(untilExpiration));
+        }
+
+        return timeoutMs;
+    }
+
+    /// <summary>Waits for input and passes it to the splitter. Returns false if the terminal has been disconnected.</summary>
+    private bool ReadInput(int timeoutMs)
+    {
         switch (port.Wait(timeoutMs))
         {
             case TerminalWaitResult.Input:
-                _input.ReadFrom(port);
-                break;
+                Span<byte> bytes = stackalloc byte[ReadBufferSize];
+                _splitter.Append(bytes[..port.Read(bytes)]);
+                return true;
             case TerminalWaitResult.HangUp:
                 port.Detach();
                 RequestExit(ExitReason.Hangup);
-                break;
+                return false;
+            default:
+                _splitter.ExpirePending();
+                return true;
         }
     }
+
+    private static int ToMilliseconds(TimeSpan timeout) => Math.Max(0, (int)timeout.TotalMilliseconds) + 1;
 }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using Terminal.Gui.App;
+using Terminal.Gui.Drawing;
 using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.Terminal;
@@ -51,6 +52,7 @@ internal sealed class WindowsTerminal : IDashboardTerminal
                 ConsoleModes.DisableMouse();
             }
 
+            DetectBackground(window);
             window.DrawComplete += (_, _) => OnDrawComplete();
             _app.Iteration += (_, _) => OnIteration(window);
             WriteSequence("\e[?25l\e[?7l");
@@ -109,6 +111,27 @@ internal sealed class WindowsTerminal : IDashboardTerminal
         context.Cancel = true;
         RequestExit(ExitReason.Terminated);
     });
+
+    private void DetectBackground(DashboardWindow window)
+    {
+        if (_cellWriter is not null)
+        {
+            var isLight = Console.BackgroundColor is ConsoleColor.White or ConsoleColor.Gray;
+            SetBackground(new Color(isLight ? Rgb.White : Rgb.Black));
+        }
+        else
+        {
+            _app.Driver!.DefaultAttributeChanged += (_, e) => SetBackground(e.NewValue?.Background);
+        }
+
+        void SetBackground(Color? color)
+        {
+            if (color is { } background)
+            {
+                window.Post(state => state.SetBackground(background.Argb));
+            }
+        }
+    }
 
     /// <summary>Clears the dirty lines, so that Terminal.Gui neither writes the frame nor moves the cursor.</summary>
     private void OnDrawComplete()

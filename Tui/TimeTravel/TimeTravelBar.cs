@@ -1,5 +1,3 @@
-using Terminal.Gui.Drawing;
-
 namespace ClusterMonitor.Tui.TimeTravel;
 
 internal static class TimeTravelBar
@@ -13,10 +11,7 @@ internal static class TimeTravelBar
 
         screen.Fill(new Rect(0, y, screen.Width, 1), theme.IsMonochrome ? Rgb.Default : theme.Panel);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var badgeStyle = theme.IsMonochrome
-            ? new Style(0, 0, TextStyle.Reverse | TextStyle.Bold)
-            : new Style(theme.Panel, theme.Warning, TextStyle.Bold);
-        var x = screen.DrawText(1, y, " HISTORY ", badgeStyle) + 1;
+        var x = screen.DrawText(1, y, " HISTORY ", theme.GetBadgeStyle(theme.Warning)) + 1;
         x = screen.DrawText(x, y, state.Clock.FormatTimestamp(atMs, buffer), new Style(theme.Warning).Bold) + 2;
         x = screen.DrawText(
             x,
@@ -36,13 +31,15 @@ internal static class TimeTravelBar
             screen.Put(x - 1, y, theme.Ellipsis, new Style(theme.Muted));
         }
 
-        DrawHints(screen, x + 1, y, theme);
+        // Only the key that returns to live data works in a view without history.
+        var hints = TimeNavigationKeyHandler.Hints.AsSpan();
+        DrawHints(screen, x + 1, y, state.View.GetArrowStepMs(state) is null ? hints[..1] : hints, theme);
         return true;
     }
 
-    private static void DrawHints(Screen screen, int x, int y, Theme theme)
+    private static void DrawHints(Screen screen, int x, int y, ReadOnlySpan<(string Key, string Label)> hints, Theme theme)
     {
-        foreach (var (key, label) in TimeNavigationKeyHandler.Hints)
+        foreach (var (key, label) in hints)
         {
             var width = key.Length + 1 + label.Length;
             if (x + width > screen.Width - 1)

@@ -20,7 +20,9 @@ internal static class DashboardRenderer
         var headerHeight = Header.Draw(screen, state, theme);
         var bannerHeight = state.View == state.Views[0] ? FirstAdminBanner.Draw(screen, state.GetFirstAdminLink?.Invoke() ?? "", theme) : 0;
         var body = new Rect(0, headerHeight, screen.Width, screen.Height - headerHeight - bannerHeight - 1);
+        screen.LiveTitleRow = state.TimeTravel.IsActive && state.View.IgnoresSelectedTime(state) ? body.Y : null;
         state.View.Draw(screen, body, state, theme);
+        screen.LiveTitleRow = null;
         if (state.CommandInput.Prompt is not null)
         {
             state.CommandInput.Draw(screen, theme);

@@ -29,7 +29,7 @@ internal static class Panel
         screen.Put(right, area.Y, box[1], borderStyle);
         screen.Put(area.X, bottom, box[2], borderStyle);
         screen.Put(right, bottom, box[3], borderStyle);
-        DrawTitle(screen, area, theme, title, note);
+        DrawTitle(screen, area.Y == screen.LiveTitleRow ? DrawLiveLabel(screen, area, theme) : area, theme, title, note);
         return area.Inner;
     }
 
@@ -46,6 +46,14 @@ internal static class Panel
             var y = inner.Y + ((inner.Height - count + 1) / 2) + i;
             screen.DrawField(inner.X + Math.Max(1, (inner.Width - width) / 2), y, line, width, new Style(theme.Muted));
         }
+    }
+
+    /// <summary>Labels the title of a view that ignores the selected time, and returns the area that remains for the title.</summary>
+    public static Rect DrawLiveLabel(Screen screen, Rect area, Theme theme)
+    {
+        const string Label = " LIVE ";
+        screen.DrawText(area.X + 2, area.Y, Label, theme.GetBadgeStyle(theme.Accent), area.Width - 4);
+        return area.SplitLeft(Label.Length).Right;
     }
 
     /// <summary>Draws text on the bottom border of a panel.</summary>

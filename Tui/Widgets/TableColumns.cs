@@ -95,7 +95,9 @@ internal readonly record struct TableCell(
 {
     public Style MutedStyle => GetStyle(Theme.Muted);
 
-    public Style GetStyle(uint color) => DefaultStyle with { Foreground = color };
+    /// <summary>Ignores the color in reverse video, where it would become the background of part of the selected row.</summary>
+    public Style GetStyle(uint color) =>
+        DefaultStyle.Attributes == TextStyle.Reverse ? DefaultStyle : DefaultStyle with { Foreground = color };
 
     /// <summary>Formats a timestamp, including the date if it is needed and the column is wide enough.</summary>
     public ReadOnlySpan<char> FormatTime(long timeMs, Clock clock) =>

@@ -39,12 +39,22 @@ internal sealed class AlertTextView : IView
         state.Show(view);
     }
 
+    /// <summary>Alerts are always current. Other text comes from the previous view.</summary>
+    public bool IgnoresSelectedTime(AppState state) =>
+        _alerts.Count > 0 || state.BackStack is not [.., var previous] || previous.IgnoresSelectedTime(state);
+
     public bool IsReady(AppState state) => true;
 
     public void OnMouse(AppState state, Mouse mouse) => Scroll(Math.Sign(mouse.WheelDelta) * 3);
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
+        if (area.Y == screen.LiveTitleRow)
+        {
+            Panel.DrawLiveLabel(screen, area, theme);
+            area = area.SplitTop(1).Below;
+        }
+
         if (_alerts.Count == 0 && _summary.Length == 0)
         {
             Panel.DrawMessage(screen, area, "nothing is selected; press i on an alert to read its full text", theme);

@@ -54,7 +54,10 @@ internal sealed class ChangesView : IView
         var query = ChangesQueries.ForAlert(alert);
         if (state.LiveFleet.Find(query.Node) is null || KubernetesObjects.IsMetric(alert.Metric))
         {
-            state.Notice = ("this alert does not belong to a monitored node", false);
+            var text = Alerts.AlertKeys.GetCheckName(alert) is null
+                ? "this alert does not belong to a monitored node"
+                : CommonKeys.CheckWithoutNodeNotice;
+            state.Notice = (text, false);
             return;
         }
 

@@ -5,9 +5,6 @@ internal sealed class CheckHistoryBars
 {
     private const int Hours = 24;
 
-    /// <summary>The limit of <see cref="CheckTimelinesQuery"/>.</summary>
-    private const int MaxChecks = 100;
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
 
     private Dictionary<string, AvailabilityState[]> _statesByCheck = [];
@@ -20,7 +17,7 @@ internal sealed class CheckHistoryBars
     /// <summary>The key changes when the list scrolls or a state changes, which reloads the history.</summary>
     public SeedRequest CreateRequest(CheckRowList list, long nowMs)
     {
-        var checks = list.Rows.Skip(list.RowOffset).Take(Math.Min(list.Viewport.Height, MaxChecks)).ToList();
+        var checks = list.Rows.Skip(list.RowOffset).Take(Math.Min(list.Viewport.Height, HistoricalChecks.MaxChecksPerRequest)).ToList();
         var query = new CheckTimelinesQuery
         {
             Checks = { checks.Select(check => check.Name) },

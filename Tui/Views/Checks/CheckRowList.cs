@@ -9,6 +9,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private const string ImportLabel = "imported-from";
 
     private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
+    private readonly HistoricalChecks _past = new();
     private List<ServiceInfo> _paused = [];
     private HashSet<string> _alertingNames = [];
     private int _alertsVersion = -1;
@@ -25,11 +26,18 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     /// <summary>A warning that lists the seeds with a different checks file, or an empty string if all seeds match.</summary>
     public string ConfigMismatchWarning { get; private set; } = "";
 
+    /// <summary>Gets whether the states at the selected time are incomplete.</summary>
+    public bool IsLoadingHistory => _past.TimeMs is not null && _past.Error.Length == 0 && !AllChecks.All(_past.IsLoaded);
+
+    public string HistoryError => _past.Error;
+
     public int ActiveCount => _byName.Count;
 
     public string Filter { get; private set; } = "";
 
     public bool HasGroupsOrLabels { get; private set; }
+
+    private IEnumerable<ServiceInfo> AllChecks => _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
 
     /// <summary>Omits the labels that an import adds to every check, to leave room for user-defined labels.</summary>
     public static IEnumerable<string> GetListedLabels(ServiceInfo check) => check.Labels
@@ -39,6 +47,25 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     public ChecksPull CreateRequest(int maxWaitMs) =>
         new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs, After = _nextPage };
+
+    public SeedRequest? CreateHistoryRequest() => _past.CreateRequest(AllChecks, UpdateRows);
+
+    /// <summary>Selects a past time, or live data if the time is null. The selected check stays selected.</summary>
+    public void SetTime(long? timeMs)
+    {
+        if (timeMs == _past.TimeMs)
+        {
+            return;
+        }
+
+        if (_pendingSelection.Length == 0 && Selected is { } selected)
+        {
+            _pendingSelection = selected.Name;
+        }
+
+        _past.Reset(timeMs);
+        UpdateRows();
+    }
 
     /// <summary>Applies a frame. An incremental frame from a different seed incarnation is discarded and triggers a full reload.</summary>
     public void ApplyFrame(ChecksFrame frame)
@@ -130,7 +157,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private void UpdateRows()
     {
         var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
-        var checks = _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
+        var checks = _past.TimeMs is null ? AllChecks : AllChecks.Select(_past.Find).OfType<ServiceInfo>();
         var matches = checks.Where(CheckFilter.Parse(Filter).Matches);
         SetRows([.. matches.OrderBy(GetSortRank).ThenBy(s => s.Group, nameComparer).ThenBy(s => s.Name, nameComparer)]);
         HasGroupsOrLabels = Rows.Any(check => check.Group.Length > 0 || GetListedLabels(check).Any());
@@ -144,7 +171,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     {
         _ when CheckFilter.IsPaused(check) => 4,
         AvailabilityDown => 0,
-        _ when CheckFilter.IsDegraded(check) || check.HasWarning || _alertingNames.Contains(check.Name) => 1,
+        _ when _past.TimeMs is null && (CheckFilter.IsDegraded(check) || check.HasWarning || _alertingNames.Contains(check.Name)) => 1,
         AvailabilityUp => 3,
         _ => 2,
     };

@@ -17,8 +17,7 @@ internal sealed class ChecksView : IView, IEntryList
     private readonly CheckHistoryBars _history = new();
     private readonly CheckLatencyChart _chart = new();
     private readonly LocationsTable _locations = new();
-    private ViewTable<ServiceInfo>? _table;
-    private ViewTable<ServiceInfo>? _tableWithGroups;
+    private readonly Dictionary<(bool WithGroups, bool IsLive), ViewTable<ServiceInfo>> _tables = [];
     private string _addedName = "";
     private bool _isChartRequested;
 
@@ -30,8 +29,11 @@ internal sealed class ChecksView : IView, IEntryList
                 'N', "new check", 1, static state => ConfigEditor.Add(state, ConfigKind.Checks))
             { RequiresOperator = true, ShortLabel = "new" }
         },
-        { "edit the check", ConfigKeys.CreateEditKey(ConfigKind.Checks, () => _list.Selected?.Name, 2) },
-        { "delete the check", ConfigKeys.CreateDeleteKey(ConfigKind.Checks, () => _list.Selected?.Name, 5) },
+        {
+            "edit or delete the check",
+            ConfigKeys.CreateEditKey(ConfigKind.Checks, () => _list.Selected?.Name, 2),
+            ConfigKeys.CreateDeleteKey(ConfigKind.Checks, () => _list.Selected?.Name, 5)
+        },
         { "pause or resume the check", ConfigKeys.CreatePauseKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
         { "run the check now", ConfigKeys.Create('T', "test", 2, () => GetSelectedName(isPush: false), EntryActions.TestCheck) },
         {
@@ -116,10 +118,14 @@ internal sealed class ChecksView : IView, IEntryList
         }
     }
 
-    public bool IsReady(AppState state) => _list.IsLoaded && (ActiveCheck is not { } check || _chart.IsReady(check));
+    public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
+
+    public bool IsReady(AppState state) =>
+        _list.IsLoaded && !_list.IsLoadingHistory && (ActiveCheck is not { } check || _chart.IsReady(check));
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
+        _list.SetTime(state.TimeTravel.SelectedTimeMs);
         yield return new SeedRequest("checks", _list.CreateRequest(MaxWaitMs), response =>
         {
             if (response is ChecksFrame frame)
@@ -148,6 +154,11 @@ internal sealed class ChecksView : IView, IEntryList
             { Interval = PausedPollInterval };
         }
 
+        if (_list.CreateHistoryRequest() is { } historyRequest)
+        {
+            yield return historyRequest;
+        }
+
         if (_history.IsVisible)
         {
             yield return _history.CreateRequest(_list, state.Clock.SeedNowMs);
@@ -173,11 +184,16 @@ internal sealed class ChecksView : IView, IEntryList
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         _list.SetAlerts(state.Alerts.Alerts, state.Alerts.Version);
+        _list.SetTime(state.TimeTravel.SelectedTimeMs);
         _history.IsVisible = false;
-        var (upper, lower) = area.Height >= MinHeightForLocations && ActiveCheck is { } current
+
+        // The results of each location are not recorded, so history shows only the list and the chart.
+        var isLive = !state.TimeTravel.IsActive;
+        var hasDetails = area.Height >= MinHeightForLocations;
+        var (upper, lower) = hasDetails && isLive && ActiveCheck is { } current
             ? area.SplitTop(area.Height - 4 - Math.Clamp(LocationsTable.GetListed(current).Count, 1, area.Height / 5))
             : (area, default);
-        (upper, var chart) = lower.Height > 0 && ActiveCheck is { Kind: not CheckKind.Push }
+        (upper, var chart) = hasDetails && ActiveCheck is { Kind: not CheckKind.Push }
             ? CheckLatencyChart.Split(upper, _list.Rows.Count, _isChartRequested)
             : (upper, default);
         var title = _list.Filter.Length > 0 ? $"checks: {_list.Filter}" : "checks";
@@ -189,18 +205,22 @@ internal sealed class ChecksView : IView, IEntryList
         {
             var text = _list switch
             {
-                { IsLoaded: false } => $"loading {theme.Ellipsis}",
+                { IsLoaded: false } or { IsLoadingHistory: true } => $"loading {theme.Ellipsis}",
+                { HistoryError.Length: > 0 } => _list.HistoryError,
                 { ConfigError.Length: > 0 } => _list.ConfigError,
                 { Filter.Length: > 0 } => "no checks match the filter",
+                _ when !isLive => "none of the current checks ran at this time; press n to return to live data",
                 _ => state.IsOperator ? $"{EmptyText}; press N to add one" : EmptyText,
             };
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 
-        var table = _list.HasGroupsOrLabels
-            ? _tableWithGroups ??= CreateTable(withGroups: true)
-            : _table ??= CreateTable(withGroups: false);
+        if (!_tables.TryGetValue((_list.HasGroupsOrLabels, isLive), out var table))
+        {
+            table = _tables[(_list.HasGroupsOrLabels, isLive)] = CreateTable(_list.HasGroupsOrLabels, isLive);
+        }
+
         table.Draw(screen, inner, _list, state, theme);
         if (lower.Height > 0)
         {
@@ -261,30 +281,30 @@ internal sealed class ChecksView : IView, IEntryList
         }
     });
 
-    private ViewTable<ServiceInfo> CreateTable(bool withGroups)
+    private ViewTable<ServiceInfo> CreateTable(bool withGroups, bool isLive)
     {
         ViewTable<ServiceInfo> table = new()
         {
             { new("CHECK", withGroups ? 16 : 10, 20, 40, 0), (cell, check, _) => DrawName(cell, check) },
             { new("STATE", 14, 14, 14, 0), (cell, check, _) => DrawState(cell, check) },
-            {
-                new("SINCE", 6, 8, 12, 3, MinTableWidth: 86),
-                (cell, check, state) => cell.DrawText(
-                    CheckFilter.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.GetStartMs()), cell.Buffer),
-                    cell.MutedStyle)
-            },
-            { CheckHistoryBars.Layout, (cell, check, _) => _history.Draw(cell, check) },
-            {
-                new("24h", 7, 7, 8, 2, RightAligned: true),
-                (cell, check, _) => cell.DrawNumber(AvailabilityRatio.GetLastDay(check.Standing).FormatShort(cell.Buffer), cell.MutedStyle)
-            },
-            {
-                new("RESPONSE TIME", 13, 13, 13, 4, RightAligned: true),
-                (cell, check, _) =>
-                    cell.DrawNumber(CheckTableWriter.FormatLatency(CheckTableWriter.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
-            },
-            { new("OK/ALL", 6, 6, 6, 5, RightAligned: true, MinTableWidth: 96), (cell, check, _) => DrawLocationCount(cell, check) },
         };
+        if (isLive)
+        {
+            table.Add(new("SINCE", 6, 8, 12, 3, MinTableWidth: 86), (cell, check, state) => cell.DrawText(
+                CheckFilter.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.GetStartMs()), cell.Buffer),
+                cell.MutedStyle));
+            table.Add(CheckHistoryBars.Layout, (cell, check, _) => _history.Draw(cell, check));
+        }
+
+        table.Add(new("24h", 7, 7, 8, 2, RightAligned: true), (cell, check, _) =>
+            cell.DrawNumber(AvailabilityRatio.GetLastDay(check.Standing).FormatShort(cell.Buffer), cell.MutedStyle));
+        if (isLive)
+        {
+            table.Add(new("RESPONSE TIME", 13, 13, 13, 4, RightAligned: true), (cell, check, _) =>
+                cell.DrawNumber(CheckTableWriter.FormatLatency(CheckTableWriter.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle));
+            table.Add(new("OK/ALL", 6, 6, 6, 5, RightAligned: true, MinTableWidth: 96), (cell, check, _) => DrawLocationCount(cell, check));
+        }
+
         if (withGroups)
         {
             table.Add(new("GROUP, LABELS", 13, 13, 40, 3), (cell, check, _) => cell.DrawText(

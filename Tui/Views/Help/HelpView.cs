@@ -30,6 +30,8 @@ internal sealed class HelpView : IView
         return null;
     }
 
+    public bool IgnoresSelectedTime(AppState state) => false;
+
     public bool IsReady(AppState state) => true;
 
     public void BeginSearch(AppState state, string text)

@@ -19,6 +19,9 @@ internal sealed class LogsView : IView
     private LogSearch _search = new();
     private long _rangeMs = LogSearchSession.DefaultRangeMs;
     private long? _endMs;
+
+    /// <summary>The time that was selected when the search started. Selecting another time repeats the search.</summary>
+    private long? _selectedTimeMs;
     private LogSearchSession? _session;
     private int _sessionCount;
     private bool _isForSelection;
@@ -108,10 +111,18 @@ internal sealed class LogsView : IView
         return true;
     }
 
+    public bool IgnoresSelectedTime(AppState state) => _search.Follow;
+
     public bool IsReady(AppState state) => _session?.NextMessage is not LogSearch;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
+        if (_session is not null && _selectedTimeMs != state.TimeTravel.SelectedTimeMs && !_search.Follow)
+        {
+            _endMs = null;
+            Start(state);
+        }
+
         if (_session is { NextMessage: { } request } session)
         {
             yield return new SeedRequest($"logs {_sessionCount}", request, response => _panel.OnAdded(session.HandleResponse(response)))
@@ -155,7 +166,8 @@ internal sealed class LogsView : IView
 
     private void Start(AppState state)
     {
-        var endMs = _endMs ?? state.Clock.SeedNowMs;
+        _selectedTimeMs = state.TimeTravel.SelectedTimeMs;
+        var endMs = _endMs ?? (_search.Follow ? state.Clock.SeedNowMs : state.Clock.ViewTimeMs);
         _session = !state.IsOperator ? null : new LogSearchSession(new LogSearch(_search)
         {
             FromMs = Math.Max(0, endMs - _rangeMs),

@@ -193,9 +193,16 @@ internal sealed class MapView : IView, IMetricView
     {
         var theme = state.Theme;
         var heat = GetNormalizedValue(metric, row);
-        var style = theme.IsMonochrome
-            ? new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None)
-            : new Style(theme.Text, state.IsStale || !row.HasCurrentMetrics ? Rgb.Default : theme.GetTileColor(heat));
+        var style = new Style(theme.Text);
+        if (theme.IsMonochrome)
+        {
+            style = new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None);
+        }
+        else if (!state.IsStale && row.HasCurrentMetrics && theme.GetTileColor(heat) is not Rgb.Default and var tileColor)
+        {
+            style = new Style(theme.TileText, tileColor);
+        }
+
         if (!row.HasCurrentMetrics)
         {
             style = style with { Foreground = theme.GetStateColor(row.DisplayState) };
@@ -203,8 +210,7 @@ internal sealed class MapView : IView, IMetricView
 
         if (isSelected)
         {
-            style = new Style(
-                theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold);
+            style = theme.GetBadgeStyle(theme.Text);
         }
 
         screen.Fill(bounds, style.Background, style.Attributes);

@@ -299,8 +299,7 @@ internal sealed class NodesView : IView
         {
             var reason = ReasonFormatter.FormatCurrent(row.Status.Reason[..Math.Min(200, row.Status.Reason.Length)])
                 .Replace("no data: ", "", StringComparison.Ordinal);
-            var faint = theme.Faint == 0 ? theme.Muted : Rgb.Mix(theme.Muted, theme.Faint, 0.4);
-            screen.DrawField(x + 2, y, reason, end - 2 - x, line.GetStyle(faint));
+            screen.DrawField(x + 2, y, reason, end - 2 - x, line.MutedStyle);
         }
     }
 

@@ -223,7 +223,9 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
         var problem = panel.Selected!;
         if (state.LiveFleet.Find(problem.NodeId) is null)
         {
-            state.Notice = ($"{problem.Names[0]} does not belong to a monitored node", false);
+            var isCheck = problem.Kind == ProblemKind.Check || (FindAlert(state) is { } alert && AlertKeys.GetCheckName(alert) is not null);
+            var text = isCheck ? CommonKeys.CheckWithoutNodeNotice : $"{problem.Names[0]} does not belong to a monitored node";
+            state.Notice = (text, false);
             return;
         }
 

@@ -7,6 +7,14 @@ namespace ClusterMonitor.Tui.Tests.Rendering;
 public sealed class ScreenTests
 {
     [Fact]
+    public void A_name_that_is_cut_inside_a_joined_emoji_does_not_end_in_a_joiner()
+    {
+        var screen = new Screen(8, 1);
+        screen.DrawText(0, 0, "👨\u200D👩\u200D 5%", default);
+        Assert.Equal("👨\u200D👩 5%\n", screen.Dump(trimRight: true));
+    }
+
+    [Fact]
     public void Control_characters_in_text_never_reach_the_terminal() =>
         Check.One(
             FsCheck.Config.QuickThrowOnFailure.WithMaxTest(1000),

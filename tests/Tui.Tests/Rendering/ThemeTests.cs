@@ -24,7 +24,7 @@ public sealed class ThemeTests
     [InlineData("color-blind", 0x000000, 4.4)]
     public void Text_colors_meet_the_minimum_contrast_against_backgrounds_and_tiles(string name, int background, double minContrast)
     {
-        var c = ThemeCatalog.Default.Find(name)!;
+        var c = Find(ThemeCatalog.Default, name);
         Assert.All(
             [c.Text, c.Muted, c.Accent, c.Success, c.Warning, c.SevereWarning, c.Error, c.Mauve, c.Cyan],
             foreground => Assert.InRange(GetContrastRatio(foreground, Rgb.FromHex((uint)background)), minContrast, 21));
@@ -78,12 +78,10 @@ public sealed class ThemeTests
     public void A_custom_theme_overrides_only_the_specified_colors_of_its_base()
     {
         var themes = ThemeCatalog.Read(
-            LoadSettings("mine { extends = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
-        var custom = themes.Find("mine")!;
+            LoadSettings("mine { extends = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"));
+        var custom = Find(themes, "mine");
         Assert.Equal((Rgb.FromHex(0x010203), ThemeColors.Light.Error, 2), (custom.Success, custom.Error, custom.HeatGradientStops.Count));
         Assert.Contains("mine", themes.Names);
-        Assert.Equal(ThemeColors.Light, ThemeCatalog.Read(LoadSettings(""), _ => "0;15").Find("auto"));
-        Assert.Equal(ThemeColors.Dark, themes.Find("auto"));
     }
 
     [Theory]
@@ -94,7 +92,7 @@ public sealed class ThemeTests
     [InlineData("mine { heat = [\"#010203\"] }", "2 to 32 colors")]
     public void An_invalid_theme_fails_with_the_error_and_the_file_name(string theme, string expectedError)
     {
-        var e = Assert.Throws<UserError>(() => ThemeCatalog.Read(LoadSettings(theme), _ => null));
+        var e = Assert.Throws<UserError>(() => ThemeCatalog.Read(LoadSettings(theme)));
         Assert.Contains(expectedError, e.Message, StringComparison.Ordinal);
         Assert.Contains("themes.conf", e.Message, StringComparison.Ordinal);
     }
@@ -102,15 +100,17 @@ public sealed class ThemeTests
     [Fact]
     public void Legacy_theme_names_are_accepted_but_not_listed()
     {
-        var themes = ThemeCatalog.Read(LoadSettings("mine { like = colour-blind }"), _ => null);
-        Assert.Equal(ThemeColors.ColorBlind, themes.Find("mine"));
-        Assert.Equal(ThemeColors.ColorBlind, themes.Find("colour-blind"));
+        var themes = ThemeCatalog.Read(LoadSettings("mine { like = colour-blind }"));
+        Assert.Equal(ThemeColors.ColorBlind, Find(themes, "mine"));
+        Assert.Equal(ThemeColors.ColorBlind, Find(themes, "colour-blind"));
         Assert.DoesNotContain("colour-blind", themes.Names);
 
         var settings = SettingsLoader.Load(
             new Dictionary<string, string> { ["MONITOR_DASHBOARD_THEME"] = "colour-blind" }, HoconObject.Empty);
         Assert.Equal("color-blind", themes.GetConfiguredName(settings));
     }
+
+    private static ThemeColors Find(ThemeCatalog themes, string name) => themes.Find(name, TerminalBackground.Dark, ColorDepth.TrueColor)!;
 
     private static MonitorSettings LoadSettings(string themes)
     {
@@ -127,7 +127,7 @@ public sealed class ThemeTests
     }
 
     /// <summary>Returns the contrast ratio as defined by WCAG 2.</summary>
-    private static double GetContrastRatio(uint a, uint b)
+    internal static double GetContrastRatio(uint a, uint b)
     {
         var (x, y) = (GetLuminance(a), GetLuminance(b));
         return (Math.Max(x, y) + 0.05) / (Math.Min(x, y) + 0.05);

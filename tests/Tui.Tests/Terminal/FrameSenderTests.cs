@@ -27,7 +27,7 @@ public sealed class FrameSenderTests
         Assert.False(_frames.TrySend());
         Assert.Equal(1, _framesSent);
 
-        _frames.OnResponseReceived();
+        _frames.FlowControl.OnResponseReceived(_time.GetUtcNow());
         Assert.True(_frames.TrySend());
         Assert.StartsWith("three", _terminal.GetText());
         Assert.Equal(2, _framesSent);
@@ -50,11 +50,11 @@ public sealed class FrameSenderTests
     {
         Draw("one");
         _frames.TrySend();
-        _frames.OnResponseReceived();
+        _frames.FlowControl.OnResponseReceived(_time.GetUtcNow());
         Draw("one");
         Assert.True(_frames.TrySend());
         Assert.Equal(1, _framesSent);
-        Assert.False(_frames.IsAwaitingResponse);
+        Assert.Equal(TimeSpan.Zero, _frames.FlowControl.GetRemainingDrainTime(_time.GetUtcNow()));
     }
 
     [Fact]

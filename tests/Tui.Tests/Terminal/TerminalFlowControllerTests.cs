@@ -13,7 +13,7 @@ public sealed class TerminalFlowControllerTests
     {
         _flow.OnRequestSent(Start);
         Assert.False(_flow.CanDraw(Start));
-        _flow.OnResponseReceived();
+        _flow.OnResponseReceived(Start);
         Assert.True(_flow.CanDraw(Start));
     }
 
@@ -21,7 +21,7 @@ public sealed class TerminalFlowControllerTests
     public void A_missing_acknowledgment_delays_a_frame_by_at_most_five_seconds()
     {
         _flow.OnRequestSent(Start);
-        _flow.OnResponseReceived();
+        _flow.OnResponseReceived(Start);
         _flow.OnRequestSent(Start);
         Assert.False(_flow.CanDraw(Start.AddSeconds(4.9)));
         Assert.Equal(TimeSpan.FromSeconds(0.5), _flow.GetRemainingTime(Start.AddSeconds(4.5)));
@@ -42,14 +42,29 @@ public sealed class TerminalFlowControllerTests
 
         Assert.False(_flow.IsEnabled);
         Assert.True(_flow.CanDraw(now));
-        Assert.False(_flow.IsAwaitingResponse);
+        Assert.Equal(TimeSpan.Zero, _flow.GetRemainingDrainTime(now));
+    }
+
+    [Fact]
+    public void Exiting_waits_for_every_response_including_those_that_have_timed_out()
+    {
+        _flow.OnRequestSent(Start);
+        Assert.True(_flow.CanDraw(Start.AddSeconds(1)));
+        _flow.OnRequestSent(Start.AddSeconds(1));
+        _flow.OnResponseReceived(Start.AddSeconds(1.5));
+        Assert.Equal(TimeSpan.FromSeconds(4), _flow.GetRemainingDrainTime(Start.AddSeconds(2)));
+
+        _flow.OnResponseReceived(Start.AddSeconds(2.5));
+
+        Assert.Equal(TimeSpan.Zero, _flow.GetRemainingDrainTime(Start.AddSeconds(2.5)));
+        Assert.Equal(TimeSpan.FromSeconds(1.5), _flow.RoundTripTime);
     }
 
     [Fact]
     public void A_late_acknowledgment_enables_flow_control_again()
     {
         Stops_requesting_acknowledgments_after_three_timeouts();
-        _flow.OnResponseReceived();
+        _flow.OnResponseReceived(Start);
         Assert.True(_flow.IsEnabled);
     }
 }

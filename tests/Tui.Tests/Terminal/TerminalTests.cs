@@ -1,16 +1,11 @@
-using System.Collections.Concurrent;
 using System.Text;
 using ClusterMonitor.Tui.Terminal;
-using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.Tests.Terminal;
 
 [LinuxOnly]
 public sealed class TerminalTests : IDisposable
 {
-    /// <summary>Ctrl+D, which makes a terminal in canonical mode flush pending input to the reader.</summary>
-    private const byte EndOfTransmission = 4;
-
     private readonly PseudoTerminal _pty = new(80, 24);
     private readonly TerminalDevice _port;
 
@@ -52,22 +47,6 @@ public sealed class TerminalTests : IDisposable
         Assert.Equal(TerminalWaitResult.HangUp, _port.Wait(5000));
         Assert.False(_port.IsWritable);
         Assert.False(_port.Write("x"u8));
-    }
-
-    [Fact]
-    public void Decodes_a_UTF8_character_split_across_reads()
-    {
-        using var keys = new TerminalKeyInput();
-        var input = new ConcurrentQueue<char>();
-        ((IInput<char>)keys).Initialize(input);
-        foreach (var part in (byte[][])[[0x61, 0xE6, 0x95, EndOfTransmission], [0xB0, EndOfTransmission]])
-        {
-            _pty.Type(part);
-            Assert.Equal(TerminalWaitResult.Input, _port.Wait(5000));
-            keys.ReadFrom(_port);
-        }
-
-        Assert.Equal("a数", string.Concat(input));
     }
 
     [Fact]

@@ -23,6 +23,17 @@ public sealed class ChangesViewTests : ViewTestBase
     }
 
     [Fact]
+    public void The_alert_of_a_check_without_a_node_names_the_setting()
+    {
+        var alert = new AlertInfo { Id = "a70", NodeId = "service:shop", State = AlertState.Firing };
+        _state.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } });
+        Type("3");
+        Assert.Contains("a70", ScreenText, StringComparison.Ordinal);
+        Type("W");
+        Assert.Contains("runs-on", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Follows_time_travel_without_showing_the_previous_result()
     {
         Type("\nW");

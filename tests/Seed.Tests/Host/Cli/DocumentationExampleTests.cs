@@ -137,7 +137,7 @@ public sealed class DocumentationExampleTests
                 Output.LoadAll(settings, channels);
                 CheckPermissions.FromSettings(settings);
                 ActionPermissions.FromSettings(settings);
-                ThemeCatalog.Read(settings, channels.GetEnvironmentVariable);
+                ThemeCatalog.Read(settings);
                 break;
             default:
                 throw new FormatException("The first line of a hocon block must name its file, such as \"# seed.conf\".");
