@@ -8,10 +8,22 @@ internal sealed record SeedCondition
 {
     public const string IsolationReason = "the seed lost contact with all its agents";
 
+    /// <summary>The time within which seeds and agents reconnect after a network outage of less than a minute.</summary>
+    public const long MinReconnectMs = 10_000;
+
+    /// <summary>After a minute without a seed, an agent reconnects later because it restarts its actor system with a backoff.</summary>
+    public const long MaxReconnectMs = 60_000;
+
     public static SeedCondition Normal { get; } = new();
 
     /// <summary>Gets the time since which the seed appears to be cut off, or null. Its agents may have failed instead.</summary>
     public long? IsolatedSinceMs { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether no remote agent is reporting, and several of them fell silent together. Unlike
+    /// <see cref="IsolatedSinceMs"/>, it remains true after the seed has reached another host or has restarted.
+    /// </summary>
+    public bool HasLostAgents { get; init; }
 
     /// <summary>Gets how far the seed is behind with its input, or 0 if it is keeping up.</summary>
     public long BacklogMs { get; init; }
@@ -20,6 +32,9 @@ internal sealed record SeedCondition
     public int UnobservedCount { get; init; }
 
     public bool IsBehind => BacklogMs > 0;
+
+    /// <summary>Returns the time that agents need to reconnect after a network outage of the given duration.</summary>
+    public static long GetReconnectMs(long outageMs) => outageMs < MaxReconnectMs ? MinReconnectMs : MaxReconnectMs;
 
     /// <summary>Describes the effect of the backlog and the remedy, for the warning banner and the <c>seed-lag</c> rule.</summary>
     public string DescribeBacklog()

@@ -53,6 +53,10 @@ internal sealed class AlertEngine
     public RuleEvaluator Evaluator { get; private set; } = null!;
     public SilenceTargets SilenceTargets { get; private set; } = null!;
     public AlertSuppressions Suppressions { get; private set; } = null!;
+    public IsolationTracker Isolation { get; } = new();
+
+    /// <summary>Gets or sets the numbers for new IDs and keys, which change when a seed is added or removed.</summary>
+    public IdSequence Ids { get; set; } = IdSequence.SingleSeed;
 
     /// <summary>The reason why no notification can be delivered, or null if at least one recipient is reachable.</summary>
     public string? NotificationBlockedReason => Evaluator.Rules switch
@@ -73,7 +77,12 @@ internal sealed class AlertEngine
         _appliedRenames = null;
         _appliedRevision = null;
         _events = new AlertEventLog(state);
-        Lifecycle = new AlertLifecycle(state, _events) { GetSuppression = id => Suppressions.Get(id) };
+        Lifecycle = new AlertLifecycle(state, _events)
+        {
+            GetSuppression = id => Suppressions.Get(id),
+            GetIds = () => Ids,
+            NeedsConfirmation = Isolation.NeedsConfirmation,
+        };
         _deliveries = new DeliveryScheduler(state, _events, _random);
         _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle);
         _planner = new NotificationPipeline(_events);
@@ -228,6 +237,19 @@ internal sealed class AlertEngine
     /// <summary>Prepares to send the notifications that an earlier process or another seed has planned.</summary>
     public void TakeOverDeliveries(ClockReading now) => _deliveries.TakeOver(Evaluator.Rules, now);
 
+    /// <summary>Records that the attempts in flight may succeed, because their results will not reach the current scheduler.</summary>
+    public void HandOverDeliveries(ClockReading now)
+    {
+        var status = _deliveries.GetStatus();
+        foreach (var recipient in State.Notifications.Pending.Values.Where(status.IsInFlight).Select(RecipientId.Of).ToList())
+        {
+            if (State.Notifications.Log.Failures.GetValueOrDefault(recipient) is { MayHaveArrived: false } failure)
+            {
+                _events.Emit(new RecipientFailed(new RecipientFailure(failure) { MayHaveArrived = true }), now);
+            }
+        }
+    }
+
     /// <inheritdoc cref="DeliveryScheduler.Add"/>
     public void AddNotification(QueuedNotification notification, bool isNew, ClockReading now)
     {
@@ -258,6 +280,15 @@ internal sealed class AlertEngine
         _deliveries.Apply(tested, now);
         _receiverFailures.Update(Evaluator.Rules, _deliveries.GetStatus(), now);
         _hasChanges = true;
+    }
+
+    /// <returns>True if the isolation has changed. No attempt starts until the planner has run again.</returns>
+    public bool UpdateIsolation(bool hasLostPeers, bool hasLostAgents, ClockReading now)
+    {
+        var hasChanged = Isolation.Update(hasLostPeers, hasLostAgents, now);
+        _hasChanges |= hasChanged;
+        _isPlanOutdated |= hasChanged;
+        return hasChanged;
     }
 
     public void RecordEvidence(AlertEvidence evidence, ClockReading now)
@@ -299,6 +330,9 @@ internal sealed class AlertEngine
         }
     }
 
+    /// <summary>A paused or removed receiver has no channel, so its incidents are assumed to need resolving.</summary>
+    public bool TracksIncidents(string receiver) => Evaluator.Rules.FindChannel(receiver) is not { TracksIncidents: false };
+
     /// <summary>Forces the next <see cref="Tick"/> call to return true.</summary>
     public void MarkChanged() => _hasChanges = true;
 
@@ -333,6 +367,7 @@ internal sealed class AlertEngine
 
         _hasChanges |= Lifecycle.Tick(now);
         _hasChanges |= _inhibitions.ExpireExtensions();
+        _hasChanges |= Isolation.Review(State.OpenAlerts.Values, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert)), now);
         return _hasChanges || now.MonotonicMs >= _planner.NextRunMs;
     }
 
@@ -359,7 +394,7 @@ internal sealed class AlertEngine
         var status = _deliveries.GetStatus();
         var remindBeforeMs = _receiverFailures.Update(Evaluator.Rules, status, now);
         var eventCount = _events.Count;
-        _planner.Run(new PlanningContext(RefreshSuppressions(now), status, remindBeforeMs, now));
+        _planner.Run(new PlanningContext(RefreshSuppressions(now), status, remindBeforeMs, now) { Ids = Ids });
         Lifecycle.RecordDelays(now);
         _isPlanOutdated = false;
 
@@ -374,7 +409,8 @@ internal sealed class AlertEngine
         id => Evaluator.IsInMaintenance(id, now),
         _bootTimes,
         now,
-        _inhibitions)
+        _inhibitions,
+        Isolation.IsHeld)
     {
         IsTargetRemoved = SilenceTargets.IsRemoved,
     };

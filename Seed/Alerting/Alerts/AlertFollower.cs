@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Merging;
 using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
@@ -8,16 +9,13 @@ namespace ClusterMonitor.Seed.Alerting.Alerts;
 internal sealed class AlertFollower(
     AlertEngine engine,
     AlertPublisher publisher,
+    AlertPeers peers,
     AlertDependencies dependencies,
     Action<AlertsState> replaceState,
     Action<IReadOnlyList<IMessage>> applyEvents,
     ILoggingAdapter log)
 {
-    private bool _hasOnlyRecoveredState = true;
-
     private ClockReading Now => ClockReading.From(dependencies.Clock);
-
-    public void OnPromoted() => _hasOnlyRecoveredState = false;
 
     public void Apply(AlertsSaid replicated, string leaderName)
     {
@@ -44,19 +42,21 @@ internal sealed class AlertFollower(
         return true;
     }
 
+    /// <summary>
+    /// Keeps what only this seed knows, in case the leader fails before it has merged it. The leader's next snapshot then includes it.
+    /// </summary>
     private void ApplySnapshot(AlertsSnapshot snapshot, string leaderName)
     {
-        var state = new AlertsState();
-        state.Load(snapshot, Now);
-
-        // Warn only for the first snapshot. Later differences come from a network partition, in which each side has its own alerts.
-        if (_hasOnlyRecoveredState && LostAlerts.Describe(engine.State, state, leaderName) is { Length: > 0 } warning)
+        var own = (AlertsSnapshot)engine.State.ToSnapshot(Now);
+        var merged = AlertsMerger.Merge(snapshot, own, engine.TracksIncidents);
+        if (!merged.Equals(snapshot))
         {
-            log.Warning("Replacing the alert state: {Warning}", warning);
-            dependencies.Problems.Set(SeedProblemKind.General, "alert history", warning, LostAlerts.WarningLifetime);
+            log.Info("Sending the alerts, mutes and deliveries that seed {Seed} does not have", leaderName);
+            peers.RequestMerge(own);
         }
 
-        _hasOnlyRecoveredState = false;
+        var state = new AlertsState();
+        state.Load(merged, Now);
         replaceState(state);
         engine.Resume(state, Now);
     }

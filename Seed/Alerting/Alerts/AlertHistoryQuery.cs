@@ -19,7 +19,7 @@ internal static class AlertHistoryQuery
         var scope = new ScopeMatcher(query.Scope);
         var view = new AlertView(suppressions, scope);
         var limit = query.Limit > 0 ? query.Limit : DefaultLimit;
-        var ids = query.Id.Split(',').ToHashSet(StringComparer.Ordinal);
+        var ids = query.Id.Split(',').Select(id => suppressions.State.Find(id)?.Id ?? id).ToHashSet(StringComparer.Ordinal);
         var candidates = suppressions.State.ResolvedAlerts.Concat(query.ResolvedOnly ? [] : suppressions.State.OpenAlerts.Values)
             .Where(scope.ContainsAlert)
             .Where(a => query.Id.Length > 0

@@ -63,6 +63,23 @@ internal sealed class AlertLeader
         _notifications.Start();
     }
 
+    /// <summary>
+    /// Cancels the notifications about alerts that were raised in isolation. Only this seed knows which of them cannot have arrived.
+    /// </summary>
+    public void StepDown()
+    {
+        var now = Now;
+        if (_engine.Isolation.HasLostPeers)
+        {
+            _engine.UpdateIsolation(hasLostPeers: false, _engine.Isolation.HasLostAgents, now);
+            _engine.Tick(now);
+            _engine.PlanNotifications(now);
+        }
+
+        _engine.HandOverDeliveries(now);
+        _committer.PersistEvents();
+    }
+
     public void PersistEvents() => _committer.PersistEvents();
 
     public void Apply(AverageHistory history) => _history.Apply(history);
@@ -91,9 +108,6 @@ internal sealed class AlertLeader
                 break;
             case NodesRepublished:
                 _engine.MarkNodesLoaded();
-                break;
-            case SeedCondition condition:
-                _engine.Evaluator.SeedCondition = condition;
                 break;
             case CheckStatusChanged changed:
                 _engine.Apply(changed, Now);
@@ -126,6 +140,9 @@ internal sealed class AlertLeader
                 _engine.Apply(completed, Now);
                 _committer.PersistEvents();
                 _notifications.SendDue();
+                break;
+            case ReceiverReconnected reconnected:
+                _notifications.Apply(reconnected);
                 break;
             case AlertEvidence evidence:
                 _engine.RecordEvidence(evidence, Now);

@@ -16,6 +16,9 @@ internal sealed class AlertPeers(IActorContext context, bool requiresElection)
     /// <summary>Whether another seed is the leader or the election is still undecided.</summary>
     public bool IsFollower => Leader is { Address: not null } or { Name.Length: 0 };
 
+    /// <summary>Whether seeds with their own databases elect a leader, and no other seed is connected.</summary>
+    public bool IsDisconnected => Leader is not null && _links.Count == 0;
+
     public void Add(PeerConnected peer) => _links[peer.Name] = peer.Link;
 
     public void Remove(PeerDisconnected peer) => _links.Remove(peer.Name);
@@ -35,6 +38,9 @@ internal sealed class AlertPeers(IActorContext context, bool requiresElection)
 
     /// <summary>Needed after a takeover, because the leader resends its state only if it also noticed the disconnection.</summary>
     public void RequestSnapshot() => SendToLeader(new AlertsSaid { SnapshotRequested = true });
+
+    /// <summary>Asks the leader to merge a state, after which it sends a new snapshot.</summary>
+    public void RequestMerge(AlertsSnapshot state) => SendToLeader(new AlertsSaid { Unmerged = state });
 
     public void SendToLeader(AlertsSaid message) => Send(message, Leader?.Name);
 

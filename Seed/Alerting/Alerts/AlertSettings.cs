@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
@@ -6,6 +7,9 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
 {
     /// <summary>Whether other seeds are known. If true, this seed sends no notifications until a leader is elected.</summary>
     public bool RequiresLeaderElection { get; init; }
+
+    /// <summary>Returns the numbers that this seed may use in IDs and notification keys.</summary>
+    public Func<IdSequence> GetIds { get; init; } = () => IdSequence.SingleSeed;
 
     /// <summary>Whether the monitoring actors have been restarted within the process, so that agents have stayed connected.</summary>
     public bool IsActorRestart { get; init; }

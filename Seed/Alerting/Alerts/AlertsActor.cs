@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.Merging;
 using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Alerts.Status;
 using ClusterMonitor.Seed.Fleet;
@@ -39,7 +41,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _seedMonitor = new SeedMonitor(_engine, dependencies, _log);
         _rules = new RuleDistributor(_engine, _publisher, dependencies, Context, _log);
         _leader = new AlertLeader(_engine, _publisher, _peers, settings, dependencies, Context, Commit);
-        _follower = new AlertFollower(_engine, _publisher, dependencies, ReplaceState, events => ApplyEvents(events), _log);
+        _follower = new AlertFollower(_engine, _publisher, _peers, dependencies, ReplaceState, events => ApplyEvents(events), _log);
         AwaitRecovery(HandleWhileLoading);
     }
 
@@ -164,7 +166,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
-        _follower.OnPromoted();
         _leader.Start();
         Timers.StartPeriodicTimer(TimerKind.Tick, TimerKind.Tick, _settings.TickInterval);
     }
@@ -174,7 +175,16 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         RegisterJournalHandlers();
         Receive<JournalStatusChanged>(_seedMonitor.Apply);
         Receive<PeerConnected>(HandlePeerConnected);
-        Receive<PeerDisconnected>(_peers.Remove);
+        Receive<PeerDisconnected>(peer =>
+        {
+            _peers.Remove(peer);
+            UpdateIsolation();
+        });
+        Receive<SeedCondition>(condition =>
+        {
+            _engine.Evaluator.SeedCondition = condition;
+            UpdateIsolation(condition.HasLostAgents);
+        });
         Receive<LeaderElected>(HandleLeaderElected);
         Receive<RepublishState>(_ => _publisher.SendToFleet());
         Receive<AlertsPull>(pull => _publisher.HandlePoll(pull, Sender));
@@ -192,15 +202,34 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void HandlePeerConnected(PeerConnected peer)
     {
         _peers.Add(peer);
+        UpdateIsolation();
         if (!_peers.IsFollower)
         {
             _peers.SendSnapshot(State, peer.Name, Now);
         }
     }
 
+    /// <param name="hasLostAgents">The value that membership has reported, or null if it is unchanged.</param>
+    private void UpdateIsolation(bool? hasLostAgents = null)
+    {
+        _engine.Ids = _settings.GetIds();
+        var isolation = _engine.Isolation;
+        if (_engine.UpdateIsolation(_peers.IsDisconnected && _engine.Ids.SeedCount > 1, hasLostAgents ?? isolation.HasLostAgents, Now))
+        {
+            // A follower probes the receivers too, because it may be about to take over.
+            _dependencies.NotificationSender.Tell(new UpdateReceivers(_engine.Evaluator.Rules.Channels), Self);
+            _dependencies.NotificationSender.Tell(new IsolationChanged(isolation.HasLostPeers, isolation.HasLostAgents), Self);
+        }
+    }
+
     private void HandleLeaderElected(LeaderElected elected)
     {
         var wasFollower = _peers.IsFollower;
+        if (!wasFollower && elected.Address is not null)
+        {
+            _leader.StepDown();
+        }
+
         _peers.Leader = elected;
         if (wasFollower == _peers.IsFollower)
         {
@@ -221,6 +250,31 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _peers.SendSnapshot(State, seedName: null, Now);
     }
 
+    /// <summary>Adds what another writer knows to the leader's state, and continues from the result as after a takeover.</summary>
+    private void MergeState(AlertsSnapshot other)
+    {
+        _engine.HandOverDeliveries(Now);
+        _leader.PersistEvents();
+        var own = (AlertsSnapshot)State.ToSnapshot(Now);
+        var merged = AlertsMerger.Merge(own, other, _engine.TracksIncidents);
+        if (merged.Equals(own))
+        {
+            return;
+        }
+
+        _log.Info("Merged the alerts, mutes and deliveries of another seed");
+        var state = new AlertsState();
+        state.Load(merged, Now);
+        if (_engine.CreateFinalCheckpoint(Now) is { } checkpoint)
+        {
+            state.Apply(checkpoint, Now);
+        }
+
+        ReplaceState(state);
+        _peers.SendSnapshot(state, seedName: null, Now);
+        SwitchToCurrentRole();
+    }
+
     private void ApplyConfigChanges()
     {
         if (_rules.HasChanges)
@@ -233,6 +287,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         var hasReloaded = _rules.TryReload(_isEvaluating, _leader.OnRulesChanged);
         _seedMonitor.PollProblems(Now);
+        UpdateIsolation();
         if (_peers.IsFollower && (hasReloaded || _publisher.IsOutdated))
         {
             _publisher.Refresh();
@@ -258,6 +313,8 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             ApplyConfigChanges(); // Load the rules that a rename changed before evaluating the node.
             _leader.Handle(change, Sender, canWrite: JournalError is null);
         });
+        Receive<PeerMessage>(
+            peer => peer.Message is AlertsSaid { Unmerged: not null }, peer => MergeState(((AlertsSaid)peer.Message).Unmerged));
         ReceiveAny(message => _leader.Handle(message, Sender, canWrite: JournalError is null));
     }
 

@@ -74,6 +74,15 @@ internal sealed class NotificationDispatcher(
         dependencies.NotificationSender.Tell(tested, owner);
     }
 
+    /// <summary>Ends the failures that an isolation has caused. No notification may be left whose delivery would end them.</summary>
+    public void Apply(ReceiverReconnected reconnected)
+    {
+        var recipients = engine.State.Notifications.Log.Failures.Values
+            .Where(failure => failure.Receiver == reconnected.Receiver && failure.SinceMs >= engine.Isolation.StartedAtMs)
+            .Select(failure => failure.Recipient);
+        engine.Apply(new ReceiverTested { Receiver = reconnected.Receiver, Recipients = { recipients } }, Now);
+    }
+
     public void SendDue()
     {
         foreach (var attempt in engine.StartDueAttempts(Now))

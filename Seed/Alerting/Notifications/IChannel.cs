@@ -42,6 +42,10 @@ internal interface IChannel
     /// <summary>The file or program that the channel accesses before its first await, or null. Its mount may hang.</summary>
     string? LocalPath => null;
 
+    /// <summary>Connects to the service without sending anything. Does nothing if the channel does not connect to a known host.</summary>
+    /// <exception cref="System.Net.Sockets.SocketException">The service is unreachable.</exception>
+    Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) => Task.CompletedTask;
+
     Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken);
 
     /// <summary>Closes any connection that was kept open between notifications.</summary>

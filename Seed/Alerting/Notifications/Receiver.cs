@@ -13,6 +13,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
     private const int MaxReasonLength = 300;
     private const string MessageIdSeparator = ": ";
     private static readonly TimeSpan DelayThreshold = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
 
     public ImmutableArray<string> SecretFiles { get; init; } = [];
 
@@ -81,6 +82,31 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         };
 
         string Sanitize(string text) => TextSanitizer.ToSingleLine(redactor.Scrub(text), MaxReasonLength);
+    }
+
+    /// <summary>Returns a failed result if the network prevents a connection to the service; otherwise, null.</summary>
+    public async Task<DeliveryResult?> ProbeAsync(ChannelDependencies dependencies)
+    {
+        var redactor = new SecretRedactor(dependencies.GetEnvironmentVariable);
+        using var timeout = new CancellationTokenSource(SendTimeout > TimeSpan.Zero ? SendTimeout : ProbeTimeout, dependencies.Clock);
+        try
+        {
+            await Channel.ProbeAsync(redactor, timeout.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (OperationCanceledException)
+        {
+            return DeliveryResult.ConnectTimeout;
+        }
+        catch (SocketException e)
+        {
+            return DeliveryResult.Retry(TextSanitizer.ToSingleLine(redactor.Scrub(e.Message), MaxReasonLength));
+        }
+        catch (Exception e) when (e is SecretException or IOException)
+        {
+            // The attempt reports a missing secret or a denied address.
+            return null;
+        }
     }
 
     /// <summary>Returns the message of the innermost network exception, which is more specific than the wrapper's message.</summary>

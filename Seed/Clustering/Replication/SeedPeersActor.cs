@@ -155,7 +155,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         var hello = CreateHello();
         foreach (var address in OtherSeeds.SelectMany(s => s.Addresses))
         {
-            var peer = Context.ActorSelection(SeedActorPaths.GetPath(Context.System, address, SeedPaths.Peers));
+            var peer = _dependencies.SelectPeer(Context.System, address);
             if (hello.StartedMs != _announcedRankMs)
             {
                 SendRecentDeliveries(peer);

@@ -25,6 +25,10 @@ internal sealed record SeedPeersDependencies(
     /// </summary>
     public Func<Address, bool> IsDelayedByBacklog { get; init; } = _ => false;
 
+    /// <summary>Gets a function that addresses the peer actor of another seed. The simulation replaces the network here.</summary>
+    public Func<ActorSystem, HostPort, ICanTell> SelectPeer { get; init; } =
+        static (system, address) => system.ActorSelection(SeedActorPaths.GetPath(system, address, SeedPaths.Peers));
+
     /// <summary>The status that applies until the first <see cref="JournalStatusChanged"/> arrives.</summary>
     public bool WasJournalFailing { get; init; }
 

@@ -28,13 +28,9 @@ internal sealed record SeedImpairment(long FromMs, long ToMs, string Reason)
                 return false;
             }
 
-            // The contact may have ended the isolation. After a minute without a seed, an agent reconnects later because it restarts its
-            // actor system with a backoff.
+            // The contact may have ended the isolation.
             var durationMs = reachedMs - FromMs;
-            var reconnectMs = durationMs < SeedImpairments.ReconnectGraceMs
-                ? Math.Min(durationMs, SeedImpairments.MarginMs)
-                : SeedImpairments.ReconnectGraceMs;
-            return ToMs - reachedMs > reconnectMs;
+            return ToMs - reachedMs > Math.Min(durationMs, SeedCondition.GetReconnectMs(durationMs));
         }
     }
 }

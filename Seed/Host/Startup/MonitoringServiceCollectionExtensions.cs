@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Checks;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Outputs;
@@ -103,6 +104,7 @@ internal static class MonitoringServiceCollectionExtensions
             var settings = new AlertSettings(context.Identity.Incarnation)
             {
                 RequiresLeaderElection = context.RequiresLeaderElection,
+                GetIds = () => IdSequence.Create(options.Name, options.Seeds.Current.Seeds.Select(seed => seed.Name)),
                 IsActorRestart = provider.GetRequiredService<MonitoringHealth>().HasCrashed,
                 GetExternalUrl = provider.WatchSetting(s => WebSettings.GetExternalUrl(options.Web, s.ExternalUrl)),
             };

@@ -219,7 +219,7 @@ internal abstract class WriteBehindActor<TState>(
     protected void ReplaceState(TState state)
     {
         _pendingEvents.LatestState = State = state;
-        _eventsSinceSnapshot = options.EventsPerSnapshot;
+        _isSnapshotRequested = _hasLostEvents = true;
         SaveSnapshotIfDue();
     }
 

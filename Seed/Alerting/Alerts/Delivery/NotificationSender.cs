@@ -21,6 +21,8 @@ internal sealed class NotificationSender : ReceiveActor
     private readonly NotificationSenderDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly FailureLog _failureLog = new(Context.GetLogger());
+    private readonly IsolationGate _gate = new();
+    private readonly HashSet<string> _probedReceivers = new(StringComparer.Ordinal);
 
     /// <param name="state">The same instance is reused across actor restarts.</param>
     public NotificationSender(SenderState state, NotificationSenderDependencies dependencies)
@@ -29,6 +31,8 @@ internal sealed class NotificationSender : ReceiveActor
         _dependencies = dependencies;
         Receive<SendNotification>(Send);
         Receive<AttemptEnded>(Complete);
+        Receive<IsolationChanged>(Apply);
+        Receive<ProbeEnded>(Complete);
         Receive<UpdateReceivers>(message =>
         {
             foreach (var removed in _state.UpdateReceivers(message.Receivers))
@@ -39,6 +43,8 @@ internal sealed class NotificationSender : ReceiveActor
         });
         Receive<ReceiverTested>(tested => Interrupt(r => r.Receiver == tested.Receiver && tested.Recipients.Contains(r.Address)));
     }
+
+    private long NowMs => (long)_dependencies.Channels.Clock.GetElapsedTime(0).TotalMilliseconds;
 
     protected override void PreStart()
     {
@@ -81,10 +87,69 @@ internal sealed class NotificationSender : ReceiveActor
             return;
         }
 
+        if (_gate.NeedsProbe(receiver.Name, NowMs))
+        {
+            StartProbe(receiver);
+        }
+
+        if (!_gate.IsOpen(receiver.Name, NowMs, out var failure))
+        {
+            Report(request, failure);
+            return;
+        }
+
         var interruption = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _dependencies.Channels.Clock);
         var attempt = receiver.TrySendAsync(request.Notification, _dependencies.Channels, interruption.Token);
         _state.RunningAttempts[request.Recipient] = new RunningAttempt(request, attempt, interruption);
         AwaitAttempt(request, attempt);
+    }
+
+    private void Apply(IsolationChanged change)
+    {
+        foreach (var name in _gate.Apply(change, _state.Receivers.ByName.Keys, NowMs))
+        {
+            StartProbe(_state.Receivers.ByName[name]);
+        }
+    }
+
+    private void StartProbe(Receiver receiver)
+    {
+        if (!_probedReceivers.Add(receiver.Name))
+        {
+            return;
+        }
+
+        var (self, startedMs) = (Self, NowMs);
+        var probe = receiver.ProbeAsync(_dependencies.Channels);
+        if (probe.IsCompletedSuccessfully)
+        {
+            Complete(new ProbeEnded(receiver.Name, startedMs, probe.Result));
+            return;
+        }
+
+        _ = probe.ContinueWith(
+            ended => self.Tell(new ProbeEnded(receiver.Name, startedMs, ended.IsCompletedSuccessfully ? ended.Result : null), self),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+    }
+
+    private void Complete(ProbeEnded probe)
+    {
+        _probedReceivers.Remove(probe.Receiver);
+        if (probe.Failure is { } failure)
+        {
+            _log.Info("Cannot connect to receiver {Receiver}: {Error}", probe.Receiver, failure.Reason);
+        }
+
+        if (_gate.IsIsolated)
+        {
+            _gate.RecordProbe(probe.Receiver, probe.Failure, probe.StartedMs, NowMs);
+        }
+        else if (probe.Failure is null)
+        {
+            _dependencies.Alerts.Tell(new ReceiverReconnected(probe.Receiver), Self);
+        }
     }
 
     // PipeTo would resume a second awaiter of the task on the thread pool, which the single-threaded simulation does not allow.
@@ -152,4 +217,6 @@ internal sealed class NotificationSender : ReceiveActor
         _dependencies.Alerts.Tell(new AttemptCompleted(request.Recipient, request.Keys, result), Self);
 
     private sealed record AttemptEnded(SendNotification Request, DeliveryResult Result);
+
+    private sealed record ProbeEnded(string Receiver, long StartedMs, DeliveryResult? Failure);
 }

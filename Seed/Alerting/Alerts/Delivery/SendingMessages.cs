@@ -11,5 +11,11 @@ internal sealed record SendNotification(Notification Notification, ImmutableArra
 
 internal sealed record UpdateReceivers(ReceiverSet Receivers);
 
+/// <summary>Reports that the seed has lost or regained contact with all other seeds or with all agents.</summary>
+internal sealed record IsolationChanged(bool HasLostPeers, bool HasLostAgents);
+
+/// <summary>Reports that a receiver that was unreachable during an isolation accepts connections again.</summary>
+internal sealed record ReceiverReconnected(string Receiver);
+
 /// <param name="Result">The result, or null if the attempt could not be started and must be requested again.</param>
 internal sealed record AttemptCompleted(RecipientId Recipient, ImmutableArray<string> Keys, DeliveryResult? Result);

@@ -17,6 +17,11 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
     /// <summary>Returns the current suppression of an open alert, given its ID.</summary>
     public Func<string, Suppression> GetSuppression { get; init; } = static _ => Suppression.None;
 
+    public Func<IdSequence> GetIds { get; init; } = static () => IdSequence.SingleSeed;
+
+    /// <summary>Returns whether an alert that fires now may result from the seed's own isolation.</summary>
+    public Func<AlertInfo, ClockReading, bool> NeedsConfirmation { get; init; } = static (_, _) => false;
+
     public void ApplyResult(ConditionResult result, FlappingConfig flapping, ClockReading now)
     {
         var alert = state.Find(result.Condition.Key);
@@ -158,7 +163,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
         var others = members.Where(a => a.State != AlertState.Resolved && a.Acknowledged is null).Select(a => a.Id)
             .Except(alerts.Select(a => a.Id))
             .ToList();
-        if (isGroup && !members.Exists(alert => target.IsInRange(alert.Id)))
+        if (isGroup && !members.Exists(alert => target.IsInRange(alert)))
         {
             return Reject($"\"{ack.Id}\" matches no alert in group {target.GroupId}");
         }
@@ -214,7 +219,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
 
         var silence = new SilenceInfo
         {
-            Id = $"s{state.LastSilenceNumber + 1}",
+            Id = $"s{GetIds().Next(state.LastSilenceNumber)}",
             Rule = request.Rule,
             Node = request.Node,
             AlertId = request.AlertId,
@@ -300,7 +305,8 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
 
     private void Fire(AlertInfo alert, double value, ClockReading now)
     {
-        alert.Id = $"a{state.LastAlertNumber + 1}";
+        alert.Id = $"a{GetIds().Next(state.LastAlertNumber)}";
+        alert.NeedsConfirmation = NeedsConfirmation(alert, now);
         alert.Text = AlertTextComposer.Compose(alert.TextParts);
         alert.Value = value;
         alert.FiredMs = now.WallMs;

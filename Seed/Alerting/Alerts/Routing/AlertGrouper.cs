@@ -37,7 +37,7 @@ internal sealed class AlertGrouper
             return result;
         }
 
-        var lastGroupNumber = context.State.LastGroupNumber;
+        var newGroupCount = 0;
         var existingGroups = context.Notifications.Groups.Values.ToLookup(g => g.GroupKey, StringComparer.Ordinal);
         var pendingDueTimes = suppressions.PendingAlerts
             .Where(p => p.DueMs <= now.MonotonicMs + suppressions.Rules.Grouping.MaxPendingWaitMs)
@@ -57,7 +57,8 @@ internal sealed class AlertGrouper
             var candidates = existingGroups[key.GroupKey].Where(alertGroup => HasPolicy(alertGroup, key.Policy, context));
             var joined = new IncidentJoined
             {
-                Id = FindJoinableGroup(candidates, context) ?? $"i{++lastGroupNumber}",
+                Id = FindJoinableGroup(candidates, context)
+                    ?? $"i{context.Ids.Next(context.State.LastGroupNumber, skipped: newGroupCount++)}",
                 Group = key.GroupKey,
                 TimeMs = now.WallMs,
             };

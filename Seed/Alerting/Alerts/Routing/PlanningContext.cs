@@ -13,6 +13,8 @@ internal sealed record PlanningContext(
 {
     public AlertRoutes Routes { get; } = new(Suppressions.CurrentRules);
 
+    public IdSequence Ids { get; init; } = IdSequence.SingleSeed;
+
     public AlertsState State => Suppressions.State;
 
     public NotificationState Notifications => Suppressions.State.Notifications;

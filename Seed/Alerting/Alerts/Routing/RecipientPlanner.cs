@@ -265,7 +265,7 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
         var plannedCount = result.Events.OfType<NotificationPlanned>().Count(e => e.Notification.Receiver == recipient.Receiver);
         var notification = new PagePlanned
         {
-            Key = groupAlerts.Group.GetNextNotificationKey(recipient.Receiver, plannedCount),
+            Key = groupAlerts.Group.GetNextNotificationKey(recipient.Receiver, context.Ids, plannedCount),
             Receiver = recipient.Receiver,
             Recipient = recipient.Address,
             Kind = (int)draft.Kind,

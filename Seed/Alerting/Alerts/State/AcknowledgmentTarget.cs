@@ -16,14 +16,14 @@ internal sealed record AcknowledgmentTarget(string GroupId, (long First, long La
             ? new AcknowledgmentTarget(groupId, (AlertsState.ParseIdNumber(first), AlertsState.ParseIdNumber(last)))
             : new AcknowledgmentTarget(id, null);
 
-    public bool IsInRange(string alertId) =>
-        Range is not var (first, last) || (AlertsState.ParseIdNumber(alertId) is var number && number >= first && number <= last);
+    public bool IsInRange(AlertInfo alert) => Range is not var (first, last)
+        || alert.MergedIds.Append(alert.Id).Select(AlertsState.ParseIdNumber).Any(number => number >= first && number <= last);
 
     /// <summary>Returns the announced alerts in the range, or all alerts in the range if none has been announced.</summary>
     /// <param name="alerts">The open and resolved alerts of the group.</param>
     public List<AlertInfo> Select(IEnumerable<AlertInfo> alerts, Predicate<AlertInfo> isAnnounced)
     {
-        var inRange = alerts.Where(alert => IsInRange(alert.Id)).ToList();
+        var inRange = alerts.Where(IsInRange).ToList();
 
         // If no delivery is recorded, the user got the ID from the UI or from a notification whose attempt timed out.
         return inRange.Exists(isAnnounced) ? inRange.FindAll(isAnnounced) : inRange;

@@ -9,12 +9,14 @@ internal sealed class AlertGroup
     private readonly Dictionary<string, int> _lastNumberByReceiver = new(StringComparer.Ordinal);
     private readonly HashSet<string> _alertIds = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (long WallMs, long MonotonicMs)> _joinTimes = new(StringComparer.Ordinal);
+    private readonly string _keyId;
     private long _announcedMs;
     private bool _hasUnannouncedAlerts;
 
     public AlertGroup(IncidentInfo info, ClockReading now)
     {
         Id = info.Id;
+        _keyId = info.KeyId.Length > 0 ? info.KeyId : info.Id;
         GroupKey = info.Group;
         OpenedAtMs = info.OpenedMs;
         OpenedMonotonicMs = ToMonotonic(info.OpenedMs, now);
@@ -67,6 +69,9 @@ internal sealed class AlertGroup
 
     public static long ToMonotonic(long wallMs, ClockReading now) => now.MonotonicMs - Math.Max(0, now.WallMs - wallMs);
 
+    public static int ParseKeyNumber(string key) =>
+        int.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
     /// <summary>Recreates the group of a notification. Releases before 0.6.0 deleted it before its last notification was sent.</summary>
     public static AlertGroup FromNotification(PagePlanned notification, ClockReading now)
     {
@@ -93,11 +98,11 @@ internal sealed class AlertGroup
     /// duplicates.
     /// </summary>
     /// <param name="skipped">The number of keys that were used for notifications which have not been added yet.</param>
-    public string GetNextNotificationKey(string receiver, int skipped) =>
-        $"{Id}-{OpenedAtMs:x}/{receiver}/{_lastNumberByReceiver.GetValueOrDefault(receiver) + skipped + 1}";
+    public string GetNextNotificationKey(string receiver, IdSequence ids, int skipped) =>
+        $"{_keyId}-{OpenedAtMs:x}/{receiver}/{ids.Next(_lastNumberByReceiver.GetValueOrDefault(receiver), skipped)}";
 
     public bool HasUsedKey(PagePlanned notification) =>
-        ParseNumber(notification.Key) <= _lastNumberByReceiver.GetValueOrDefault(notification.Receiver, -1);
+        ParseKeyNumber(notification.Key) <= _lastNumberByReceiver.GetValueOrDefault(notification.Receiver, -1);
 
     /// <summary>Returns the time from which the escalation delays of an alert are measured.</summary>
     public long GetJoinedMonotonicMs(string alertId) =>
@@ -120,7 +125,7 @@ internal sealed class AlertGroup
     public RecipientRecord Add(PagePlanned notification, ClockReading now)
     {
         _lastNumberByReceiver[notification.Receiver] =
-            Math.Max(_lastNumberByReceiver.GetValueOrDefault(notification.Receiver), ParseNumber(notification.Key));
+            Math.Max(_lastNumberByReceiver.GetValueOrDefault(notification.Receiver), ParseKeyNumber(notification.Key));
         if (AnnouncedMonotonicMs is null
             || (_hasUnannouncedAlerts && notification.GetKind() is NotificationKind.Firing or NotificationKind.Escalation))
         {
@@ -157,6 +162,7 @@ internal sealed class AlertGroup
     public IncidentInfo ToProto() => new()
     {
         Id = Id,
+        KeyId = _keyId == Id ? "" : _keyId,
         Group = GroupKey,
         OpenedMs = OpenedAtMs,
         AnnouncedMs = _announcedMs,
@@ -172,9 +178,6 @@ internal sealed class AlertGroup
     private bool IsDescribedByMark(RecipientRecord record) =>
         record is { Recipient.Address: "", Accepted.Count: > 0, Owed.Count: 0, Pending.Count: 0, IsAcknowledged: false }
         && !_records.Keys.Any(other => other.Receiver == record.Recipient.Receiver && other.Address.Length > 0);
-
-    private static int ParseNumber(string key) =>
-        int.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>Creates a mark that treats pending notifications as sent, as seeds before 0.6.0 expect.</summary>
     private PageMark ToLegacyMark(string receiver, int lastNumber)

@@ -10,7 +10,8 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.State;
 internal sealed partial class AlertsState : IEventSourcedState
 {
     public const int MaxResolvedAlerts = 10_000;
-    private const int MaxAuditEntries = 1_000;
+    public const int MaxAuditEntries = 1_000;
+    public const int MaxEndedSilences = 10_000;
 
     /// <summary>The prefix in an action's user field that indicates that the action was started by a rule.</summary>
     public const string RuleUserPrefix = "rule ";
@@ -18,6 +19,8 @@ internal sealed partial class AlertsState : IEventSourcedState
     private readonly Dictionary<string, AlertInfo> _openAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<AlertKey, string> _openIdsByKey = [];
     private readonly Dictionary<string, Silence> _silences = new(StringComparer.Ordinal);
+    private readonly Queue<SilenceInfo> _endedSilences = new();
+    private readonly Dictionary<string, string> _idsByMergedId = new(StringComparer.Ordinal);
     private readonly ResolvedAlertLog _resolvedAlerts = new(MaxResolvedAlerts);
     private readonly List<AlertDeed> _auditLog = [];
     private readonly FlapDetector _flapDetector = new();
@@ -59,7 +62,12 @@ internal sealed partial class AlertsState : IEventSourcedState
 
     public AlertInfo? Find(AlertKey key) => _openIdsByKey.TryGetValue(key, out var id) ? _openAlerts[id] : null;
 
-    public AlertInfo? Find(string id) => _openAlerts.GetValueOrDefault(id) ?? _resolvedAlerts.Find(id);
+    /// <param name="id">The ID of an alert, or one of its <see cref="AlertInfo.MergedIds"/>.</param>
+    public AlertInfo? Find(string id)
+    {
+        id = _idsByMergedId.GetValueOrDefault(id, id);
+        return _openAlerts.GetValueOrDefault(id) ?? _resolvedAlerts.Find(id);
+    }
 
     /// <summary>Returns the open and resolved alerts of a group, even if the group no longer exists.</summary>
     public List<AlertInfo> FindGroupMembers(string groupId) => Notifications.Groups.TryGetValue(groupId, out var alertGroup)
@@ -128,6 +136,11 @@ internal sealed partial class AlertsState : IEventSourcedState
             _silences[silence.Id] = new Silence(silence, now);
         }
 
+        foreach (var silence in snapshot.EndedSilences)
+        {
+            _endedSilences.Enqueue(silence);
+        }
+
         foreach (var evidence in snapshot.Evidence)
         {
             Evidence.Set(evidence);
@@ -159,6 +172,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         snapshot.Alerts.Add(ResolvedAlerts);
         snapshot.Alerts.Add(_openAlerts.Values);
         snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
+        snapshot.EndedSilences.Add(_endedSilences);
         snapshot.Evidence.Add(Evidence.All);
         snapshot.Deeds.Add(_auditLog);
         snapshot.Stops.Add(EvictedStopActions.All);
@@ -200,6 +214,10 @@ internal sealed partial class AlertsState : IEventSourcedState
         _openAlerts[alert.Id] = alert;
         _openIdsByKey[GetKey(alert)] = alert.Id;
         _flapDetector.Add(GetKey(alert), alert.FiredMs);
+        foreach (var mergedId in alert.MergedIds)
+        {
+            _idsByMergedId[mergedId] = alert.Id;
+        }
     }
 
     private void ApplyChange(AlertChanged changed)
@@ -302,6 +320,10 @@ internal sealed partial class AlertsState : IEventSourcedState
         {
             Notifications.Log.Remove(expired.Id);
             Evidence.Remove(expired.Id);
+            foreach (var mergedId in expired.MergedIds)
+            {
+                _idsByMergedId.Remove(mergedId);
+            }
         }
     }
 
@@ -311,6 +333,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         {
             alert = alert.Clone();
             alert.Acknowledged = acknowledged.Undone ? null : acknowledged.Word;
+            alert.UnacknowledgedMs = acknowledged.Undone ? acknowledged.Word.TimeMs : alert.UnacknowledgedMs;
             _openAlerts[alert.Id] = alert;
             RecordAuditEntry(
                 acknowledged.Word,
@@ -326,6 +349,12 @@ internal sealed partial class AlertsState : IEventSourcedState
         if (changed.Ended is { } auditInfo)
         {
             _silences.Remove(info.Id);
+            _endedSilences.Enqueue(new SilenceInfo { Id = info.Id, Set = new AlertWord { TimeMs = info.Set?.TimeMs ?? 0 } });
+            if (_endedSilences.Count > MaxEndedSilences)
+            {
+                _endedSilences.Dequeue();
+            }
+
             if (auditInfo.Who.Length > 0)
             {
                 RecordAuditEntry(auditInfo, $"unmuted {Silence.Describe(info)} ({info.Id})", info.AlertId);

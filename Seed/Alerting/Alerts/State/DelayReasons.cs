@@ -5,6 +5,7 @@ internal static class DelayReasons
 {
     public const int MaxCount = 3;
     public const string Maintenance = "in maintenance";
+    public const string AwaitingConfirmation = "waiting for agents and seeds to reconnect";
 
     public static string FormatMute(SilenceInfo silence) => $"muted by {silence.Set?.Who} ({silence.Id})";
 

@@ -6,6 +6,10 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.State;
 /// <param name="findAlert">Returns an open or resolved alert, or null if it has expired.</param>
 internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
 {
+    /// <summary>Covers the groups that can settle during a network partition, at about 1 KB of memory each.</summary>
+    public const int MaxSettledGroups = 1_000;
+
+    private readonly Queue<IncidentInfo> _settledGroups = new();
     private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
     private readonly Dictionary<string, PagePlanned> _pending = new(StringComparer.Ordinal);
@@ -117,6 +121,11 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     public void Load(AlertsSnapshot snapshot, ClockReading now)
     {
         Log.Load(snapshot);
+        foreach (var info in snapshot.SettledIncidents)
+        {
+            _settledGroups.Enqueue(info);
+        }
+
         foreach (var info in snapshot.Incidents)
         {
             var alertGroup = new AlertGroup(info, now);
@@ -152,6 +161,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     {
         Log.Save(snapshot);
         snapshot.Incidents.Add(_groups.Values.Select(alertGroup => alertGroup.ToProto()));
+        snapshot.SettledIncidents.Add(_settledGroups);
         snapshot.Pages.Add(_pending.Values);
         snapshot.Held.Add(
             _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
@@ -330,6 +340,12 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         }
 
         _groups.Remove(alertGroup.Id);
+        _settledGroups.Enqueue(alertGroup.ToProto());
+        if (_settledGroups.Count > MaxSettledGroups)
+        {
+            _settledGroups.Dequeue();
+        }
+
         foreach (var id in alertGroup.AlertIds)
         {
             if (_groupsByAlert.TryGetValue(id, out var groups) && groups.Remove(alertGroup) && groups.Count == 0)

@@ -8,12 +8,19 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 /// The ID of the inhibiting alert, its rule name if that alert is pending, or an empty string if there is none.
 /// </param>
 /// <param name="RemediationWaitMs">The remaining time to wait for a remediation, in milliseconds.</param>
+/// <param name="IsAwaitingConfirmation">Whether the alert was raised in isolation and has not been confirmed since.</param>
 internal readonly record struct Suppression(
-    string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
+    string SilenceId,
+    long SilencedUntilMs,
+    bool IsInMaintenance,
+    string InhibitedBy,
+    long RemediationWaitMs = 0,
+    bool IsAwaitingConfirmation = false)
 {
     public static Suppression None { get; } = new("", 0, false, "");
 
-    public bool IsEmpty => SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0;
+    public bool IsEmpty =>
+        SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0 && !IsAwaitingConfirmation;
 
     /// <summary>Returns text such as <c>muted by ann (s3)</c>, or an empty string.</summary>
     public string Describe(AlertsState state) => this switch
@@ -21,6 +28,7 @@ internal readonly record struct Suppression(
         _ when state.Silences.TryGetValue(SilenceId, out var silence) => DelayReasons.FormatMute(silence.Info),
         { IsInMaintenance: true } => DelayReasons.Maintenance,
         { InhibitedBy.Length: > 0 } => DelayReasons.FormatInhibition(InhibitedBy),
+        { IsAwaitingConfirmation: true } => DelayReasons.AwaitingConfirmation,
         _ => "",
     };
 }
@@ -42,7 +50,8 @@ internal sealed class AlertSuppressions
         Func<string, bool> isInMaintenance,
         IReadOnlyDictionary<string, long> bootTimes,
         ClockReading now,
-        InhibitionExtender? extender = null)
+        InhibitionExtender? extender = null,
+        Predicate<string>? isAwaitingConfirmation = null)
     {
         _now = now;
         BootTimes = bootTimes;
@@ -64,7 +73,8 @@ internal sealed class AlertSuppressions
                     silence?.Info.UntilMs ?? 0,
                     isInMaintenance(alert.NodeId) || (alert.MachineId.Length > 0 && isInMaintenance(alert.MachineId)),
                     extender?.Apply(alert, inhibitedBy) ?? inhibitedBy,
-                    AutoRemediation.GetRemainingWaitMs(alert, this, now)));
+                    AutoRemediation.GetRemainingWaitMs(alert, this, now),
+                    isAwaitingConfirmation?.Invoke(alert.Id) ?? false));
         }
     }
 
@@ -148,7 +158,8 @@ internal sealed class AlertSuppressions
     };
 
     private bool HasCurrentSuppression(AlertInfo view) =>
-        Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause);
+        Get(view.Id) with { RemediationWaitMs = 0, IsAwaitingConfirmation = false }
+            == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause);
 
     private void AddDeliveries(AlertInfo view)
     {

@@ -42,6 +42,9 @@ internal sealed record AppriseChannel(
             : channel;
     }
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var payload = new JsonObject

@@ -33,6 +33,9 @@ internal sealed record DiscordChannel(EndpointUrl Address, TlsTrustOptions Tls, 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new DiscordChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Address.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         // The URL may already have a query string, such as thread_id.

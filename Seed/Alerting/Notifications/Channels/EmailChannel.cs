@@ -104,6 +104,9 @@ internal sealed partial record EmailChannel(
             };
     }
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server, EgressPolicy, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var (credential, failure) = OAuth is null

@@ -23,6 +23,9 @@ internal sealed record GotifyChannel(EndpointUrl Server, Secret Token, TlsTrustO
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new GotifyChannel(fields.GetUrl("url"), fields.GetSecret("token"), fields.ReadTlsTrust(), dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));

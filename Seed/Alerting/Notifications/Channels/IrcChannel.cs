@@ -68,6 +68,9 @@ internal sealed partial record IrcChannel(
         };
     }
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server, EgressPolicy, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var isSent = false;

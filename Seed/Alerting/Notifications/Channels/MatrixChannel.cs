@@ -35,6 +35,9 @@ internal sealed record MatrixChannel(EndpointUrl Server, Secret Token, string Ro
         fields.ReadTlsTrust(),
         dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var transactionId = Uri.EscapeDataString(notification.Key.Replace('/', '-'));

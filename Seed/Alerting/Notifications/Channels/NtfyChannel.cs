@@ -44,6 +44,9 @@ internal sealed partial record NtfyChannel(
         fields.ReadTlsTrust(),
         dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));

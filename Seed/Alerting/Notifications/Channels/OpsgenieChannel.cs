@@ -33,6 +33,9 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new OpsgenieChannel(
         fields.GetUrl("url", "https://api.opsgenie.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var (delivery, responseBody) = (DeliveryResult.Delivered(), "");

@@ -29,6 +29,9 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new PagerDutyChannel(
         fields.GetUrl("url", "https://events.pagerduty.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var delivery = DeliveryResult.Delivered();

@@ -30,6 +30,9 @@ internal sealed record TeamsChannel(EndpointUrl Address, TlsTrustOptions Tls, Ch
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new TeamsChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Address.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));

@@ -43,6 +43,9 @@ internal sealed partial record TelegramChannel(
         fields.ReadTlsTrust(),
         dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Server.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var (delivery, body) = await SendToAsync(Chat).ConfigureAwait(false);

@@ -53,6 +53,9 @@ internal sealed partial record TwilioChannel(
             dependencies);
     }
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Address.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var authorization = HttpNotificationSender.CreateBasicAuthHeader(User, redactor.Resolve(Token), redactor);

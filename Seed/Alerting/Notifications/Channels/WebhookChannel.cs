@@ -87,6 +87,9 @@ internal sealed record WebhookChannel(
         fields.ReadTlsTrust(),
         dependencies);
 
+    public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken) =>
+        ConnectionProbe.RunAsync(Address.Resolve(redactor), Dependencies, cancellationToken);
+
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         // A template in a secret file can change at any time.

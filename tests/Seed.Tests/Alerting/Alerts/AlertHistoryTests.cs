@@ -48,17 +48,6 @@ public sealed class AlertHistoryTests
     }
 
     [Fact]
-    public void A_follower_reports_only_the_alerts_that_its_leader_never_had()
-    {
-        var follower = new AlertsState();
-        follower.Load((AlertsSnapshot)_scenario.Advance(20).EngineState.ToSnapshot(_scenario.Now), _scenario.Now);
-
-        Assert.EndsWith("lost: a is 95% full (open)", LostAlerts.Describe(follower, new AlertsState(), "north"), StringComparison.Ordinal);
-        Assert.Empty(LostAlerts.Describe(follower, _scenario.EngineState, "north"));
-        Assert.Empty(LostAlerts.Describe(follower, Recover().EngineState, "north"));
-    }
-
-    [Fact]
     public void A_summary_after_quiet_hours_adds_its_receiver()
     {
         var summary = new PagePlanned { Key = "quiet/1", Receiver = "boss", Kind = (int)NotificationKind.Resolved, Alerts = { "a1" } };

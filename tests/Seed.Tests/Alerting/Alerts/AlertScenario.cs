@@ -66,6 +66,12 @@ internal sealed class AlertScenario
 
     public Dictionary<string, long?> RoundTripsMs { get; } = [];
 
+    public IdSequence Ids
+    {
+        get;
+        set => _engine.Ids = field = value;
+    } = IdSequence.SingleSeed;
+
     public ClockReading Now => new(WallMs, MonotonicMs);
 
     public AlertsState EngineState => _engine.State;
@@ -357,6 +363,14 @@ internal sealed class AlertScenario
 
     public AlertInfo GetAlert(string id) => EngineState.Find(id) ?? throw new InvalidOperationException($"Alert {id} not found.");
 
+    public object EndSilence(string id) => _engine.ExecuteCommand(new EndSilence { Id = id, Who = "ann" }, Now);
+
+    public AlertScenario SetIsolation(bool hasLostPeers, bool hasLostAgents = false)
+    {
+        _engine.UpdateIsolation(hasLostPeers, hasLostAgents, Now);
+        return this;
+    }
+
     public AlertSuppressions GetSuppressions() => _engine.RefreshSuppressions(Now);
 
     private void SendSamples()
@@ -430,7 +444,7 @@ internal sealed class AlertScenario
 
     private AlertEngine CreateEngine(AlertsState alertsState)
     {
-        var engine = new AlertEngine(alertsState, Now, _failureLog, new Random(1));
+        var engine = new AlertEngine(alertsState, Now, _failureLog, new Random(1)) { Ids = Ids };
         engine.Evaluator.SetRules(Rules, Now);
         engine.SilenceTargets.AreNodesLoaded = true;
         engine.SilenceTargets.SetChecks([]);

@@ -1,0 +1,75 @@
+using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Fleet;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+
+/// <summary>
+/// Decides when a seed that has lost its peers or its agents may send to a receiver. If the receiver stays reachable, the other hosts have
+/// failed, and nothing is delayed. If it was unreachable too, the seed itself may have been cut off. Its network returns before its peers
+/// and agents do, so they first get time to reconnect. Times are in monotonic milliseconds.
+/// </summary>
+internal sealed class IsolationGate
+{
+    /// <summary>A slower connection has probably been waiting for the network to return.</summary>
+    private const long MaxConnectMs = 3_000;
+
+    /// <summary>Exceeds the delay after which the scheduler repeats a request that was not attempted.</summary>
+    private const long ProbeLifetimeMs = 3_000;
+
+    private readonly Dictionary<string, Reachability> _receivers = new(StringComparer.Ordinal);
+    private long? _agentsLostMs;
+
+    public bool IsIsolated { get; private set; }
+
+    /// <summary>Returns the receivers to probe, which are all after a new loss, and those that were unreachable at the end.</summary>
+    public IReadOnlyList<string> Apply(IsolationChanged change, IEnumerable<string> receivers, long nowMs)
+    {
+        var hasStarted = !IsIsolated || (change.HasLostAgents && _agentsLostMs is null);
+        IsIsolated = change.HasLostPeers || change.HasLostAgents;
+        _agentsLostMs = change.HasLostAgents ? _agentsLostMs ?? nowMs : null;
+        if (IsIsolated)
+        {
+            return hasStarted ? [.. receivers] : [];
+        }
+
+        List<string> unreachable = [.. receivers.Where(name => _receivers.GetValueOrDefault(name)?.OpensAtMs is not null)];
+        _receivers.Clear();
+        return unreachable;
+    }
+
+    /// <param name="failure">The reason why no connection could be opened, or null if the probe succeeded.</param>
+    public void RecordProbe(string receiver, DeliveryResult? failure, long startedMs, long nowMs)
+    {
+        var previous = _receivers.GetValueOrDefault(receiver);
+        var opensAtMs = previous?.OpensAtMs;
+        if (failure is not null)
+        {
+            opensAtMs = long.MaxValue;
+        }
+        else if (previous?.Failure is not null || (opensAtMs is null && nowMs - startedMs > MaxConnectMs))
+        {
+            opensAtMs = nowMs + (_agentsLostMs is { } lostMs ? SeedCondition.GetReconnectMs(nowMs - lostMs) : SeedCondition.MinReconnectMs);
+        }
+
+        _receivers[receiver] = new Reachability(failure, nowMs, opensAtMs);
+    }
+
+    /// <summary>No probe is needed while the last one is recent, or while peers and agents still have time to reconnect.</summary>
+    public bool NeedsProbe(string receiver, long nowMs) => IsIsolated
+        && FindRecent(receiver, nowMs) is null
+        && !(_receivers.GetValueOrDefault(receiver) is { Failure: null } state && nowMs < state.OpensAtMs);
+
+    /// <param name="failure">The result of a recent probe that failed. Null if the gate is open or the attempt must wait.</param>
+    public bool IsOpen(string receiver, long nowMs, out DeliveryResult? failure)
+    {
+        var state = FindRecent(receiver, nowMs);
+        failure = state?.Failure;
+        return !IsIsolated || (state is not null && nowMs >= (state.OpensAtMs ?? long.MinValue));
+    }
+
+    private Reachability? FindRecent(string receiver, long nowMs) =>
+        _receivers.GetValueOrDefault(receiver) is { } state && nowMs - state.ProbedMs <= ProbeLifetimeMs ? state : null;
+
+    /// <param name="OpensAtMs">The earliest time for an attempt, or null if the receiver has always been reachable.</param>
+    private sealed record Reachability(DeliveryResult? Failure, long ProbedMs, long? OpensAtMs);
+}

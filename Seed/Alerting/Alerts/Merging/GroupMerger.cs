@@ -1,0 +1,185 @@
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Notifications;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Merging;
+
+/// <param name="Pending">The notifications that keep their keys. The planner adds any others that the records require.</param>
+internal sealed record MergedGroup(IncidentInfo Info, IReadOnlyList<PagePlanned> Pending, bool IsSettled);
+
+/// <summary>
+/// Merges the records of an alert group. A recipient that either seed may have told of an alert gets its recovery, unless the other seed
+/// has sent one since.
+/// </summary>
+/// <param name="alerts">The merged alerts, by ID.</param>
+internal sealed class GroupMerger(
+    MergeSide primary, MergeSide other, IReadOnlyDictionary<string, AlertInfo> alerts, Predicate<string> tracksIncidents)
+{
+    /// <returns>The merged group, or null if the primary state needs no change.</returns>
+    public MergedGroup? Merge(string id)
+    {
+        var first = new Copy(primary, id);
+        var second = new Copy(other, id);
+        var withdrawnIds = first.Members.Union(second.Members).Where(alertId => IsWithdrawn(alertId, first, second)).ToHashSet();
+        var identity = first.Info ?? second.Info!;
+        var recipients = first.Records.Concat(second.Records).Select(record => (record.Receiver, record.Recipient)).Distinct();
+        var lastNumbers = first.LastNumbers.Concat(second.LastNumbers).GroupBy(mark => mark.Receiver, mark => mark.Count);
+        var info = new IncidentInfo
+        {
+            Id = id,
+            KeyId = identity.KeyId,
+            Group = identity.Group,
+            OpenedMs = identity.OpenedMs,
+            AnnouncedMs = Math.Max(identity.AnnouncedMs, second.Info?.AnnouncedMs ?? 0),
+            Alerts = { first.Members.Union(second.Members).Except(withdrawnIds) },
+            Records = { recipients.Select(recipient => MergeRecord(recipient, first, second, withdrawnIds)) },
+            Pages = { lastNumbers.Select(numbers => new PageMark { Receiver = numbers.Key, Count = numbers.Max() }) },
+        };
+        foreach (var (alertId, joinedMs) in identity.JoinedMs.Concat(second.Info?.JoinedMs ?? []).Where(j => info.Alerts.Contains(j.Key)))
+        {
+            info.JoinedMs.TryAdd(alertId, joinedMs);
+        }
+
+        var isSettled = !info.Alerts.Any(IsOpen) && info.Records.All(record => record.Alerts.Count + record.Owed.Count == 0);
+        if (first.Info is not null && isSettled != primary.IsLive(id) && info.Alerts.SequenceEqual(first.Members)
+            && info.Records.SequenceEqual(first.Records) && info.Pages.SequenceEqual(first.LastNumbers))
+        {
+            return null;
+        }
+
+        var pending = primary.GetPending(id).Concat(other.GetPending(id).Where(page => !first.HasUsedKey(page)));
+        return new MergedGroup(info, [.. pending.Where(page => IsStillDue(page, info))], isSettled);
+    }
+
+    private static bool IsStillDue(PagePlanned page, IncidentInfo info) =>
+        info.Records.FirstOrDefault(record => record.Receiver == page.Receiver && record.Recipient == page.Recipient) is { } record
+        && !page.Alerts.Except(record.Alerts.Concat(record.Owed)).Any()
+        && (page.GetKind() == NotificationKind.Resolved || !page.Alerts.Except(info.Alerts).Any());
+
+    private bool IsOpen(string alertId) => alerts.GetValueOrDefault(alertId) is { State: not AlertState.Resolved };
+
+    /// <summary>
+    /// Returns whether an alert leaves a group that has delivered it to nobody. Either the other seed has delivered it, or the leader must
+    /// decide by its own observations whether to announce it. The planner groups it again if a recipient still needs it.
+    /// </summary>
+    private bool IsWithdrawn(string alertId, Copy first, Copy second)
+    {
+        if (first.Records.Concat(second.Records).Any(record => record.Alerts.Contains(alertId)))
+        {
+            return false;
+        }
+
+        return first.Members.Contains(alertId)
+            ? WasDelivered(other) && !WasDelivered(primary) && !second.Members.Contains(alertId)
+            : other.IsLive(second.Id) && (IsOpen(alertId) || WasDelivered(primary) || other.FindAlert(alertId)?.NeedsConfirmation == true);
+
+        bool WasDelivered(MergeSide side) => side.GetDeliveries(alertId).Any(entry => DeliveryLog.IsAccepted(entry.State));
+    }
+
+    private PageMark MergeRecord((string Receiver, string Address) recipient, Copy first, Copy second, HashSet<string> withdrawnIds)
+    {
+        var empty = new PageMark { Receiver = recipient.Receiver, Recipient = recipient.Address };
+        var known = first.FindRecord(empty) ?? empty;
+        var copy = second.FindRecord(empty) ?? empty;
+        var accepted = known.Alerts.Where(id => !IsRecovered(id, known, first, second))
+            .Union(copy.Alerts.Where(id => !IsRecovered(id, copy, second, first)))
+            .ToList();
+        var owed = known.Owed.Where(id => IsStillOwed(id, known, first, second, isHandled: withdrawnIds.Contains(id)))
+            .Union(copy.Owed.Where(id => IsStillOwed(id, copy, second, first, withdrawnIds.Contains(id) || first.Members.Contains(id))));
+        return new PageMark(empty)
+        {
+            Alerts = { accepted },
+            Owed = { owed.Except(accepted) },
+            TimeMs = Math.Max(known.TimeMs, copy.TimeMs),
+            Step = first.FindRecord(empty) is null || copy.TimeMs > known.TimeMs ? copy.Step : known.Step,
+            FirstMessage = known.FirstMessage.Length > 0 ? known.FirstMessage : copy.FirstMessage,
+            Severities = { known.Severities.Union(copy.Severities).Order() },
+            IsAcknowledged = (known.IsAcknowledged && known.TimeMs >= copy.TimeMs) || (copy.IsAcknowledged && copy.TimeMs >= known.TimeMs),
+        };
+    }
+
+    /// <param name="isHandled">Whether the alert needs no announcement from this record, but at most a recovery.</param>
+    private bool IsStillOwed(string alertId, PageMark record, Copy own, Copy opposite, bool isHandled)
+    {
+        // A seed can crash before it records a result, and a resolved notification for an unknown incident is harmless.
+        if (tracksIncidents(record.Receiver) || own.Side.FindFailure(record) is not { MayHaveArrived: false })
+        {
+            return !IsRecovered(alertId, record, own, opposite);
+        }
+
+        return !isHandled && !(opposite.HasFinished(alertId, record) && opposite.Side.HasDelivery(alertId, record, isRecovery: false));
+    }
+
+    /// <summary>Returns whether the opposite seed has sent the recovery of an alert after this seed last announced it.</summary>
+    private bool IsRecovered(string alertId, PageMark record, Copy own, Copy opposite)
+    {
+        if (!opposite.HasFinished(alertId, record) || !opposite.Side.HasDelivery(alertId, record, isRecovery: true))
+        {
+            return false;
+        }
+
+        var announcedMs = record.TimeMs;
+        var failure = own.Side.FindFailure(record);
+        foreach (var page in own.GetAnnouncements(record))
+        {
+            if (tracksIncidents(record.Receiver) || failure is { MayHaveArrived: true })
+            {
+                // The time of the last attempt is not recorded.
+                return false;
+            }
+
+            announcedMs = failure is null ? Math.Max(announcedMs, page.TimeMs) : announcedMs;
+        }
+
+        return opposite.FindRecord(record) is not { } later || later.TimeMs >= announcedMs;
+    }
+
+    /// <summary>One seed's copy of a group, which is empty if that seed does not have the group.</summary>
+    private sealed class Copy
+    {
+        public Copy(MergeSide side, string id)
+        {
+            Side = side;
+            Id = id;
+            Info = side.FindGroup(id);
+            Members = new HashSet<string>(Info?.Alerts ?? [], StringComparer.Ordinal);
+            LastNumbers = [.. (Info?.Pages ?? []).Select(mark => new PageMark { Receiver = mark.Receiver, Count = mark.Count })];
+            Records = Info is null ? [] : [.. new AlertGroup(Info, default).Records.Select(record => record.ToProto())];
+        }
+
+        public MergeSide Side { get; }
+
+        public string Id { get; }
+
+        public IncidentInfo? Info { get; }
+
+        public HashSet<string> Members { get; }
+
+        public List<PageMark> Records { get; }
+
+        /// <summary>Gets the number in the latest notification key of each receiver.</summary>
+        public List<PageMark> LastNumbers { get; }
+
+        public PageMark? FindRecord(PageMark recipient) =>
+            Records.Find(record => record.Receiver == recipient.Receiver && record.Recipient == recipient.Recipient);
+
+        public bool HasUsedKey(PagePlanned page) =>
+            LastNumbers.Exists(mark => mark.Receiver == page.Receiver && mark.Count >= AlertGroup.ParseKeyNumber(page.Key));
+
+        public IEnumerable<PagePlanned> GetAnnouncements(PageMark record) => Side.GetPending(Id)
+            .Where(page => page.Receiver == record.Receiver && page.Recipient == record.Recipient && page.AnnouncesOpenAlerts());
+
+        /// <summary>Returns whether this seed has resolved an alert, and has nothing more to tell the recipient in this group.</summary>
+        public bool HasFinished(string alertId, PageMark recipient)
+        {
+            if (Side.FindAlert(alertId) is not { State: AlertState.Resolved } alert)
+            {
+                return false;
+            }
+
+            // Only recent settled groups are kept. Releases before 0.7.0 kept none, and did not record the groups of an alert.
+            return Info is null
+                ? alert.GroupIds.Count == 0 || alert.GroupIds.Contains(Id)
+                : FindRecord(recipient) is { } record && !record.Alerts.Contains(alertId) && !record.Owed.Contains(alertId);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+using Google.Protobuf.Collections;
+
+namespace ClusterMonitor.Seed.Alerting.Alerts.Merging;
+
+/// <summary>
+/// Rewrites two states so that the same alert, group or silence has the same ID in both, and different ones have different IDs. Two seeds
+/// use the same ID only if one was restored from a backup, runs an earlier release or did not know all seeds.
+/// </summary>
+internal static class IdReconciler
+{
+    public static (string Id, long CreatedMs) GetIdentity(SilenceInfo silence) => (silence.Id, silence.Set?.TimeMs ?? 0);
+
+    /// <param name="primary">The leader's state, whose counters must already cover both states.</param>
+    public static void Reconcile(AlertsSnapshot primary, AlertsSnapshot other)
+    {
+        ReconcileAlerts(primary, other);
+        ReconcileGroups(primary, other);
+        ReconcileSilences(primary, other);
+    }
+
+    private static void ReconcileAlerts(AlertsSnapshot primary, AlertsSnapshot other)
+    {
+        var usedIds = primary.Alerts.SelectMany(GetIds).ToHashSet(StringComparer.Ordinal);
+        var byId = primary.Alerts.SelectMany(GetIds, (alert, id) => (Alert: alert, Id: id)).ToLookup(pair => pair.Id, pair => pair.Alert);
+        var byOccurrence = primary.Alerts.ToLookup(alert => (AlertsState.GetKey(alert), alert.FiredMs));
+        var primaryIds = new Dictionary<string, string>(StringComparer.Ordinal);
+        var otherIds = new Dictionary<string, string>(StringComparer.Ordinal);
+        var matchedIds = new HashSet<string>(StringComparer.Ordinal);
+        List<AlertInfo> unmatched = [];
+        foreach (var alert in other.Alerts)
+        {
+            var same = GetIds(alert).SelectMany(id => byId[id]).FirstOrDefault(known => IsSameAlert(known, alert))
+                ?? (usedIds.Contains(alert.Id) ? byOccurrence[(AlertsState.GetKey(alert), alert.FiredMs)].FirstOrDefault() : null);
+            if (same is null)
+            {
+                unmatched.Add(alert);
+                continue;
+            }
+
+            matchedIds.Add(same.Id);
+            Unify(same, alert, same.Id);
+        }
+
+        var candidates = primary.Alerts.Where(alert => !matchedIds.Contains(alert.Id)).ToLookup(AlertsState.GetKey);
+        foreach (var alert in unmatched)
+        {
+            var twin = candidates[AlertsState.GetKey(alert)].FirstOrDefault(known => !matchedIds.Contains(known.Id) && IsTwin(known, alert));
+            if (twin is not null)
+            {
+                matchedIds.Add(twin.Id);
+                Unify(twin, alert, AlertListMerger.IsPreferred(alert, twin) && !usedIds.Contains(alert.Id) ? alert.Id : twin.Id);
+            }
+            else if (usedIds.Contains(alert.Id))
+            {
+                otherIds[alert.Id] = $"a{++primary.LastAlert}";
+            }
+        }
+
+        RenameAlerts(primary, primaryIds);
+        RenameAlerts(other, otherIds);
+
+        void Unify(AlertInfo known, AlertInfo alert, string id)
+        {
+            var aliases = GetIds(known).Union(GetIds(alert).Where(alias => !usedIds.Contains(alias))).Except([id]).ToList();
+            known.MergedIds.Clear();
+            known.MergedIds.Add(aliases);
+            primaryIds[known.Id] = otherIds[alert.Id] = id;
+        }
+    }
+
+    private static IEnumerable<string> GetIds(AlertInfo alert) => alert.MergedIds.Prepend(alert.Id);
+
+    /// <summary>The times of two copies of an alert can differ after a clock correction, which only moves them back.</summary>
+    private static bool IsSameAlert(AlertInfo known, AlertInfo alert) => AlertsState.GetKey(known) == AlertsState.GetKey(alert)
+        && (alert.State != AlertState.Resolved || alert.ResolvedMs >= known.FiredMs || known.MergedIds.Contains(alert.Id));
+
+    /// <summary>Returns whether two seeds raised their own alerts for the same problem.</summary>
+    private static bool IsTwin(AlertInfo known, AlertInfo alert) => (known.State, alert.State) switch
+    {
+        (AlertState.Resolved, AlertState.Resolved) => known.FiredMs <= alert.ResolvedMs && alert.FiredMs <= known.ResolvedMs,
+        (not AlertState.Resolved, not AlertState.Resolved) => true,
+        _ => false,
+    };
+
+    private static void RenameAlerts(AlertsSnapshot snapshot, Dictionary<string, string> newIds)
+    {
+        if (newIds.All(pair => pair.Key == pair.Value))
+        {
+            return;
+        }
+
+        foreach (var alert in snapshot.Alerts)
+        {
+            alert.Id = GetId(alert.Id);
+            alert.Cause = GetId(alert.Cause);
+        }
+
+        foreach (var info in snapshot.Incidents.Concat(snapshot.SettledIncidents))
+        {
+            Rename(info.Alerts, newIds);
+            var joinTimes = info.JoinedMs.ToList();
+            info.JoinedMs.Clear();
+            joinTimes.ForEach(joined => info.JoinedMs[GetId(joined.Key)] = joined.Value);
+            foreach (var record in info.Records.Concat(info.Pages))
+            {
+                Rename(record.Alerts, newIds);
+                Rename(record.Owed, newIds);
+            }
+        }
+
+        foreach (var ids in snapshot.Pages.Select(page => page.Alerts).Concat(snapshot.Held.Select(held => held.Alerts)))
+        {
+            Rename(ids, newIds);
+        }
+
+        foreach (var entry in snapshot.Deeds)
+        {
+            entry.AlertId = GetId(entry.AlertId);
+            entry.Action?.Alert = GetId(entry.Action.Alert);
+        }
+
+        snapshot.Deliveries.ToList().ForEach(deliveries => deliveries.AlertId = GetId(deliveries.AlertId));
+        snapshot.Evidence.ToList().ForEach(evidence => evidence.AlertId = GetId(evidence.AlertId));
+        snapshot.Silences.ToList().ForEach(silence => silence.AlertId = GetId(silence.AlertId));
+
+        string GetId(string id) => newIds.GetValueOrDefault(id, id);
+    }
+
+    private static void Rename(RepeatedField<string> ids, Dictionary<string, string> newIds)
+    {
+        var renamed = ids.Select(id => newIds.GetValueOrDefault(id, id)).Distinct(StringComparer.Ordinal).ToList();
+        ids.Clear();
+        ids.Add(renamed);
+    }
+
+    private static void ReconcileGroups(AlertsSnapshot primary, AlertsSnapshot other)
+    {
+        var known = primary.Incidents.Concat(primary.SettledIncidents).ToList();
+        var usedIds = known.Select(info => info.Id).ToHashSet(StringComparer.Ordinal);
+        var byKeyPrefix = known.ToLookup(GetKeyPrefix);
+        var newIds = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var info in other.Incidents.Concat(other.SettledIncidents))
+        {
+            var id = byKeyPrefix[GetKeyPrefix(info)].FirstOrDefault()?.Id
+                ?? (usedIds.Contains(info.Id) ? $"i{++primary.LastIncident}" : info.Id);
+            if (id != info.Id)
+            {
+                // On-call services identify the incident by the prefix of its keys.
+                info.KeyId = GetKeyPrefix(info).Id;
+                info.Id = newIds[info.Id] = id;
+            }
+        }
+
+        if (newIds.Count > 0)
+        {
+            other.Alerts.ToList().ForEach(alert => Rename(alert.GroupIds, newIds));
+            other.Pages.ToList().ForEach(page => page.Incident = newIds.GetValueOrDefault(page.Incident, page.Incident));
+        }
+
+        static (string Id, long OpenedMs) GetKeyPrefix(IncidentInfo info) => (info.KeyId.Length > 0 ? info.KeyId : info.Id, info.OpenedMs);
+    }
+
+    private static void ReconcileSilences(AlertsSnapshot primary, AlertsSnapshot other)
+    {
+        var known = primary.Silences.Concat(primary.EndedSilences).Select(GetIdentity).ToHashSet();
+        var usedIds = known.Select(silence => silence.Id).ToHashSet(StringComparer.Ordinal);
+        var renumbered = known.Except(other.Silences.Concat(other.EndedSilences).Select(GetIdentity)).ToList();
+        foreach (var silence in other.Silences.Where(silence => usedIds.Contains(silence.Id) && !known.Contains(GetIdentity(silence))))
+        {
+            var index = renumbered.FindIndex(candidate => candidate.CreatedMs == GetIdentity(silence).CreatedMs);
+            if (index < 0)
+            {
+                silence.Id = $"s{++primary.LastSilence}";
+                continue;
+            }
+
+            silence.Id = renumbered[index].Id;
+            renumbered.RemoveAt(index);
+        }
+    }
+}

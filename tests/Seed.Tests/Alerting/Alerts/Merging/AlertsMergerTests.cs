@@ -1,0 +1,189 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Merging;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
+
+namespace ClusterMonitor.Seed.Tests.Alerting.Alerts.Merging;
+
+public sealed class AlertsMergerTests
+{
+    private readonly MergeScenario _seeds = new();
+
+    private AlertScenario Leader => _seeds.Leader;
+
+    private AlertScenario Standby => _seeds.Standby;
+
+    [Fact]
+    public void Two_alerts_for_one_outage_become_one_that_answers_to_both_IDs()
+    {
+        _seeds.Split().OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(2);
+
+        _seeds.Reconnect().Advance(2);
+
+        Assert.Equal(["a2"], Assert.Single(Leader.EngineState.OpenAlerts.Values).MergedIds);
+        Assert.IsType<OperatorDone>(Leader.Acknowledge("a2"));
+        Assert.NotNull(Leader.GetAlert("a1").Acknowledged);
+        Assert.IsType<OperatorDone>(Leader.Acknowledge("i2:a2-a2", undo: true));
+        Assert.Null(Leader.GetAlert("a1").Acknowledged);
+    }
+
+    [Fact]
+    public void The_incidents_of_both_seeds_are_resolved()
+    {
+        _seeds.Split().OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(2);
+        var opened = Leader.Delivered.Concat(Standby.Delivered).Select(notification => notification.ThreadId).Order().ToList();
+
+        _seeds.Reconnect().Advance(2).SetNodeState("n2", AvailabilityUp).Advance(2);
+
+        Assert.Equal(2, opened.Count);
+        Assert.All(Leader.Delivered.Skip(1), notification => Assert.Equal(NotificationKind.Resolved, notification.Kind));
+        Assert.Equal(opened, Leader.Delivered.Skip(1).Select(notification => notification.ThreadId).Order());
+    }
+
+    [Fact]
+    public void An_alert_that_the_other_seed_has_delivered_is_not_announced_again()
+    {
+        Leader.Respond = _ => DeliveryResult.Retry("no route to host");
+        _seeds.Split().OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(2);
+        Leader.Respond = _ => DeliveryResult.Delivered();
+
+        _seeds.Reconnect().Advance(20).SetNodeState("n2", AvailabilityUp).Advance(10);
+
+        var recovery = Assert.Single(Leader.Delivered);
+        Assert.Equal((NotificationKind.Resolved, Standby.Delivered[0].ThreadId), (recovery.Kind, recovery.ThreadId));
+    }
+
+    [Fact]
+    public void A_reminder_after_the_recovery_is_followed_by_another_recovery_with_a_new_key()
+    {
+        _seeds.OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(2).Split();
+        Leader.SetNodeState("n2", AvailabilityUp);
+        _seeds.Advance(45);
+        Assert.Equal(NotificationKind.Reminder, Standby.Delivered[^1].Kind);
+
+        _seeds.Reconnect().Advance(2);
+
+        Assert.Equal(
+            [NotificationKind.Firing, NotificationKind.Resolved, NotificationKind.Resolved], Leader.Delivered.Select(sent => sent.Kind));
+        Assert.Equal(4, Leader.Delivered.Concat(Standby.Delivered).DistinctBy(sent => sent.Key).Count());
+    }
+
+    [Fact]
+    public void A_recovery_that_the_other_seed_has_sent_is_not_repeated()
+    {
+        _seeds.OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(2).Split();
+        Standby.SetNodeState("n2", AvailabilityUp);
+        _seeds.Advance(5);
+        Leader.Respond = _ => DeliveryResult.Retry("no route to host");
+        Leader.SetNodeState("n2", AvailabilityUp).Advance(1);
+        Leader.Respond = _ => DeliveryResult.Delivered();
+
+        _seeds.Reconnect().Advance(30);
+
+        Assert.Equal(NotificationKind.Firing, Assert.Single(Leader.Delivered).Kind);
+        Assert.Empty(Leader.EngineState.Notifications.Groups);
+    }
+
+    [Fact]
+    public void The_later_of_an_acknowledgment_and_its_removal_applies()
+    {
+        _seeds.OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown).SetNodeState("n3", AvailabilityDown)).Advance(2);
+        _seeds.OnBoth(seed => seed.Acknowledge("a1")).Advance(1).Split();
+        Standby.Acknowledge("a1", undo: true);
+        Leader.Acknowledge("a2");
+        _seeds.Advance(1);
+        Leader.Acknowledge("a2", undo: true);
+        _seeds.Advance(1);
+        Standby.Acknowledge("a2");
+
+        _seeds.Reconnect();
+
+        Assert.Null(Leader.GetAlert("a1").Acknowledged);
+        Assert.NotNull(Leader.GetAlert("a2").Acknowledged);
+    }
+
+    [Fact]
+    public void IDs_that_both_seeds_have_used_are_changed_and_the_incident_keeps_its_key()
+    {
+        Standby.SetNodeState("n3", AvailabilityDown).AddSilence(TimeSpan.FromHours(1), node: "old");
+        _seeds.Advance(2);
+        Leader.SetNodeState("n2", AvailabilityDown).AddSilence(TimeSpan.FromHours(1), node: "new");
+        _seeds.Advance(2);
+
+        _seeds.Reconnect().Advance(2);
+
+        Assert.Equal(("n2", "n3"), (Leader.GetAlert("a1").Node, Leader.GetAlert("a2").Node));
+        Assert.Equal(["s1 new", "s2 old"], Leader.EngineState.Silences.Values.Select(mute => $"{mute.Info.Id} {mute.Info.Node}"));
+        Assert.Equal((NotificationKind.Resolved, Standby.Delivered[0].ThreadId), (Leader.Delivered[^1].Kind, Leader.Delivered[^1].ThreadId));
+    }
+
+    [Fact]
+    public void A_receiver_failure_that_only_the_other_seed_has_observed_ends()
+    {
+        Standby.SetIsolation(hasLostPeers: true).Respond = _ => DeliveryResult.Retry("no route to host");
+        _seeds.Split().OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(30);
+
+        _seeds.Reconnect().Advance(10);
+
+        Assert.Equal("another seed took over", Assert.Single(Leader.EngineState.ResolvedAlerts).Ended);
+        Assert.Empty(Leader.EngineState.Notifications.Log.Failures);
+        Assert.Single(Leader.Delivered);
+    }
+
+    [Fact]
+    public void An_on_call_service_gets_a_recovery_for_a_page_that_may_have_arrived()
+    {
+        Standby.Respond = _ => DeliveryResult.Retry("connection refused");
+        Standby.SetNodeState("n2", AvailabilityDown);
+        _seeds.Split().Advance(2);
+
+        var merged = AlertsMerger.Merge(MergeScenario.Save(Leader), MergeScenario.Save(Standby), tracksIncidents: _ => true);
+
+        var alertGroup = Assert.Single(merged.Incidents);
+        Assert.Equal(["a2"], Assert.Single(alertGroup.Records).Owed);
+        Assert.Empty(alertGroup.Alerts);
+        Assert.Empty(merged.Pages);
+    }
+
+    [Fact]
+    public void A_full_history_keeps_the_newest_alerts_of_both_seeds()
+    {
+        var primary = CreateHistory(firstNumber: 1);
+        var other = CreateHistory(firstNumber: 2);
+
+        var merged = MergeScenario.Merge(primary, other);
+
+        Assert.Equal(Enumerable.Range(10_001, AlertsState.MaxResolvedAlerts).Select(n => $"a{n}"), merged.Alerts.Select(alert => alert.Id));
+        Assert.Equal(merged, MergeScenario.Merge(merged, other));
+
+        static AlertsSnapshot CreateHistory(int firstNumber) => new()
+        {
+            Alerts =
+            {
+                Enumerable.Range(0, AlertsState.MaxResolvedAlerts).Select(index => firstNumber + (2 * index)).Select(number => new AlertInfo
+                {
+                    Id = $"a{number}",
+                    NodeId = $"n{number % 500}",
+                    State = AlertState.Resolved,
+                    FiredMs = number,
+                    ResolvedMs = number,
+                }),
+            },
+        };
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(5)]
+    public void Each_number_belongs_to_exactly_one_seed(int seedCount)
+    {
+        var names = Enumerable.Range(0, seedCount).Select(index => $"seed-{index}").ToList();
+        var sequences = names.ConvertAll(name => IdSequence.Create(name, [.. Enumerable.Reverse(names), ""]));
+
+        for (var last = 0; last < 12; last++)
+        {
+            var numbers = sequences.SelectMany(ids => new[] { ids.Next(last), ids.Next(last, skipped: 1) });
+            Assert.Equal(Enumerable.Range(last + 1, 2 * seedCount), numbers.Select(number => (int)number).Order());
+            Assert.All(sequences, ids => Assert.Equal(ids.SeedIndex, (ids.Next(last) - 1) % seedCount));
+        }
+    }
+}
