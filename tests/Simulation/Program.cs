@@ -3,9 +3,10 @@ using System.Globalization;
 using ClusterMonitor.Simulation;
 using ClusterMonitor.Simulation.Combinations;
 using ClusterMonitor.Simulation.Delivery;
+using ClusterMonitor.Simulation.Partitions;
 
 // Usage: dotnet run --project tests/Simulation -- --seed N [--count C] [--agents M] [--faults K] [--sabotage KIND] [--trace] [--messages
-// AGENT] [--combinations | --delivery]
+// AGENT] [--combinations | --delivery | --partitions]
 var firstSeed = GetIntOption("--seed", 1);
 var count = GetIntOption("--count", 1);
 if (args.Contains("--combinations"))
@@ -16,6 +17,11 @@ if (args.Contains("--combinations"))
 if (args.Contains("--delivery"))
 {
     return DeliveryCommand.Run(firstSeed, count, args.Contains("--trace"));
+}
+
+if (args.Contains("--partitions"))
+{
+    return PartitionCommand.Run(firstSeed, count, args.Contains("--trace"));
 }
 
 var sabotage = Enum.Parse<Sabotage>(GetOption("--sabotage") ?? nameof(Sabotage.None));

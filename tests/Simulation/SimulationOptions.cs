@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Simulation.Partitions;
 
 namespace ClusterMonitor.Simulation;
 
@@ -9,6 +10,9 @@ internal sealed record SimulationOptions(int RandomSeed, int Agents = 3, int Fau
 {
     /// <summary>Gets a function that returns the receiver's channel, or null to use <see cref="Fleet.NotificationChannel"/>.</summary>
     public Func<Fleet, IChannel>? CreateChannel { get; init; }
+
+    /// <summary>Gets the name, rules and peer of the seed if it is one of two, or null for a single seed.</summary>
+    public SeedSite? Site { get; init; }
 
     public string ReplayCommand =>
         $"dotnet run --project tests/Simulation -- --seed {RandomSeed} --agents {Agents} --faults "

@@ -6,6 +6,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Alerting.Outputs;
+using ClusterMonitor.Seed.Clustering.Replication;
 using ClusterMonitor.Seed.Common;
 using ClusterMonitor.Seed.Common.Health;
 using ClusterMonitor.Seed.Common.Time;
@@ -17,6 +18,7 @@ using ClusterMonitor.Seed.Fleet.Retirement;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Host.Startup;
 using ClusterMonitor.Seed.Host.Supervision;
+using ClusterMonitor.Simulation.Partitions;
 using Hocon;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -43,6 +45,7 @@ internal sealed class SeedProgram : ILinkEndpoint
     private readonly IActorRef _monitoring;
     private readonly RetainedState _retained = new();
     private readonly ClockMonitor _clock;
+    private readonly SeedLeadership _leadership;
 
     public SeedProgram(Fleet fleet, int generation)
     {
@@ -50,10 +53,11 @@ internal sealed class SeedProgram : ILinkEndpoint
         Process = new SimulatedProcess(fleet.Time, fleet.GetWallClock(Host));
         _clock = new ClockMonitor(Process, fleet.Disk.ClockState);
         fleet.Disk.ClockState = _clock.GetState();
+        _leadership = new SeedLeadership(Health, _clock);
         Cluster = new SimulatedCluster(this);
         var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
-        var identity = new SeedIdentity(Host, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
+        var identity = new SeedIdentity(Name, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
         var services = CreateServices(incarnation, random);
         RemoteContacts = services.GetRequiredService<SeedOptions>().RemoteContacts;
         _monitoring = StartActor(
@@ -96,15 +100,27 @@ internal sealed class SeedProgram : ILinkEndpoint
     public SortedDictionary<string, IActorRef> SupervisedActors =>
         new(GetDescendants(_monitoring).ToDictionary(actor => string.Join('/', actor.Path.Elements.Skip(2))), StringComparer.Ordinal);
 
+    private SeedSite? Site => _fleet.Options.Site;
+
+    private string Name => Site?.Name ?? Host;
+
     public IActorRef GetActor(string name) => SupervisedActors[$"{SeedPaths.Supervisor}/{name}"];
 
     /// <summary>Sends a query to an actor, and runs the simulation until it has responded.</summary>
-    public T Ask<T>(string actor, object query)
+    public T Ask<T>(string actor, object query) => (T)(TryAsk(actor, query, TimeSpan.FromMilliseconds(1))
+        ?? throw new InvalidOperationException($"The actor {actor} did not respond to {query}."));
+
+    /// <summary>Like <see cref="Ask"/>, but returns null after the timeout.</summary>
+    public object? TryAsk(string actor, object request, TimeSpan timeout)
     {
         var receiver = new ResponseReceiver();
-        GetActor(actor).Tell(query, receiver);
-        _fleet.Run(TimeSpan.FromMilliseconds(1));
-        return (T)(receiver.Response ?? throw new InvalidOperationException($"The actor {actor} did not respond to {query}."));
+        SelectActor(actor).Tell(request, receiver);
+        for (var deadline = _fleet.Time.Elapsed + timeout; receiver.Response is null && _fleet.Time.Elapsed < deadline;)
+        {
+            _fleet.Run(TimeSpan.FromMilliseconds(1));
+        }
+
+        return receiver.Response;
     }
 
     public void OnLinkStateChanged(Link link, bool isOpen, string reason)
@@ -158,11 +174,11 @@ internal sealed class SeedProgram : ILinkEndpoint
     /// <summary>Uses the production registrations and replaces only the settings and the services that access files.</summary>
     private ServiceProvider CreateServices(ulong incarnation, Random random)
     {
-        var options = new SeedOptions(DefaultSettings, new DataFolder(AppContext.BaseDirectory), Host, _clock, random)
+        var options = new SeedOptions(DefaultSettings, new DataFolder(AppContext.BaseDirectory), Name, _clock, random)
         {
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,
-            Seeds = new SeedRosterStore(SeedRoster.Empty),
+            Seeds = Site?.Roster ?? new SeedRosterStore(SeedRoster.Empty),
             Web = null,
         };
         var timing = FailureDetectionTimeouts.Create(_fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs);
@@ -186,7 +202,7 @@ internal sealed class SeedProgram : ILinkEndpoint
             .AddSingleton<IConfigSource>(StaticConfigSource.Empty)
             .AddSingleton(
                 new NodeRegistrySettings(Host, incarnation) { GetRawRetention = () => TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
-            .AddSingleton(new MembershipSettings(Host, incarnation, () => timing)
+            .AddSingleton(new MembershipSettings(Name, incarnation, () => timing)
             {
                 GetAssignedLabels = () => AssignedLabels.Empty,
                 LocalNodeName = Fleet.LocalAgent,
@@ -194,8 +210,8 @@ internal sealed class SeedProgram : ILinkEndpoint
                 Persistence = new() { EventsPerSnapshot = 20 },
             })
             .AddSingleton(new RetirementDependencies(_fleet.Retirement, _fleet.GetPool, () => Fleet.RetireAfter, () => []))
-            .AddSingleton(new ChecksSettings(Host, incarnation, Fleet.LocalAgent) { Persistence = new() { EventsPerSnapshot = 20 } })
-            .AddSingleton<IAlertingConfigSource>(new SimulatedAlertingConfig(channel, options.GetEnvironmentVariable))
+            .AddSingleton(new ChecksSettings(Name, incarnation, Fleet.LocalAgent) { Persistence = new() { EventsPerSnapshot = 20 } })
+            .AddSingleton<IAlertingConfigSource>(Site?.Config ?? new SimulatedAlertingConfig(channel, options.GetEnvironmentVariable))
             .AddSingleton<INodeJournal>(new UnsupportedNodeJournal())
             .BuildServiceProvider();
     }
@@ -210,8 +226,8 @@ internal sealed class SeedProgram : ILinkEndpoint
             Retained = _retained,
             Problems = new SeedProblemRegistry(_clock, NullLogger.Instance),
             Supervisor = supervisor,
-            StartTopologyActors = _ => { },
-            IsLeader = () => true,
+            StartTopologyActors = scope => Site?.StartPeerActor(scope, _leadership),
+            IsLeader = () => _leadership.IsLeader,
             History = null,
             PeerActivity = new LinkEvidence(_fleet, _links),
             DownAgent = cluster.Down,
@@ -219,9 +235,9 @@ internal sealed class SeedProgram : ILinkEndpoint
             GetClusterMembers = null,
             CreateNodeProxyFactory = null,
             Archive = null,
-            Peers = null,
+            Peers = Site is null ? null : supervisor.ActorSelection(SeedPaths.Peers),
             JournalSubscriber = ActorRefs.Nobody,
-            RequiresLeaderElection = false,
+            RequiresLeaderElection = Site is not null,
             SharedDatabaseSinceMs = null,
             CreateOutputCheckpointStore = () => throw new NotSupportedException("outputs are not simulated"),
         };

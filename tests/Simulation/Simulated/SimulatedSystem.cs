@@ -19,6 +19,7 @@ internal sealed class SimulatedSystem
           log-serializer-override-on-start = off
           scheduler.implementation = "ClusterMonitor.Simulation.Simulated.SimulatedScheduler, Simulation"
           coordinated-shutdown.run-by-clr-shutdown-hook = off
+          remote.link.maximum-frame-size = 4194304
           actor.default-dispatcher.type = "ClusterMonitor.Simulation.Simulated.TurnDispatcherConfigurator, Simulation"
           actor.internal-dispatcher.type = "ClusterMonitor.Simulation.Simulated.TurnDispatcherConfigurator, Simulation"
           persistence {

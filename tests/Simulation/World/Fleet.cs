@@ -18,8 +18,10 @@ internal sealed class Fleet
     private readonly Dictionary<string, string> _hostsByNodeId;
     private int _seedGeneration;
 
-    public Fleet(SimulationOptions options)
+    /// <param name="time">The clock to share with another fleet, or null to create one.</param>
+    public Fleet(SimulationOptions options, SimulatedTime? time = null)
     {
+        Time = time ?? new SimulatedTime();
         Options = options;
         Rng = new Random(options.RandomSeed);
         Trace = new SimulationTrace(Time);
@@ -39,7 +41,7 @@ internal sealed class Fleet
 
     public SimulationOptions Options { get; }
     public Random Rng { get; }
-    public SimulatedTime Time { get; } = new();
+    public SimulatedTime Time { get; }
     public SimulationTrace Trace { get; }
     public SimulatedNetwork Network { get; }
     public SimulatedDisk Disk { get; }

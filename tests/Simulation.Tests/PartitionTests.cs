@@ -1,0 +1,85 @@
+using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Simulation.Partitions;
+
+namespace ClusterMonitor.Simulation.Tests;
+
+public sealed class PartitionTests
+{
+    [Fact]
+    public void Seeds_agree_with_the_logs_of_recipients_and_operators() => AssertInvariantsHold(firstSeed: 1, count: 8);
+
+    [Slow]
+    [Fact]
+    public void Seeds_agree_with_the_logs_in_many_runs() => AssertInvariantsHold(firstSeed: 9, count: 100);
+
+    [Theory]
+    [InlineData(0, 25, true)]
+    [InlineData(0, 25, false)]
+    [InlineData(0, 100, true)]
+    [InlineData(1, 25, true)]
+    [InlineData(1, 25, false)]
+    [InlineData(1, 100, false)]
+    public void A_seed_that_was_cut_off_pages_nobody(int seedIndex, int seconds, bool dropsPackets)
+    {
+        var world = Start();
+        world.Sites[seedIndex].DropsPackets = dropsPackets;
+
+        world.CutOff(world.Sites[seedIndex], Partition.Everything, TimeSpan.FromSeconds(seconds));
+        world.Run(TimeSpan.FromSeconds(seconds + 90));
+
+        Assert.Empty(world.Checker.Finish());
+        Assert.DoesNotContain(world.Received, received => received.IsPage);
+        Assert.DoesNotContain(world.Received, received => received.Notification.Receiver != PartitionConfig.Pager);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void The_outage_of_a_whole_site_is_notified_within_20_seconds(int failedSeedIndex)
+    {
+        var world = Start();
+        var duration = TimeSpan.FromSeconds(60);
+        world.CutOff(world.Sites[failedSeedIndex], Partition.Everything, duration);
+        world.KillSeed(world.Sites[failedSeedIndex], duration);
+        world.Nodes.ToList().ForEach(node => world.FailNode(node, duration));
+
+        world.Run(TimeSpan.FromSeconds(20));
+
+        var pages = world.Received.Select(received => received.Notification).Where(sent => sent.Receiver == PartitionConfig.Chat);
+        Assert.Equal(world.Nodes, pages.SelectMany(page => page.Alerts).Select(alert => alert.Node).Order());
+    }
+
+    [Fact]
+    public void Checks_find_each_kind_of_violation()
+    {
+        var world = Start();
+        var page = new Notification("i1-0/chat/1", "chat", NotificationKind.Firing, Severity.Critical, "", [CreateAlert("a1")], default);
+        world.Received.Add(new ReceivedNotification(world.Time.Elapsed, world.Sites[0], page));
+        world.Received.Add(world.Received[0] with { Notification = page with { Alerts = [CreateAlert("a2")] } });
+        world.Checker.CheckPage(world.Received[0]);
+        world.Checker.RecordMute("s1", "a1", TimeSpan.FromHours(1));
+
+        var violations = string.Join('\n', world.Checker.Finish());
+
+        string[] expected = ["which is healthy", "still has the incident", "means both", "has lost the alert", "has lost the mute"];
+        Assert.All(expected, text => Assert.Contains(text, violations, StringComparison.Ordinal));
+
+        static AlertInfo CreateAlert(string node) => new() { Id = "a1", Node = node };
+    }
+
+    private static PartitionWorld Start()
+    {
+        var world = new PartitionWorld(randomSeed: 1);
+        world.Run(TimeSpan.FromSeconds(15));
+        return world;
+    }
+
+    private static void AssertInvariantsHold(int firstSeed, int count)
+    {
+        for (var randomSeed = firstSeed; randomSeed < firstSeed + count; randomSeed++)
+        {
+            var violations = new PartitionRun(randomSeed).Execute();
+            Assert.True(violations.Count == 0, $"replay: {PartitionCommand.GetReplayCommand(randomSeed)}\n{string.Join('\n', violations)}");
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using System.Text.RegularExpressions;
+
+namespace ClusterMonitor.Simulation.Partitions;
+
+/// <summary>Runs two seeds through random partitions, database outages and restarts, among real outages and operator commands.</summary>
+internal sealed partial class PartitionRun(int randomSeed)
+{
+    private const int StepCount = 24;
+
+    private static readonly TimeSpan StartupTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>Covers the agents' reconnect backoff and the retries after a few lost responses.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromMinutes(3);
+
+    private static readonly TimeSpan MaxSettleTime = TimeSpan.FromMinutes(15);
+
+    private readonly Random _random = new(randomSeed);
+
+    public PartitionWorld World { get; } = new(randomSeed);
+
+    /// <summary>Runs the simulation and returns the violations.</summary>
+    public IReadOnlyList<string> Execute()
+    {
+        World.Run(StartupTime);
+        Action[] steps =
+        [
+            Isolate, Isolate, CutOff, CutOff, CutOff, KillSeed, FailDatabase,
+            FailNode, FailNode, FailNode, FailSite, FailCheck,
+            Mute, Mute, Unmute, Unmute, Acknowledge, Acknowledge, Acknowledge,
+        ];
+        for (var i = 0; i < StepCount; i++)
+        {
+            Pick(steps)();
+            World.Run(PickDuration(minSeconds: 0.5, maxSeconds: 60));
+        }
+
+        while (World.HasFaults)
+        {
+            World.Run(TimeSpan.FromSeconds(1));
+        }
+
+        var deadline = World.Time.Elapsed + MaxSettleTime;
+        do
+        {
+            World.Run(SettleTime);
+        }
+        while (World.Time.Elapsed < deadline && World.Sites.Any(HasUndeliveredNotifications));
+
+        return World.Checker.Finish();
+    }
+
+    [GeneratedRegex(@"\((s\d+)\)")]
+    private static partial Regex MuteIdPattern();
+
+    private bool HasUndeliveredNotifications(SeedSite site) =>
+        World.Ask(site, new ReceiverStatusQuery()) is ReceiverStatusList list && list.Items.Any(receiver => receiver.Queued > 0);
+
+    private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+
+    /// <summary>The distribution is logarithmic, so that durations near each timeout are common.</summary>
+    private TimeSpan PickDuration(double minSeconds, double maxSeconds) =>
+        TimeSpan.FromSeconds(minSeconds * Math.Pow(maxSeconds / minSeconds, _random.NextDouble()));
+
+    private void Isolate() => CutOff(Partition.Everything);
+
+    private void CutOff() => CutOff((Partition)_random.Next(1, (int)Partition.Everything));
+
+    private void CutOff(Partition partition)
+    {
+        var site = Pick(World.Sites);
+        site.DropsPackets = _random.Next(2) == 0;
+        World.CutOff(site, partition, PickDuration(minSeconds: 4, maxSeconds: 150));
+    }
+
+    private void KillSeed() => World.KillSeed(Pick(World.Sites), PickDuration(minSeconds: 1, maxSeconds: 90));
+
+    private void FailDatabase() =>
+        World.FailDatabase(Pick(World.Sites), Pick([DiskFailureMode.Full, DiskFailureMode.Broken]), PickDuration(2, maxSeconds: 90));
+
+    private void FailNode() => World.FailNode(Pick(World.Nodes), PickDuration(minSeconds: 12, maxSeconds: 240));
+
+    private void FailCheck() => World.FailCheck(PickDuration(minSeconds: 20, maxSeconds: 240));
+
+    /// <summary>Stops all nodes together with one seed.</summary>
+    private void FailSite()
+    {
+        var (site, duration) = (Pick(World.Sites), PickDuration(minSeconds: 20, maxSeconds: 200));
+        World.CutOff(site, Partition.Everything, duration);
+        World.KillSeed(site, duration);
+        foreach (var node in World.Nodes)
+        {
+            World.FailNode(node, duration);
+        }
+    }
+
+    private void Mute()
+    {
+        var (site, node) = (PickLeader(), Pick([.. World.Nodes, "spare"]));
+        var duration = node == "spare" ? TimeSpan.FromDays(1) : PickDuration(minSeconds: 10, maxSeconds: 3_000);
+        if (Execute(site, new SetSilence { Node = node, ForMs = (long)duration.TotalMilliseconds, Who = "ann" }) is { } text)
+        {
+            World.Checker.RecordMute(MuteIdPattern().Match(text).Groups[1].Value, node, duration);
+        }
+    }
+
+    private void Unmute()
+    {
+        var site = PickLeader();
+        if (World.GetMutes(site) is { Count: > 0 } mutes && Pick(mutes).Id is var id
+            && Execute(site, new EndSilence { Id = id, Who = "ann" }) is not null)
+        {
+            World.Checker.RecordUnmute(id);
+        }
+    }
+
+    private void Acknowledge()
+    {
+        var site = PickLeader();
+        var open = World.GetAlerts(site).Where(alert => alert.State != AlertState.Resolved).ToList();
+        if (open.Count > 0 && Pick(open) is var alert
+            && Execute(site, new AckAlert { Id = alert.Id, Who = "ann", Undo = alert.Acknowledged is not null }) is not null)
+        {
+            World.Checker.RecordAcknowledgment(alert, isAcknowledged: alert.Acknowledged is null);
+        }
+    }
+
+    /// <summary>A follower would forward the command through Akka.Remote, which is not simulated. During a partition, both lead.</summary>
+    private SeedSite PickLeader() => Pick(World.Sites) is var site && site.IsLeader ? site : site.Peer;
+
+    /// <summary>Returns the confirmation, or null if there was none.</summary>
+    private string? Execute(SeedSite site, object command)
+    {
+        var text = site.IsLeader ? (World.Ask(site, command) as OperatorDone)?.Text : null;
+        if (text is not null)
+        {
+            World.Trace.Log(site.Name, text);
+        }
+
+        return text;
+    }
+}
