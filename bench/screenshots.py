@@ -110,7 +110,9 @@ def save_dashboard(cluster: Cluster, page: Page) -> None:
         size = (COLUMNS * CELL_WIDTH + 2 * PADDING, ROWS * CELL_HEIGHT + 2 * PADDING)
         save(page, name, path.as_uri(), "!!document.querySelector('i')", size)
 
+    # A detached tmux reports a background color to the dashboard only if its windows have one.
     tmux(
+        "set-option", "-g", "window-style", f"bg={BACKGROUND}", ";",
         "new-session", "-d", "-x", str(COLUMNS), "-y", str(ROWS), "env", "-u", "NO_COLOR", "LANG=C.UTF-8", "COLORTERM=truecolor",
         "MONITOR_DASHBOARD_REMEMBER=off", program("Seed"), "--unified-cli", "--data", cluster.data)
     try:

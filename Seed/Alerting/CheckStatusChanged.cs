@@ -29,6 +29,12 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// <summary>True if no agent can determine the check's state. False if eligible agents are offline, which node rules report.</summary>
     public bool IsUnassigned { get; init; }
 
+    /// <summary>True if the job of a push check has reported a failure that exceeds its retries.</summary>
+    public bool IsFailureReported { get; init; }
+
+    /// <summary>True if the run of a push check was due while no seed was running, and no push has arrived since.</summary>
+    public bool IsRunUnconfirmed { get; init; }
+
     /// <summary>A seed problem that may have caused the check's outage, or empty.</summary>
     public string SeedImpairment { get; init; } = "";
 

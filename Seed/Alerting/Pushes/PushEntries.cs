@@ -18,6 +18,10 @@ internal enum PushRegistrationState
 /// <param name="SinceMs">The time at which the check was added or resumed.</param>
 internal sealed record PushRegistration(string Token, string ConfiguredToken, PushRegistrationState State, long SinceMs)
 {
+    /// <summary>Gets the time at which the check was added, or null if it has not been resumed since.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? AddedMs { get; init; }
+
     public static string GenerateToken() => Secrets.Generate();
 }
 
@@ -48,6 +52,12 @@ internal static class PushEntries
     public const string Results = "push-results";
     public const string Outages = "push-outages";
 
+    /// <summary>The latest failure of each check. Unlike the result, it is not replaced by a success.</summary>
+    public const string Failures = "push-failures";
+
+    /// <summary>The latest failure of each check that the leader has passed on to the alert rules.</summary>
+    public const string HandledFailures = "push-handled-failures";
+
     private static readonly ConditionalWeakTable<ConfigEntry, object?> Parsed = [];
     private static readonly ConditionalWeakTable<ImmutableSortedDictionary<string, ConfigEntry>, ILookup<string, string>> NamesByToken = [];
 
@@ -56,6 +66,9 @@ internal static class PushEntries
 
     public static T? Find<T>(this ConfigSnapshot snapshot, string kind, string name)
         where T : class => snapshot.Find(kind, name) is { } entry ? Read<T>(entry) : null;
+
+    public static bool IsHandled(this ConfigSnapshot snapshot, string name, PushReport failure) =>
+        snapshot.Find<PushReport>(HandledFailures, name)?.TimeMs == failure.TimeMs;
 
     /// <summary>Returns the names of the checks whose URL has this token.</summary>
     /// <remarks>Tokens are compared only if their randomized hash codes are equal, so the response time reveals nothing.</remarks>

@@ -21,7 +21,7 @@ internal enum PushOutcome
     Unavailable,
 }
 
-/// <summary>Accepts pushes, and writes the latest one of each check to the store once per second. Instances are thread-safe.</summary>
+/// <summary>Accepts pushes, and writes the latest ones of each check to the store once per second. Instances are thread-safe.</summary>
 internal sealed class PushReceiver : IDisposable
 {
     public const int MaxPerCheckAndSecond = 20;
@@ -142,12 +142,28 @@ internal sealed class PushReceiver : IDisposable
                     _unwritten[(PushEntries.Starts, name)] = start! with { PreviousResultMs = result.TimeMs };
                 }
 
-                _unwritten[(PushEntries.Results, name)] = signal == PushSignal.Success ? result : result with
+                if (signal == PushSignal.Failure)
                 {
-                    Failures = Math.Min(previous.Failures, int.MaxValue - 1) + 1,
-                    LastSuccessMs = previous.Failures == 0 ? previous.TimeMs : previous.LastSuccessMs,
-                };
+                    result = result with
+                    {
+                        Failures = Math.Min(previous.Failures, int.MaxValue - 1) + 1,
+                        LastSuccessMs = previous.Failures == 0 ? previous.TimeMs : previous.LastSuccessMs,
+                    };
+                    RecordFailure(name, result);
+                }
+
+                _unwritten[(PushEntries.Results, name)] = result;
             }
+        }
+    }
+
+    /// <summary>Keeps an unhandled failure that used more retries, because the new one may be tolerated.</summary>
+    private void RecordFailure(string name, PushReport failure)
+    {
+        if (Find(PushEntries.Failures, name) is not { } earlier || earlier.Failures <= failure.Failures
+            || _store.Current.IsHandled(name, earlier))
+        {
+            _unwritten[(PushEntries.Failures, name)] = failure;
         }
     }
 

@@ -41,6 +41,7 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
     {
         "good" or "running" => theme.Success,
         "waiting" or "paused" or "stale" => theme.Muted,
+        "unconfirmed" => theme.Warning,
         _ => theme.Error,
     };
 

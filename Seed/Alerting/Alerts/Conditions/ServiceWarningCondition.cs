@@ -12,8 +12,9 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
     private const string Unassigned = "unassigned";
     private const string Flapping = "flapping";
     private const string Slow = "slow";
+    private const string Unconfirmed = "unconfirmed";
 
-    // The seed detects slow, flapping and unassigned checks itself, so these warnings have no kind in the agent protocol.
+    // The seed detects the warnings without a kind itself, so they are not part of the agent protocol.
     private static readonly SortedDictionary<string, (string Name, CheckWarningKind? Kind, string Predicate)> WarningsByName = new(
         new (string Name, CheckWarningKind? Kind, string Predicate)[]
         {
@@ -23,6 +24,7 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
             (Flapping, null, "fails intermittently"),
             (Unassigned, null, "has no agent that can run it"),
             (Slow, null, "is slow"),
+            (Unconfirmed, null, "has an unconfirmed run"),
         }.ToDictionary(warning => warning.Name),
         StringComparer.Ordinal);
 
@@ -34,6 +36,9 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
 
     /// <summary>Whether the condition is true for a check or device that exceeds its <c>warn-slower-than</c> threshold.</summary>
     public bool MatchesSlow { get; private init; }
+
+    /// <summary>Whether the condition is true for a push check whose run was due while no seed was running.</summary>
+    public bool MatchesUnconfirmed { get; private init; }
 
     /// <summary>How each warning reads after "a check".</summary>
     public ImmutableArray<string> Predicates { get; private init; } = [];
@@ -51,6 +56,7 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
             MatchesUnassigned = warnings.Any(warning => warning.Name == Unassigned),
             MatchesFlapping = warnings.Any(warning => warning.Name == Flapping),
             MatchesSlow = warnings.Any(warning => warning.Name == Slow),
+            MatchesUnconfirmed = warnings.Any(warning => warning.Name == Unconfirmed),
         };
     }
 
@@ -60,6 +66,17 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
     /// <summary>Returns the result of the condition, or null if unknown.</summary>
     public bool? EvaluateWarning(CheckStatusChanged? check, AvailabilityState state, bool isFiring)
     {
+        if (MatchesUnconfirmed && check is { IsRunUnconfirmed: true })
+        {
+            return true;
+        }
+
+        if (MatchesUnconfirmed && isFiring && state != AvailabilityState.AvailabilityUp)
+        {
+            // Neither a restart nor a missed run confirms that the job works.
+            return null;
+        }
+
         var hasKind = Kinds.IsEmpty ? false : check?.Warning is { } warning ? Kinds.Contains(warning.Kind) : (bool?)null;
         var isDegraded = (MatchesFlapping & HasText(check?.FlappingWarning)) | (MatchesSlow & HasText(check?.SlowWarning));
         if (!MatchesUnassigned || hasKind is true || check is { IsUnassigned: true })

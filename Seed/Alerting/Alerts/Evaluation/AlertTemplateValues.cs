@@ -48,7 +48,7 @@ internal static class AlertTemplateValues
         "reason" => ReasonFormatter.FormatCurrent(node.Reason),
         "source" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             SeedProblemSeries.GetSource(instance.Target),
-        "warning" when node.Check is { IsUnassigned: true } => node.Reason,
+        "warning" when node.Check is { IsUnassigned: true } or { IsRunUnconfirmed: true } => node.Reason,
         "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesFlapping: true }
             && node.Check?.FlappingWarning is { Length: > 0 } flapping => flapping,
         "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesSlow: true }

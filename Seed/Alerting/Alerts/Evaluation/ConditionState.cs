@@ -45,6 +45,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
 {
     private bool? _lastResult;
     private bool _hasNewThreshold;
+    private long _earliestClearMs = long.MinValue;
     private Queue<long>? _occurrencesMs;
 
     /// <summary>The most recently loaded version of the rule.</summary>
@@ -112,8 +113,9 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
     public bool HasDeadline => Phase is ConditionPhase.Pending or ConditionPhase.Clearing && _lastResult is not null;
 
     /// <summary>The time of the next timed phase change, in monotonic milliseconds.</summary>
-    public long DueMs =>
-        PhaseStartMs + (Phase == ConditionPhase.Pending ? Math.Max(Rule.ForMs, MinPendingMs) : Math.Max(Rule.ClearForMs, StableForMs));
+    public long DueMs => Phase == ConditionPhase.Pending
+        ? PhaseStartMs + Math.Max(Rule.ForMs, MinPendingMs)
+        : Math.Max(PhaseStartMs + Math.Max(Rule.ClearForMs, StableForMs), _earliestClearMs);
 
     /// <summary>Restores a condition that was firing before the seed started.</summary>
     public void RestoreFiring(bool isUnknown, long nowMs)
@@ -193,6 +195,13 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
         EnterPhase(ConditionPhase.Clear, nowMs);
         StableForMs = 0;
         return ConditionTransition.Cleared;
+    }
+
+    /// <summary>Fires a pending condition without waiting for its delay, and keeps it firing at least until the given time.</summary>
+    public ConditionTransition FireEarly(long earliestClearMs)
+    {
+        _earliestClearMs = earliestClearMs;
+        return Advance(DueMs);
     }
 
     public ConditionTransition MarkUnknown(long nowMs)

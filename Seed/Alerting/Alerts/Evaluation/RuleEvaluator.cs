@@ -412,7 +412,18 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         }
 
         var isExpected = node.IsInMaintenance(now) || SeedCondition.IsolatedSinceMs is not null;
-        return conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected);
+        var transition = conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected);
+
+        // A reported failure is an event, so a success must not cancel it before it is sent. Other rules keep their delay, which may be
+        // meant to detect a longer outage.
+        if (node.Check is { IsFailureReported: true }
+            && conditionState is { Phase: ConditionPhase.Pending, Rule.Name: Rule.ServiceDownRuleName })
+        {
+            var grouping = Rules.Grouping;
+            return conditionState.FireEarly(now.MonotonicMs + grouping.WaitMs + grouping.MaxPendingWaitMs + grouping.IntervalMs);
+        }
+
+        return transition;
     }
 
     /// <summary>Reports a sample that cannot be evaluated as a collector error, because the node's metrics are not monitored.</summary>

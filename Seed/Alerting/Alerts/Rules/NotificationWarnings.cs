@@ -5,7 +5,7 @@ internal static class NotificationWarnings
 {
     public const string Prefix = "nobody will be notified";
 
-    private static readonly string[] AvailabilityRules = ["node-unreachable", "service-down", "node-left"];
+    private static readonly string[] AvailabilityRules = ["node-unreachable", Rule.ServiceDownRuleName, "node-left"];
 
     /// <summary>Returns the warnings, most important first. <see cref="OnCallCalendar"/> finds those that depend on the time.</summary>
     public static List<NotificationWarning> Find(RuleSet rules)

@@ -15,6 +15,9 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     /// <summary>The name of the built-in rule for failing receivers. This rule is not defined in any rules file.</summary>
     public const string ReceiverFailureRuleName = "receiver-broken";
 
+    /// <summary>The default rule that reports a check that is down.</summary>
+    public const string ServiceDownRuleName = "service-down";
+
     /// <summary>The rule block as self-contained HOCON, from which another process can parse the same rule.</summary>
     public string Definition { get; init; } = "";
 

@@ -16,21 +16,47 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
     /// <summary>Gets whether the last run failed. The check stays up until its retries are exhausted.</summary>
     public bool HasLastRunFailed { get; private init; }
 
-    /// <param name="sinceMs">The time at which the check was added or resumed. Earlier reports are ignored.</param>
+    /// <summary>Gets whether the check is down because the job said so, as opposed to missing a deadline.</summary>
+    public bool IsFailureReported { get; private init; }
+
+    /// <summary>Gets the time after which the state changes without a push, or <see cref="long.MaxValue"/> if it does not.</summary>
+    public long ValidUntilMs { get; private init; }
+
+    /// <param name="sinceMs">The time at which the check was added or resumed. Runs that were due earlier are not expected.</param>
     /// <param name="outages">The outages of the seeds, in chronological order.</param>
+    /// <param name="unhandledFailure">A failure that the alert rules have not seen yet. It counts even if a success has followed.</param>
     public static PushEvaluation Create(
-        Check check, long sinceMs, PushReport? start, PushReport? result, IReadOnlyList<SeedOutage> outages, long nowMs)
+        Check check,
+        long sinceMs,
+        PushReport? start,
+        PushReport? result,
+        IReadOnlyList<SeedOutage> outages,
+        long nowMs,
+        PushReport? unhandledFailure = null)
     {
         var push = check.Push!;
-        if (result?.TimeMs < sinceMs)
+        var status = new PushStatus { LastMs = result?.TimeMs ?? 0, DurationMs = result?.DurationMs ?? 0 };
+        if (start?.TimeMs < sinceMs)
         {
+            start = null;
+        }
+
+        if (result is not null && push.GetNextDueMs(result.TimeMs) <= sinceMs)
+        {
+            // Another run was due during a pause, so the last push says nothing about the current state.
             result = null;
+        }
+
+        if (unhandledFailure?.TimeMs >= sinceMs && !check.IsInverted
+            && CountFailedRuns(check, sinceMs, unhandledFailure, outages) > check.Retries)
+        {
+            result = unhandledFailure;
         }
 
         var lastMs = result?.TimeMs ?? sinceMs;
         var failures = result is { Failures: > 0 } ? CountFailedRuns(check, sinceMs, result, outages) : 0;
         var retries = Math.Max(0, check.Retries - failures);
-        var deadlineMs = GetDeadlineMs(push, retries, lastMs, outages);
+        var (deadlineMs, skippedRun) = GetDeadline(push, retries, lastMs, outages);
         var reason = $"the job missed its scheduled run: {push.Description}";
         var isRunning = start is not null && (result is null
             ? start.TimeMs > sinceMs
@@ -53,7 +79,9 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         {
             _ when failures > check.Retries => (AvailabilityDown, $"the job failed{suffix}"),
             _ when nowMs > deadlineMs => (AvailabilityDown, reason),
-            null => (AvailabilityJoining, "waiting for the first push"),
+            null => (AvailabilityJoining, status.LastMs > 0 ? "waiting for the first push after the pause" : "waiting for the first push"),
+            _ when !check.IsInverted && skippedRun is { } run && nowMs > run.DeadlineMs =>
+                (AvailabilityUnknown, $"the run due at {TimestampFormat.Format(run.DueMs)} UTC is unconfirmed: the seed was offline"),
             { Failures: > 0 } => (AvailabilityUp, $"failure {failures} of {check.Retries + 1}{suffix}"),
             _ => (AvailabilityUp, $"the last push reported success{suffix}"),
         };
@@ -62,10 +90,13 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
             state = state == AvailabilityUp && result!.Failures == 0 ? AvailabilityDown : AvailabilityUp;
         }
 
-        var status = new PushStatus { LastMs = result?.TimeMs ?? 0, DeadlineMs = deadlineMs, DurationMs = result?.DurationMs ?? 0 };
+        status.DeadlineMs = deadlineMs;
+        long[] changesMs = [deadlineMs, skippedRun?.DeadlineMs ?? long.MaxValue, long.MaxValue];
         return new PushEvaluation(state, check.IsInverted ? $"inverted check; {reason}" : reason, status)
         {
             HasLastRunFailed = result is { Failures: > 0 },
+            IsFailureReported = failures > check.Retries && !check.IsInverted,
+            ValidUntilMs = changesMs.Where(timeMs => timeMs >= nowMs).Min(),
         };
     }
 
@@ -88,9 +119,10 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         outage.FromMs - OutageMarginMs <= dueMs && dueMs <= outage.ToMs + OutageMarginMs;
 
     /// <summary>A run that was due during an outage is skipped. Any other outage extends the deadline by its duration.</summary>
-    private static long GetDeadlineMs(PushSettings push, int retries, long lastMs, IReadOnlyList<SeedOutage> outages)
+    private static (long DeadlineMs, SkippedRun? FirstSkippedRun) GetDeadline(
+        PushSettings push, int retries, long lastMs, IReadOnlyList<SeedOutage> outages)
     {
-        var hasSkippedRun = false;
+        SkippedRun? skippedRun = null;
         var dueMs = push.GetNextDueMs(lastMs);
         var deadlineMs = AddRetriesAndGrace(dueMs);
         foreach (var outage in outages)
@@ -101,9 +133,9 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
             }
 
             // The margin applies only once. Otherwise, repeated outages would skip every run of a frequent job.
-            if (hasSkippedRun ? outage.FromMs <= dueMs && dueMs <= outage.ToMs : Affects(outage, dueMs))
+            if (skippedRun is not null ? outage.FromMs <= dueMs && dueMs <= outage.ToMs : Affects(outage, dueMs))
             {
-                hasSkippedRun = true;
+                skippedRun ??= new SkippedRun(dueMs, deadlineMs);
                 dueMs = push.GetNextDueMs(outage.ToMs);
                 deadlineMs = Math.Max(deadlineMs, AddRetriesAndGrace(dueMs));
             }
@@ -113,9 +145,12 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
             }
         }
 
-        return deadlineMs;
+        return (deadlineMs, skippedRun);
 
         long AddRetriesAndGrace(long timeMs) =>
             Enumerable.Range(0, retries).Aggregate(timeMs, (due, _) => push.GetNextDueMs(due)) + push.GraceMs;
     }
+
+    /// <param name="DeadlineMs">The time at which the check would have gone down without the outage.</param>
+    private sealed record SkippedRun(long DueMs, long DeadlineMs);
 }

@@ -57,13 +57,19 @@ internal static class PushJobList
 
         if (push.Status.LastMs > 0)
         {
-            job.State = "good";
+            job.State = push.State == AvailabilityState.AvailabilityJoining ? "waiting" : "good";
             job.StartedMs = push.Status.LastMs - push.Status.DurationMs;
             job.DurationMs = push.Status.DurationMs;
             job.NextMs = service.Check.Push!.GetNextDueMs(push.Status.LastMs);
         }
 
-        if (push.State == AvailabilityState.AvailabilityDown || (push.HasLastRunFailed && !service.Check.IsInverted))
+        if (push.State == AvailabilityState.AvailabilityUnknown)
+        {
+            job.State = "unconfirmed";
+            job.InTrouble = true;
+            job.Output = push.Reason;
+        }
+        else if (push.State == AvailabilityState.AvailabilityDown || (push.HasLastRunFailed && !service.Check.IsInverted))
         {
             job.State = nowMs > push.Status.DeadlineMs ? "late" : "failed";
             job.InTrouble = true;

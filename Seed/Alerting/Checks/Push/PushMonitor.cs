@@ -22,6 +22,8 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
     /// <summary>The time that a standby seed needs to fetch the pushes that it has missed.</summary>
     private const long CatchUpMs = 10_000;
 
+    /// <summary>The failures that the previous tick has published, by check name.</summary>
+    private readonly Dictionary<string, ConfigEntry> _publishedFailures = new(StringComparer.Ordinal);
     private IReadOnlyList<MonitoredService> _services = [];
     private IReadOnlySet<string> _names = ImmutableHashSet<string>.Empty;
     private IReadOnlyCollection<string> _pausedNames = [];
@@ -53,6 +55,8 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
         isLeader = elected.Address is null;
         _mayHaveFutureEntries = true;
         _registrations = null;
+        _evaluatedSnapshot = null;
+        _publishedFailures.Clear();
     }
 
     /// <param name="names">The checks that exist, including those whose definition could not be loaded.</param>
@@ -147,7 +151,8 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
     private static IEnumerable<ConfigChange> CorrectFutureEntries(ConfigSnapshot snapshot, long nowMs)
     {
         return Correct<SeedOutage>(PushEntries.Outages, outage => outage.ToMs, outage => new(Math.Min(outage.FromMs, nowMs), nowMs))
-            .Concat(Correct<PushRegistration>(PushEntries.Registrations, entry => entry.SinceMs, entry => entry with { SinceMs = nowMs }))
+            .Concat(Correct<PushRegistration>(
+                PushEntries.Registrations, entry => entry.SinceMs, entry => entry with { SinceMs = nowMs, AddedMs = null }))
             .Concat(Correct<PushReport>(PushEntries.Starts, start => start.TimeMs, _ => new PushReport(nowMs)))
             .Concat(Correct<PushReport>(PushEntries.Results, result => result.TimeMs, result => result with { TimeMs = nowMs }));
 
@@ -169,16 +174,29 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
 
         var start = snapshot.Find<PushReport>(PushEntries.Starts, name);
         var result = snapshot.Find<PushReport>(PushEntries.Results, name);
+        if (result?.TimeMs < (active.AddedMs ?? active.SinceMs))
+        {
+            // The result belongs to an earlier check with the same name.
+            result = null;
+        }
+
         if (result?.TimeMs > Math.Max(active.SinceMs, service.Push?.Status.LastMs ?? 0))
         {
             service.PushPausedMs = 0;
         }
 
         var observedMs = nowMs - service.PushPausedMs;
-        service.Push = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, observedMs);
-        if (service.Push.Status.DeadlineMs >= observedMs)
+        var failure = snapshot.Find<PushReport>(PushEntries.Failures, name);
+        var unhandledFailure = failure is null || snapshot.IsHandled(name, failure) ? null : failure;
+        service.Push = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, observedMs, unhandledFailure);
+        if (service.Push.ValidUntilMs < long.MaxValue)
         {
-            _nextDeadlineMs = Math.Min(_nextDeadlineMs, service.Push.Status.DeadlineMs + service.PushPausedMs);
+            _nextDeadlineMs = Math.Min(_nextDeadlineMs, service.Push.ValidUntilMs + service.PushPausedMs);
+        }
+
+        if (unhandledFailure is not null && isLeader is true)
+        {
+            _publishedFailures[name] = snapshot.Find(PushEntries.Failures, name)!;
         }
     }
 
@@ -200,11 +218,14 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
             changes.Add(PushEntries.CreateChange(PushEntries.Outages, name, outage, nowMs + OutageLifetimeMs));
         }
 
+        changes.AddRange(_publishedFailures.Values.Select(failure =>
+            new ConfigChange(PushEntries.HandledFailures, failure.Name, failure.Body, failure.ExpiresMs)));
         if (changes.Count > 0)
         {
             store.UpdateEventually(Author, changes);
         }
 
+        _publishedFailures.Clear();
         _registrations = registrations;
         if (_services.Count > 0)
         {
@@ -226,7 +247,15 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
                     : PushRegistration.GenerateToken(),
                 configured,
                 PushRegistrationState.Active,
-                current is { State: PushRegistrationState.Active } ? current.SinceMs : nowMs);
+                current is { State: PushRegistrationState.Active } ? current.SinceMs : nowMs)
+            {
+                AddedMs = current switch
+                {
+                    { State: PushRegistrationState.Active } => current.AddedMs,
+                    { State: PushRegistrationState.Paused } => current.AddedMs ?? current.SinceMs,
+                    _ => null,
+                },
+            };
             if (wanted != current)
             {
                 yield return PushEntries.CreateChange(PushEntries.Registrations, check.Name, wanted);

@@ -174,6 +174,8 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         IsDevice = Check.IsDevice,
         ExcludedMetricPrefixes = [.. SnmpMibs.GetExcludedPrefixes(Check), .. _removedMetricPrefixes],
         IsUnassigned = IsUnassigned,
+        IsFailureReported = Check.Push is not null && Push is { IsFailureReported: true },
+        IsRunUnconfirmed = Check.Push is not null && Push is { State: AvailabilityState.AvailabilityUnknown },
         SeedImpairment = IsDownDuringIsolation ? SeedCondition.IsolationReason : "",
         Title = Check.Title.Length > 0 ? Check.Title : Check.Name,
         Target = Check.Push is null ? Check.DisplayTarget : "",

@@ -35,7 +35,8 @@ public sealed class PushEvaluationTests
         SeedOutage[] outages = outage.Split(',') is [var from, var to] ? [new(At(from), At(to))] : [];
         var (before, after) = (Evaluate(At(deadline)), Evaluate(At(deadline) + 1));
 
-        Assert.Equal((AvailabilityUp, AvailabilityDown, At(deadline)), (before.State, after.State, before.Status.DeadlineMs));
+        Assert.NotEqual(AvailabilityDown, before.State);
+        Assert.Equal((AvailabilityDown, At(deadline)), (after.State, before.Status.DeadlineMs));
 
         PushEvaluation Evaluate(long nowMs) => PushEvaluation.Create(Read(settings), 0, null, new(At(last)), outages, nowMs);
     }
@@ -72,6 +73,18 @@ public sealed class PushEvaluationTests
     [InlineData("0 */24 * * *", "03-01 00:00", "03-01 23:00")]
     public void Clock_changes_and_large_steps_are_handled_as_in_cron(string cron, string last, string next) =>
         Assert.Equal(At(next), Read($"cron = \"{cron}\", zone = Europe/Berlin").Push!.GetNextDueMs(At(last)));
+
+    [Theory]
+    [InlineData(Daily, "03-02 03:00", AvailabilityUp)]
+    [InlineData(Daily, "03-02 03:01", AvailabilityUnknown)]
+    [InlineData(Daily, "03-03 03:06", AvailabilityDown)]
+    [InlineData(Daily + ", retries = 1", "03-02 03:01", AvailabilityUp)]
+    public void A_run_that_was_due_during_an_outage_is_unconfirmed_when_it_is_late(string settings, string now, AvailabilityState state)
+    {
+        SeedOutage[] outages = [new(At("03-02 01:55"), At("03-02 02:05"))];
+
+        Assert.Equal(state, PushEvaluation.Create(Read(settings), 0, null, new(At("03-01 02:00")), outages, At(now)).State);
+    }
 
     [Fact]
     public void Repeated_outages_delay_the_deadline_of_a_frequent_job_but_do_not_cancel_it()

@@ -1,8 +1,10 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Push;
 using ClusterMonitor.Seed.Alerting.Pushes;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Checks;
 
@@ -16,6 +18,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
     private readonly PushReceiver _receiver;
     private readonly ManualTimer _timer;
     private PushMonitor _monitor;
+    private AlertScenario? _alerts;
 
     public PushMonitorTests()
     {
@@ -47,6 +50,104 @@ public sealed class PushMonitorTests : DataFolderTestBase
             _receiver.Accept(IPAddress.Loopback, Token, signal, "", 0, runId);
             Advance(5);
         }
+    }
+
+    [Theory]
+    [InlineData(0, "")]
+    [InlineData(3, "")]
+    [InlineData(0, "grouping.wait = 30s")]
+    public void A_failure_is_notified_even_if_a_success_follows(int secondsToSuccess, string settings)
+    {
+        var alerts = StartAlerts(settings);
+        _receiver.Accept(IPAddress.Loopback, Token, PushSignal.Failure, "disk full", 0);
+        if (secondsToSuccess > 0)
+        {
+            Advance(secondsToSuccess);
+        }
+
+        Push(Token);
+        Advance(120);
+
+        Assert.Equal(AvailabilityUp, _checks.State);
+        Assert.Equal(2, alerts.Notifications.Count);
+        Assert.Equal("shop is down: the job failed: disk full", Assert.Single(alerts.EngineState.ResolvedAlerts).FiredText);
+    }
+
+    [Fact]
+    public void A_failure_that_was_accepted_just_before_a_restart_is_notified_once()
+    {
+        var alerts = StartAlerts();
+        Push(Token, PushSignal.Failure);
+        Push(Token);
+        _receiver.Stop();
+
+        Restart(TimeSpan.FromSeconds(20));
+        Advance(60);
+        Restart(TimeSpan.FromSeconds(20));
+        Advance(60);
+
+        Assert.Equal(2, alerts.Notifications.Count);
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    public void A_failure_before_a_success_counts_only_if_it_exceeds_the_retries(int failures, int alertCount)
+    {
+        Load("shop { push = on, every = 10m, retries = 1 }");
+        var alerts = StartAlerts();
+        for (var i = 0; i < failures; i++)
+        {
+            Push(Token, PushSignal.Failure);
+        }
+
+        Push(Token);
+        Push(Token, PushSignal.Failure);
+        Push(Token);
+        Advance(60);
+
+        Assert.Equal(alertCount, alerts.EngineState.ResolvedAlerts.Count());
+    }
+
+    [Fact]
+    public void An_unconfirmed_run_is_a_warning_until_the_next_push()
+    {
+        var alerts = StartAlerts();
+        Push(Token);
+        Advance(590);
+        Restart(TimeSpan.FromSeconds(40));
+        Advance(400);
+
+        var alert = Assert.Single(alerts.EngineState.OpenAlerts.Values);
+        Assert.Equal(("check-unconfirmed", Severity.Warning), (alert.Rule, alert.Severity));
+        Assert.Matches("^shop: the run due at .* is unconfirmed: the seed was offline$", alert.Text);
+        var jobs = PushJobList.Create(new WorkloadsQuery(), _checks.Engine.Services.Values, [], _checks.Now.WallMs);
+        Assert.Equal("unconfirmed", Assert.Single(jobs.Workloads).State);
+
+        Push(Token);
+        Advance(5);
+        Assert.Equal(AvailabilityUp, _checks.State);
+        Assert.Empty(alerts.EngineState.OpenAlerts);
+    }
+
+    [Theory]
+    [InlineData(60, AvailabilityUp)]
+    [InlineData(700, AvailabilityJoining)]
+    public void A_pause_keeps_the_last_push_and_a_removal_does_not(int pauseSeconds, AvailabilityState expected)
+    {
+        Push(Token);
+        var pushedMs = _checks.Now.WallMs;
+        for (var pause = 0; pause < 2; pause++)
+        {
+            Load("", "shop");
+            Advance(pauseSeconds);
+            Load(Config);
+            Assert.Equal((expected, pushedMs), (_checks.State, _checks.Shop.Push!.Status.LastMs));
+        }
+
+        Load("");
+        Load(Config);
+        Assert.Equal((AvailabilityJoining, 0), (_checks.State, _checks.Shop.Push!.Status.LastMs));
     }
 
     [Fact]
@@ -113,7 +214,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
     }
 
     [Theory]
-    [InlineData(true, false, AvailabilityUp)]
+    [InlineData(true, false, AvailabilityUnknown)]
     [InlineData(true, true, AvailabilityDown)]
     [InlineData(false, false, AvailabilityDown)]
     public void A_restart_excuses_a_missed_run_only_if_no_seed_was_running(bool isLeader, bool isActorRestart, AvailabilityState expected)
@@ -233,6 +334,19 @@ public sealed class PushMonitorTests : DataFolderTestBase
     private PushOutcome Push(string token, PushSignal signal = PushSignal.Success) =>
         _receiver.Accept(IPAddress.Loopback, token, signal, "", 0);
 
+    private AlertScenario StartAlerts(string settings = "") => _alerts = new AlertScenario(
+        AlertScenario.ParseRules($"{settings}\n{AlertScenario.Receivers}{AlertScenario.Routes}") with { Rules = DefaultRules.RuleSet.Rules });
+
+    private void Restart(TimeSpan downtime)
+    {
+        var lastActiveMs = _checks.Now.WallMs;
+        _checks.Advance((int)downtime.TotalMilliseconds);
+        _time.Advance(downtime);
+        _monitor = new PushMonitor(_store, isLeader: true, TestFailureLog.Strict);
+        _monitor.Start(lastActiveMs, _checks.Now);
+        Load(Config);
+    }
+
     private void Load(string config, params string[] paused)
     {
         _checks.LoadChecks(config, paused);
@@ -250,7 +364,10 @@ public sealed class PushMonitorTests : DataFolderTestBase
             foreach (var service in _monitor.Tick(_checks.Now))
             {
                 _checks.Engine.Refresh(service, _checks.Now);
+                _alerts?.Apply(service.ToStatusChange(_checks.Now.WallMs));
             }
+
+            _alerts?.Advance(1);
         }
     }
 
