@@ -20,8 +20,8 @@ internal sealed record SeedCondition
     public long? IsolatedSinceMs { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether no remote agent is reporting, and several of them fell silent together. Unlike
-    /// <see cref="IsolatedSinceMs"/>, it remains true after the seed has reached another host or has restarted.
+    /// Gets a value indicating whether no remote agent is reporting, and several of them were lost together. Unlike
+    /// <see cref="IsolatedSinceMs"/>, it ignores all evidence that the seed's own network works.
     /// </summary>
     public bool HasLostAgents { get; init; }
 

@@ -18,22 +18,14 @@ internal sealed class IsolationTracker
 
     public bool HasLostAgents => _agents.IsOngoing;
 
-    /// <summary>Gets the start of the current or most recent isolation, in Unix milliseconds.</summary>
-    public long StartedAtMs { get; private set; } = long.MaxValue;
-
     private bool IsIsolated => HasLostPeers || HasLostAgents;
 
-    /// <summary>Returns whether an alert can result from missing data. An alert on a sample that has arrived is always valid.</summary>
-    public static bool CanBeCausedByIsolation(AlertInfo alert) => alert.IsQuery || alert.Metric.Length == 0;
+    /// <summary>Returns whether an alert can result from missing data. A sample or push that has arrived is always valid.</summary>
+    public static bool CanBeCausedByIsolation(AlertInfo alert) => (alert.IsQuery || alert.Metric.Length == 0) && !alert.IsReportedFailure;
 
     /// <returns>True if either value has changed.</returns>
     public bool Update(bool hasLostPeers, bool hasLostAgents, ClockReading now)
     {
-        if (!IsIsolated && (hasLostPeers || hasLostAgents))
-        {
-            StartedAtMs = now.WallMs;
-        }
-
         var hasPeersChanged = _peers.Update(hasLostPeers, now);
         return _agents.Update(hasLostAgents, now) || hasPeersChanged;
     }
@@ -44,7 +36,10 @@ internal sealed class IsolationTracker
 
     public bool IsHeld(string alertId) => _heldIds.Contains(alertId);
 
-    /// <summary>Selects the alerts to hold. An alert that starts to clear while it is held stays held until it resolves.</summary>
+    /// <summary>
+    /// Selects the alerts to hold. After the reconnect time, these are the alerts that have started to clear during it, and those whose
+    /// condition has not been seen to be true since a takeover or a gap in the data.
+    /// </summary>
     /// <returns>True if the selection has changed.</returns>
     public bool Review(IEnumerable<AlertInfo> openAlerts, Func<AlertInfo, AlertTextRenderer?> findCondition, ClockReading now)
     {
@@ -56,9 +51,7 @@ internal sealed class IsolationTracker
         return !_heldIds.SetEquals(previous);
 
         bool IsUnconfirmed(AlertInfo alert) => alert.Rule != Rule.ReceiverFailureRuleName
-            && (alert.State == AlertState.Unknown
-                || findCondition(alert) is not { } condition
-                || (condition.IsClearing && previous.Contains(alert.Id)));
+            && (findCondition(alert) is not { IsEndUnobserved: false } condition || (condition.IsClearing && previous.Contains(alert.Id)));
     }
 
     /// <param name="getReconnectMs">Returns the time to reconnect after a loss of the given duration.</param>

@@ -78,7 +78,7 @@ internal sealed class NotificationDispatcher(
     public void Apply(ReceiverReconnected reconnected)
     {
         var recipients = engine.State.Notifications.Log.Failures.Values
-            .Where(failure => failure.Receiver == reconnected.Receiver && failure.SinceMs >= engine.Isolation.StartedAtMs)
+            .Where(failure => failure.Receiver == reconnected.Receiver && reconnected.Errors.Contains(failure.Error))
             .Select(failure => failure.Recipient);
         engine.Apply(new ReceiverTested { Receiver = reconnected.Receiver, Recipients = { recipients } }, Now);
     }

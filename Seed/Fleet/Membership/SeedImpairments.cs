@@ -128,7 +128,8 @@ internal sealed class SeedImpairments(MembershipState state, string localNodeNam
         Condition = new SeedCondition
         {
             IsolatedSinceMs = isolatedSinceMs,
-            HasLostAgents = lost.Count(agent => !WasClosedByPeer(agent.Departure)) > 1,
+            HasLostAgents = lost.Count(
+                agent => agent.Node.Observations.State != AvailabilityUnknown || agent.Departure.To != AvailabilityUnknown) > 1,
             BacklogMs = load.DelayMs,
             UnobservedCount = load.IsBehind ? nodes.Count(node => node.IsStale || node.Observations.State == AvailabilityUnknown) : 0,
         };

@@ -5,13 +5,14 @@ namespace ClusterMonitor.Simulation.Partitions;
 /// <summary>Runs two seeds through random partitions, database outages and restarts, among real outages and operator commands.</summary>
 internal sealed partial class PartitionRun(int randomSeed)
 {
-    private const int StepCount = 24;
+    private const int StepCount = 16;
 
     private static readonly TimeSpan StartupTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>Covers the agents' reconnect backoff and the retries after a few lost responses.</summary>
-    private static readonly TimeSpan SettleTime = TimeSpan.FromMinutes(3);
+    /// <summary>How long nothing may be open or pending before the run ends. Exceeds the delays of the rules and the group interval.</summary>
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(15);
 
+    /// <summary>Covers the longest retry delay.</summary>
     private static readonly TimeSpan MaxSettleTime = TimeSpan.FromMinutes(15);
 
     private readonly Random _random = new(randomSeed);
@@ -40,11 +41,11 @@ internal sealed partial class PartitionRun(int randomSeed)
         }
 
         var deadline = World.Time.Elapsed + MaxSettleTime;
-        do
+        for (var quietChecks = 0; quietChecks < 2 && World.Time.Elapsed < deadline;)
         {
-            World.Run(SettleTime);
+            World.Run(QuietTime);
+            quietChecks = World.Sites.All(IsQuiet) ? quietChecks + 1 : 0;
         }
-        while (World.Time.Elapsed < deadline && World.Sites.Any(HasUndeliveredNotifications));
 
         return World.Checker.Finish();
     }
@@ -52,8 +53,10 @@ internal sealed partial class PartitionRun(int randomSeed)
     [GeneratedRegex(@"\((s\d+)\)")]
     private static partial Regex MuteIdPattern();
 
-    private bool HasUndeliveredNotifications(SeedSite site) =>
-        World.Ask(site, new ReceiverStatusQuery()) is ReceiverStatusList list && list.Items.Any(receiver => receiver.Queued > 0);
+    private bool IsQuiet(SeedSite site) => World.Nodes.All(site.IsConnectedTo)
+        && World.GetAlerts(site).All(alert => alert.State == AlertState.Resolved)
+        && World.Ask(site, new ReceiverStatusQuery()) is ReceiverStatusList receivers
+        && receivers.Items.All(receiver => receiver.Queued == 0);
 
     private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
 

@@ -21,25 +21,28 @@ internal sealed class IsolationGate
 
     public bool IsIsolated { get; private set; }
 
-    /// <summary>Returns the receivers to probe, which are all after a new loss, and those that were unreachable at the end.</summary>
-    public IReadOnlyList<string> Apply(IsolationChanged change, IEnumerable<string> receivers, long nowMs)
+    /// <returns>True if peers or agents have just been lost, so that all receivers must be probed.</returns>
+    public bool Apply(IsolationChanged change, long nowMs)
     {
-        var hasStarted = !IsIsolated || (change.HasLostAgents && _agentsLostMs is null);
+        var isNewLoss = !IsIsolated || (change.HasLostAgents && _agentsLostMs is null);
         IsIsolated = change.HasLostPeers || change.HasLostAgents;
         _agentsLostMs = change.HasLostAgents ? _agentsLostMs ?? nowMs : null;
-        if (IsIsolated)
+        if (!IsIsolated)
         {
-            return hasStarted ? [.. receivers] : [];
+            _receivers.Clear();
         }
 
-        List<string> unreachable = [.. receivers.Where(name => _receivers.GetValueOrDefault(name)?.OpensAtMs is not null)];
-        _receivers.Clear();
-        return unreachable;
+        return IsIsolated && isNewLoss;
     }
 
     /// <param name="failure">The reason why no connection could be opened, or null if the probe succeeded.</param>
     public void RecordProbe(string receiver, DeliveryResult? failure, long startedMs, long nowMs)
     {
+        if (!IsIsolated)
+        {
+            return;
+        }
+
         var previous = _receivers.GetValueOrDefault(receiver);
         var opensAtMs = previous?.OpensAtMs;
         if (failure is not null)

@@ -12,10 +12,12 @@ internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDe
 /// <summary>
 /// Makes the delivery attempts that the alerts actor requests, at most one at a time for each recipient, and reports their results.
 /// </summary>
-internal sealed class NotificationSender : ReceiveActor
+internal sealed class NotificationSender : ReceiveActor, IWithTimers
 {
     /// <summary>Gives a running attempt time to complete before it is canceled, because a retry could send a duplicate.</summary>
     private static readonly TimeSpan InterruptionDelay = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan ProbeRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly SenderState _state;
     private readonly NotificationSenderDependencies _dependencies;
@@ -23,6 +25,9 @@ internal sealed class NotificationSender : ReceiveActor
     private readonly FailureLog _failureLog = new(Context.GetLogger());
     private readonly IsolationGate _gate = new();
     private readonly HashSet<string> _probedReceivers = new(StringComparer.Ordinal);
+
+    /// <summary>The errors of each receiver whose latest probe has failed.</summary>
+    private readonly Dictionary<string, HashSet<string>> _probeErrors = new(StringComparer.Ordinal);
 
     /// <param name="state">The same instance is reused across actor restarts.</param>
     public NotificationSender(SenderState state, NotificationSenderDependencies dependencies)
@@ -33,6 +38,7 @@ internal sealed class NotificationSender : ReceiveActor
         Receive<AttemptEnded>(Complete);
         Receive<IsolationChanged>(Apply);
         Receive<ProbeEnded>(Complete);
+        Receive<RetryProbe>(Retry);
         Receive<UpdateReceivers>(message =>
         {
             foreach (var removed in _state.UpdateReceivers(message.Receivers))
@@ -43,6 +49,8 @@ internal sealed class NotificationSender : ReceiveActor
         });
         Receive<ReceiverTested>(tested => Interrupt(r => r.Receiver == tested.Receiver && tested.Recipients.Contains(r.Address)));
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     private long NowMs => (long)_dependencies.Channels.Clock.GetElapsedTime(0).TotalMilliseconds;
 
@@ -106,9 +114,24 @@ internal sealed class NotificationSender : ReceiveActor
 
     private void Apply(IsolationChanged change)
     {
-        foreach (var name in _gate.Apply(change, _state.Receivers.ByName.Keys, NowMs))
+        if (_gate.Apply(change, NowMs))
         {
-            StartProbe(_state.Receivers.ByName[name]);
+            foreach (var receiver in _state.Receivers.ByName.Values)
+            {
+                StartProbe(receiver);
+            }
+        }
+    }
+
+    private void Retry(RetryProbe retry)
+    {
+        if (_probeErrors.ContainsKey(retry.Receiver) && _state.Receivers.ByName.TryGetValue(retry.Receiver, out var receiver))
+        {
+            StartProbe(receiver);
+        }
+        else
+        {
+            _probeErrors.Remove(retry.Receiver);
         }
     }
 
@@ -137,18 +160,22 @@ internal sealed class NotificationSender : ReceiveActor
     private void Complete(ProbeEnded probe)
     {
         _probedReceivers.Remove(probe.Receiver);
+        _gate.RecordProbe(probe.Receiver, probe.Failure, probe.StartedMs, NowMs);
         if (probe.Failure is { } failure)
         {
-            _log.Info("Cannot connect to receiver {Receiver}: {Error}", probe.Receiver, failure.Reason);
-        }
+            _probeErrors.TryAdd(probe.Receiver, new HashSet<string>(StringComparer.Ordinal));
+            if (_probeErrors[probe.Receiver].Add(failure.Reason))
+            {
+                _log.Info("Cannot connect to receiver {Receiver}; will retry: {Error}", probe.Receiver, failure.Reason);
+            }
 
-        if (_gate.IsIsolated)
-        {
-            _gate.RecordProbe(probe.Receiver, probe.Failure, probe.StartedMs, NowMs);
+            // Continue after the isolation, because its notifications are canceled and no attempt would show that the failure has ended.
+            var retry = new RetryProbe(probe.Receiver);
+            Timers.StartSingleTimer(retry, retry, ProbeRetryDelay);
         }
-        else if (probe.Failure is null)
+        else if (_probeErrors.Remove(probe.Receiver, out var errors))
         {
-            _dependencies.Alerts.Tell(new ReceiverReconnected(probe.Receiver), Self);
+            _dependencies.Alerts.Tell(new ReceiverReconnected(probe.Receiver, errors), Self);
         }
     }
 
@@ -217,6 +244,8 @@ internal sealed class NotificationSender : ReceiveActor
         _dependencies.Alerts.Tell(new AttemptCompleted(request.Recipient, request.Keys, result), Self);
 
     private sealed record AttemptEnded(SendNotification Request, DeliveryResult Result);
+
+    private sealed record RetryProbe(string Receiver);
 
     private sealed record ProbeEnded(string Receiver, long StartedMs, DeliveryResult? Failure);
 }

@@ -15,7 +15,8 @@ internal sealed record UpdateReceivers(ReceiverSet Receivers);
 internal sealed record IsolationChanged(bool HasLostPeers, bool HasLostAgents);
 
 /// <summary>Reports that a receiver that was unreachable during an isolation accepts connections again.</summary>
-internal sealed record ReceiverReconnected(string Receiver);
+/// <param name="Errors">The errors with which the connections had failed.</param>
+internal sealed record ReceiverReconnected(string Receiver, IReadOnlySet<string> Errors);
 
 /// <param name="Result">The result, or null if the attempt could not be started and must be requested again.</param>
 internal sealed record AttemptCompleted(RecipientId Recipient, ImmutableArray<string> Keys, DeliveryResult? Result);

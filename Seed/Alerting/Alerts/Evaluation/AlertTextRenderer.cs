@@ -44,6 +44,9 @@ internal sealed class AlertTextRenderer(
     /// <summary>Whether the condition is known to be false, although its alert is still open.</summary>
     public bool IsClearing => state is { Phase: ConditionPhase.Clearing, IsUnknown: false };
 
+    /// <inheritdoc cref="ConditionState.IsEndUnobserved"/>
+    public bool IsEndUnobserved => state.IsEndUnobserved;
+
     /// <summary>
     /// The monotonic time at which the value returned to normal, or null if the alert is not clearing. Always null for a threshold of 0,
     /// because such rules detect events, such as a failed job.

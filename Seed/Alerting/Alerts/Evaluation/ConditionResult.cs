@@ -23,6 +23,8 @@ internal sealed record ConditionResult(
 {
     public string SeedImpairment { get; init; } = "";
 
+    public bool IsReportedFailure { get; init; }
+
     public string CheckTitle { get; init; } = "";
 
     /// <inheritdoc cref="CheckStatusChanged.FailingSinceMs"/>
@@ -40,6 +42,7 @@ internal sealed record ConditionResult(
         State = state,
         Text = Text,
         SeedImpairment = SeedImpairment,
+        IsReportedFailure = IsReportedFailure,
         CheckTitle = CheckTitle,
         Unit = Unit,
         Metric = Condition.Rule.Metric,

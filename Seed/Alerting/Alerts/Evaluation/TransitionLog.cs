@@ -134,6 +134,7 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
             state, step, node.Subject, instance?.Target.Attributes ?? [], instance?.Target.Unit ?? "", text, sinceMs, reason)
         {
             SeedImpairment = node.Check?.SeedImpairment ?? node.SeedImpairment,
+            IsReportedFailure = node.Check is { IsFailureReported: true },
             CheckTitle = renderer.Check?.Title ?? "",
             FailingSinceMs = step == ConditionTransition.Fired && state.Rule.Condition is StateCondition
                 ? node.Check?.FailingSinceMs

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
@@ -50,6 +51,31 @@ public sealed class IsolationTests
     }
 
     [Fact]
+    public void A_failure_that_a_job_has_reported_is_not_delayed()
+    {
+        var scenario = AlertScenario.WithOpsRoute("rules.service-down { service = down, for = 5s, clear-for = 5s }");
+        var status = new NodeStanding { State = AvailabilityDown, SinceMs = scenario.WallMs };
+        scenario.SetIsolation(hasLostPeers: true).SetIsolation(hasLostPeers: false);
+
+        scenario.Apply(new CheckStatusChanged("backup", new Dictionary<string, string>(), "", status) { IsFailureReported = true });
+        scenario.SetCheckState("backup", AvailabilityUp).Advance(2);
+
+        Assert.Equal(NotificationKind.Firing, Assert.Single(scenario.Delivered).Kind);
+    }
+
+    [Fact]
+    public void An_alert_that_has_ended_by_the_time_of_a_takeover_is_not_sent()
+    {
+        _scenario.Respond = _ => Unreachable;
+        _scenario.SetIsolation(hasLostPeers: true).SetNodeState("a", AvailabilityDown).Advance(6).SetNodeState("a", AvailabilityUp);
+
+        _scenario.Respond = _ => DeliveryResult.Delivered();
+        _scenario.Restart(TimeSpan.FromSeconds(30)).Advance(60);
+
+        Assert.Empty(_scenario.Delivered);
+    }
+
+    [Fact]
     public void A_peer_that_keeps_reconnecting_does_not_hold_an_alert_indefinitely()
     {
         _scenario.SetIsolation(hasLostPeers: true).SetNodeState("a", AvailabilityDown);
@@ -64,7 +90,7 @@ public sealed class IsolationTests
     [Fact]
     public void A_receiver_that_stays_reachable_is_notified_at_once()
     {
-        Assert.Equal(["ops"], _gate.Apply(new IsolationChanged(HasLostPeers: true, HasLostAgents: true), ["ops"], nowMs: 0));
+        Assert.True(_gate.Apply(new IsolationChanged(HasLostPeers: true, HasLostAgents: true), nowMs: 0));
         _gate.RecordProbe("ops", failure: null, startedMs: 0, nowMs: 50);
         Assert.True(_gate.NeedsProbe("ops", nowMs: 10_000));
 
@@ -80,7 +106,7 @@ public sealed class IsolationTests
     [InlineData(true, 90_000, 60_000)]
     public void A_receiver_that_was_unreachable_waits_for_the_reconnect_time(bool hasLostAgents, long returnMs, long delayMs)
     {
-        _gate.Apply(new IsolationChanged(HasLostPeers: true, hasLostAgents), ["ops"], nowMs: 0);
+        _gate.Apply(new IsolationChanged(HasLostPeers: true, hasLostAgents), nowMs: 0);
         _gate.RecordProbe("ops", Unreachable, startedMs: 0, nowMs: 10);
         Assert.False(_gate.IsOpen("ops", nowMs: 1_000, out var failure));
         Assert.Same(Unreachable, failure);
@@ -98,7 +124,7 @@ public sealed class IsolationTests
     [Fact]
     public void A_slow_connection_delays_the_receiver_only_once()
     {
-        _gate.Apply(new IsolationChanged(HasLostPeers: true, HasLostAgents: false), ["ops"], nowMs: 0);
+        _gate.Apply(new IsolationChanged(HasLostPeers: true, HasLostAgents: false), nowMs: 0);
         _gate.RecordProbe("ops", failure: null, startedMs: 0, nowMs: 5_000);
         Assert.False(_gate.IsOpen("ops", nowMs: 5_000, out _));
 

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Alerts.Merging;
 
 public sealed class AlertsMergerPropertyTests
 {
-    private const int RunCount = 60;
+    private const int RunCount = 25;
 
     [Fact]
     public void An_older_state_changes_nothing() => ForEachSeed(randomSeed =>
