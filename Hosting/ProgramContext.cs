@@ -59,10 +59,34 @@ public sealed record ProgramContext(
         return new ProgramContext(name, output, Console.Error, time, random, environment, terminals);
     }
 
-    /// <summary>
-    /// Writes a single line to stderr, prefixed with the program name. Credentials are redacted and control characters are escaped.
-    /// </summary>
-    public void WriteError(string text) => Error.WriteLine($"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}");
+    /// <summary>Returns the size of the terminal. <c>COLUMNS</c> and <c>LINES</c> take precedence, and the default is 80x24.</summary>
+    public (int Columns, int Rows) GetTerminalSize()
+    {
+        var (columns, rows) = Terminals.GetSize();
+        return (GetDimension("COLUMNS", columns, 80), GetDimension("LINES", rows, 24));
+
+        int GetDimension(string variable, int reported, int defaultValue)
+        {
+            if (int.TryParse(Environment.GetValueOrDefault(variable), CultureInfo.InvariantCulture, out var value) && value > 0)
+            {
+                return value;
+            }
+
+            return reported > 0 ? reported : defaultValue;
+        }
+    }
+
+    /// <summary>Writes a message to stderr, prefixed with the program name.</summary>
+    public void WriteError(string text) => Error.WriteLine(string.Join(Error.NewLine, FormatError(text)));
+
+    /// <summary>Redacts credentials and escapes control characters. Only a terminal gets more than one line.</summary>
+    internal List<string> FormatError(string text)
+    {
+        var message = $"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}";
+        return Terminals is { IsOutputTerminal: true, IsErrorTerminal: true }
+            ? LineFitter.Wrap(message, GetTerminalSize().Columns)
+            : [message];
+    }
 
     /// <summary>
     /// Writes UTF-16 to a console and UTF-8 to a file or pipe, instead of using the console's code page. Unlike UTF-8, selecting UTF-16

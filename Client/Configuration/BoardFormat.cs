@@ -20,6 +20,7 @@ internal static class BoardFormat
     public const string DevicesBoard = "devices";
     public const string KubernetesBoard = "kubernetes";
     public const string StoredMetricField = "stored-metric";
+    public const int MaxStoredMetrics = 10_000;
     public const int GridColumns = 24;
 
     /// <summary>The maximum number of panels that one request evaluates, which keeps the response below the message size limit.</summary>

@@ -1,11 +1,18 @@
+using System.Text.RegularExpressions;
+
 namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Selects alerts by node and by search words. An empty value matches all alerts.</summary>
 /// <param name="node">The name or ID of a node or check.</param>
 /// <param name="search">Space-separated words that each alert must contain.</param>
-internal sealed class AlertFilter(string node, string search)
+internal sealed partial class AlertFilter(string node, string search)
 {
     private readonly string[] _words = [.. search.Split(' ', StringSplitOptions.RemoveEmptyEntries).Distinct()];
+
+    /// <summary>Explains an empty result if a word is written like a field of the node filter. Returns null otherwise.</summary>
+    public static string? FindError(string search) => FieldRegex().Match(search) is { Success: true } match
+        ? $"unknown field \"{match.Groups["field"].Value}\"; alerts are filtered by plain words, such as critical or web-1"
+        : null;
 
     /// <param name="redact">Removes the parts of the alert text that the user is not allowed to search.</param>
     public bool Matches(AlertInfo alert, Func<string, string>? redact = null)
@@ -31,4 +38,7 @@ internal sealed class AlertFilter(string node, string search)
         var fields = $"{ids} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
         return _words.All(word => fields.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
+
+    [GeneratedRegex(@"(?<!\S)(?:(?<field>[A-Za-z_]+)[:<>](?!//)|(?<field>id|severity|state|node|rule)=)\S")]
+    private static partial Regex FieldRegex();
 }

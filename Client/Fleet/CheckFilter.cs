@@ -11,6 +11,15 @@ internal static class CheckFilter
 {
     public const string Hint = "such as shop, group=shop, team=web or state:down";
 
+    private static readonly FilterFields<ServiceInfo> Fields = new(
+        "check",
+        ["up", "degraded", "down", "pending", "maintenance", "unknown", CheckDto.PausedState],
+        "use state:, type=, group= or LABEL=VALUE",
+        static check => [.. check.Labels.Keys, "group", "type"])
+    {
+        StateAliases = ["expected-off", "joining"],
+    };
+
     /// <summary>The status of a check that is listed from its configuration, because the seed does not run it.</summary>
     public static NodeStanding PausedStatus { get; } = new() { Availability24H = double.NaN };
 
@@ -25,6 +34,7 @@ internal static class CheckFilter
 
     public static FilterTerms<ServiceInfo> Parse(string text) => new(
         text,
+        Fields,
         static (check, prefix) => GetStateNames(check).Any(name => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)),
         static (check, key) => key == "group" && check.Group.Length > 0 ? check.Group
             : check.Labels.TryGetValue(key, out var value) ? value

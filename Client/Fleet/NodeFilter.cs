@@ -11,6 +11,15 @@ internal sealed class NodeFilter
 {
     private const string VersionPrefix = "version:";
 
+    private static readonly FilterFields<FleetRow> Fields = new(
+        "node",
+        ["up", "suspect", "unreachable", "down", "joining", "left", "maintenance", "unknown", FleetRow.RetiringState],
+        $"use state:, version:, LABEL=VALUE, or < and > with {string.Join(", ", SummaryColumn.All.Select(column => column.FilterWord))}",
+        static row => row.Identity.Labels.Keys)
+    {
+        IsComparable = static field => SummaryColumn.Find(field) is not null,
+    };
+
     private readonly FilterTerms<FleetRow> _terms;
 
     private NodeFilter(string text)
@@ -18,6 +27,7 @@ internal sealed class NodeFilter
         Text = text;
         _terms = new FilterTerms<FleetRow>(
             text,
+            Fields,
             static (row, prefix) => row.StateKey.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
                 || row.DisplayStateName.StartsWith(prefix, StringComparison.OrdinalIgnoreCase),
             static (row, key) => row.Identity.Labels.TryGetValue(key, out var value) ? value : null,
@@ -32,6 +42,9 @@ internal sealed class NodeFilter
     public static NodeFilter Parse(string text) => new(text);
 
     public bool Matches(FleetRow row) => _terms.Matches(row);
+
+    /// <inheritdoc cref="FilterTerms{T}.FindError"/>
+    public string? FindError(IReadOnlyCollection<FleetRow> rows) => _terms.FindError(rows);
 
     private static bool MatchesText(FleetRow row, string term) =>
         Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term)

@@ -1,4 +1,5 @@
 using ClusterMonitor.Client.Formatting;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Client.Tables;
 
@@ -7,50 +8,61 @@ internal static class AlertTableWriter
 {
     private const int MaxIdsPerError = 5;
 
+    /// <summary>Gets the columns that <see cref="FormatRow"/> fills.</summary>
+    public static IReadOnlyList<OutputColumn> Columns { get; } =
+    [
+        Value("ID"), Status("SEVERITY"), Text("STATE") with { MinTextWidth = 14 }, Value("SINCE", 2), Value("NODE"), Value("RULE", 3),
+        Text("SUMMARY", 1) with { MinTextWidth = 24 },
+    ];
+
     public static void WriteTable(
-        ProgramContext context, IReadOnlyList<AlertInfo> alerts, AlertsFrame? currentFrame, Clock clock, bool isFiltered = false)
+        CommandOutput output, IReadOnlyList<AlertInfo> alerts, AlertsFrame? currentFrame, Clock clock, bool isFiltered = false)
     {
-        var buffer = new char[Quantity.BufferSize];
         if (alerts.Count > 0)
         {
-            var rows = alerts.Select(a => new[]
-            {
-                a.Id,
-                a.Severity.Word(),
-                FormatStatus(a),
-                clock.FormatLongTime(a.SinceMs, buffer).ToString(),
-                a.Node,
-                a.Rule,
-                FormatSummary(a, clock),
-            }).ToList();
-            ReportTableWriter.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "SUMMARY"], rows);
+            output.WriteTable(Columns, alerts.Select(alert => FormatRow(output, alert, clock)));
         }
 
         var errors = GetDeliveryErrors(alerts, currentFrame?.Troubles ?? []);
-        var evidence = GetEvidence(alerts);
-        foreach (var line in evidence.Concat(errors).Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)))
+        foreach (var line in errors.Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)).Concat(GetEvidence(alerts)))
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape(line));
+            output.WriteNote(line);
         }
 
         if (alerts.Count == 0 && isFiltered)
         {
-            context.Out.WriteLine("no alerts match the filter");
+            output.WriteLine("no alerts match the filter");
         }
         else if (alerts.Count == 0)
         {
-            context.Out.WriteLine(currentFrame is null ? "no alerts in this time range" : "no active alerts");
+            output.WriteLine(currentFrame is null ? "no alerts in this time range" : "no active alerts");
         }
     }
 
-    /// <summary>Writes to standard error, so that the warnings do not affect programs that parse the output.</summary>
-    public static void WriteWarnings(ProgramContext context, IEnumerable<NotificationWarning> warnings)
+    public static string[] FormatRow(CommandOutput output, AlertInfo alert, Clock clock) =>
+    [
+        alert.Id,
+        alert.Severity.Word(),
+        FormatStatus(alert),
+        clock.FormatLongTime(alert.SinceMs, new char[Quantity.BufferSize]).ToString(),
+        alert.Node,
+        alert.Rule,
+        output.Width is null ? FormatSummary(alert, clock) : RemoveSubject(FormatSummary(alert, clock), alert.Node),
+    ];
+
+    public static void WriteWarnings(CommandOutput output, IEnumerable<NotificationWarning> warnings)
     {
         foreach (var warning in warnings)
         {
-            context.WriteError($"warning: {warning.Text}");
+            output.WriteWarning(warning.Text);
         }
     }
+
+    /// <summary>Makes room for the cause in a row that already names the node.</summary>
+    private static string RemoveSubject(string summary, string node) =>
+        new[] { $"{node}: ", $"{node} is " }.FirstOrDefault(prefix => summary.StartsWith(prefix, StringComparison.Ordinal)) is { } subject
+            ? summary[subject.Length..]
+            : summary;
 
     private static string FormatSummary(AlertInfo alert, Clock clock)
     {

@@ -1,6 +1,7 @@
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Client.Formatting;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Client.Tables;
 
@@ -8,7 +9,7 @@ namespace ClusterMonitor.Client.Tables;
 internal static class CheckTableWriter
 {
     /// <param name="paused">The paused checks to list after those in the frame.</param>
-    public static void WriteTable(ProgramContext context, ChecksFrame frame, Clock clock, params IEnumerable<ServiceInfo> paused)
+    public static void WriteTable(CommandOutput output, ChecksFrame frame, Clock clock, params IEnumerable<ServiceInfo> paused)
     {
         var buffer = new char[Quantity.BufferSize];
         var hasGroups = frame.Services.Concat(paused).Any(s => s.Group.Length > 0);
@@ -25,42 +26,44 @@ internal static class CheckTableWriter
                 clock.FormatShortTime(s.Standing.GetStartMs(), buffer).ToString(),
                 AvailabilityRatio.GetLastDay(s.Standing).FormatShort(buffer).ToString(),
                 FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
-                .. GetTitleCell(s.Title),
-                .. GetGroupCell(s.Group),
+                .. IncludeIf(hasTitles, s.Title),
+                .. IncludeIf(hasGroups, s.Group),
                 FormatTarget(s),
                 s.Standing.Reason,
             ])
             .Concat(paused.Select(string[] (s) =>
-                [s.Name, CheckDto.PausedState, "", "", "", .. GetTitleCell(s.Title), .. GetGroupCell(s.Group), FormatTarget(s), ""]))
+            [
+                s.Name, CheckDto.PausedState, "", "", "", .. IncludeIf(hasTitles, s.Title), .. IncludeIf(hasGroups, s.Group),
+                FormatTarget(s), "",
+            ]))
             .ToList();
         if (rows.Count > 0)
         {
-            ReportTableWriter.Write(
-                context,
-                ["CHECK", "STATE", "SINCE", "24h", "RESPONSE TIME", .. GetTitleCell("TITLE"), .. GetGroupCell("GROUP"), "TARGET", "REASON"],
-                rows,
-                firstNumericColumn: 3,
-                lastNumericColumn: 4);
-            ReportTableWriter.WriteAvailabilityFootnote(context, frame.Services.Select(s => s.Standing));
+            output.WriteTable(
+                [
+                    Value("CHECK"), Status("STATE"), Value("SINCE", 1),
+                    NodeTableWriter.CreateAvailabilityColumn(frame.Services.Select(s => s.Standing), 4), Number("RESPONSE TIME", 3),
+                    .. IncludeIf(hasTitles, Text("TITLE", 7)), .. IncludeIf(hasGroups, Value("GROUP", 6)), Text("TARGET", 5),
+                    Text("REASON", 2),
+                ],
+                rows);
         }
         else if (frame.Problem.Length == 0)
         {
-            context.Out.WriteLine("no checks configured; run `clustermonitor check add https://shop.example/` to add one");
+            output.WriteLine("no checks configured; run `clustermonitor check add https://shop.example/` to add one");
         }
 
         if (frame.Problem.Length > 0)
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape($"failed to load the checks file: {frame.Problem}"));
+            output.WriteLine($"failed to load the checks file: {frame.Problem}");
         }
 
         if (frame.Differing.Count > 0)
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape(FormatConfigMismatch(frame.Differing)));
+            output.WriteLine(FormatConfigMismatch(frame.Differing));
         }
 
-        string[] GetTitleCell(string text) => hasTitles ? [text] : [];
-
-        string[] GetGroupCell(string text) => hasGroups ? [text] : [];
+        static T[] IncludeIf<T>(bool isIncluded, T item) => isIncluded ? [item] : [];
     }
 
     /// <summary>Formats the warning shown when checks.conf differs between seeds. The file is not replicated.</summary>
@@ -68,19 +71,19 @@ internal static class CheckTableWriter
         $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} a different checks.conf; "
             + "copy the correct file to every seed";
 
-    public static void WriteDetails(ProgramContext context, ServiceInfo check, Clock clock)
+    public static void WriteDetails(CommandOutput output, ServiceInfo check, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
         var since = clock.FormatLongTime(check.Standing.GetStartMs(), buffer).ToString();
-        context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{check.Name} ({FormatTarget(check)}) has been {CheckFilter.FormatState(check)} since {since}: {check.Standing.Reason}"));
+        output.WriteLine(
+            $"{check.Name} ({FormatTarget(check)}) has been {CheckFilter.FormatState(check)} since {since}: {check.Standing.Reason}");
         if (check.Push is { } push)
         {
-            context.Out.WriteLine(FormatPush(push, clock));
+            output.WriteLine(FormatPush(push, clock));
         }
         else
         {
-            WriteLocations(context, check.Places);
+            WriteLocations(output, check.Places);
         }
 
         foreach (var (i, outage) in check.Outages.Index())
@@ -91,14 +94,14 @@ internal static class CheckTableWriter
                 AvailabilityState.AvailabilityUnknown when i == 0 && outage.ToMs >= check.Standing.SinceMs => " (may be ongoing)",
                 _ => "",
             };
-            context.Out.WriteLine(ControlCharEscaper.Escape(
+            output.WriteLine(
                 $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: "
-                    + $"{outage.Reason}"));
+                    + outage.Reason);
         }
 
         if (check.Outages.Count == 0)
         {
-            context.Out.WriteLine("no outages in the last 30 days");
+            output.WriteLine("no outages in the last 30 days");
         }
     }
 
@@ -130,7 +133,7 @@ internal static class CheckTableWriter
         _ => "pending",
     };
 
-    public static void WriteLocations(ProgramContext context, IReadOnlyCollection<PlaceSeen> locations)
+    public static void WriteLocations(CommandOutput output, IReadOnlyCollection<PlaceSeen> locations)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = locations.Select(p => new[]
@@ -144,15 +147,15 @@ internal static class CheckTableWriter
             FormatLatency(p.Last?.Phases?.AllUs ?? 0, buffer).ToString(),
             FormatLocationReason(p),
         }).ToList();
-        ReportTableWriter.Write(
-            context,
-            ["LOCATION", "RESULT", "DNS", "CONNECT", "TLS", "TTFB", "TOTAL", "REASON"],
-            rows,
-            firstNumericColumn: 2,
-            lastNumericColumn: 6);
+        output.WriteTable(
+            [
+                Value("LOCATION"), Status("RESULT"), Number("DNS", 3), Number("CONNECT", 3), Number("TLS", 3), Number("TTFB", 3),
+                Number("TOTAL", 2), Text("REASON", 1),
+            ],
+            rows);
         foreach (var coverage in locations.Select(p => p.Last?.Coverage ?? "").Where(text => text.Length > 0).Distinct())
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape(coverage));
+            output.WriteLine(coverage);
         }
     }
 

@@ -1,10 +1,14 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 
 namespace ClusterMonitor.Hosting.CommandLine;
 
 /// <summary>The context, settings and arguments of a single command invocation.</summary>
 /// <param name="Arguments">The parse result, used for options and arguments that are not bound to settings.</param>
-public sealed record CommandInvocation(ProgramContext Context, MonitorSettings Settings, ParseResult Arguments);
+public sealed record CommandInvocation(ProgramContext Context, MonitorSettings Settings, ParseResult Arguments)
+{
+    public CommandOutput Output { get; } = new(Context, Arguments.GetResult(CommandOutput.WideOption) is OptionResult { Implicit: false });
+}
 
 /// <summary>
 /// A command whose options are bound to settings keys. Option values override the config file and the environment. The command can
@@ -123,7 +127,7 @@ public sealed class ProgramCommand
             Command.Add(option);
         }
 
-        Command.SetAction(arguments =>
+        Command.SetAction(async arguments =>
         {
             var settings = SeedLocator.LoadSettings(_context, CreateSettingsLayer(arguments), _lookup);
             foreach (var warning in settings.Warnings)
@@ -131,7 +135,10 @@ public sealed class ProgramCommand
                 _context.WriteError(warning);
             }
 
-            return handler(new CommandInvocation(_context, settings, arguments));
+            var run = new CommandInvocation(_context, settings, arguments);
+            var exitCode = await handler(run).ConfigureAwait(false);
+            run.Output.Complete();
+            return exitCode;
         });
     }
 

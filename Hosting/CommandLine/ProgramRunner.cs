@@ -18,7 +18,8 @@ public sealed class ProgramRunner
     private bool _isTreeComplete;
 
     /// <summary>
-    /// Creates a runner with the common options <c>--config</c>, <c>--data</c>, <c>--log-level</c>, <c>--help</c> and <c>--version</c>.
+    /// Creates a runner with the common options <c>--config</c>, <c>--data</c>, <c>--log-level</c>, <c>--wide</c>, <c>--help</c> and
+    /// <c>--version</c>.
     /// </summary>
     public ProgramRunner(ProgramContext context, string description)
     {
@@ -56,6 +57,12 @@ public sealed class ProgramRunner
             "Log level: debug, info, warning or error [default: info]",
             [.. LogFormatter.LevelNames],
             recursive: true);
+        _root.Add(new Option<bool>(CommandOutput.WideOption)
+        {
+            Description = "Show all columns, rows and text, even if they do not fit the terminal",
+            Arity = ArgumentArity.Zero,
+            Recursive = true,
+        });
     }
 
     public ProgramCommand Root { get; }

@@ -8,7 +8,24 @@ public sealed record TerminalStatus(bool IsInputTerminal, bool IsOutputTerminal,
 
     public bool IsInteractive => IsInputTerminal && IsOutputTerminal;
 
-    public static TerminalStatus Detect() => new(!Console.IsInputRedirected, !Console.IsOutputRedirected, !Console.IsErrorRedirected);
+    /// <summary>
+    /// Gets the function that returns the size of the terminal, or zeros if it is unknown. It is called only on demand, because .NET
+    /// changes the modes of the terminal when the console is first used.
+    /// </summary>
+    public Func<(int Columns, int Rows)> GetSize { get; init; } = static () => (0, 0);
+
+    public static bool IsUtf8(Func<string, string?> getEnvironmentVariable)
+    {
+        var locale = GetNonEmpty("LC_ALL") ?? GetNonEmpty("LC_CTYPE") ?? GetNonEmpty("LANG") ?? "";
+        return locale.Contains("UTF-8", StringComparison.OrdinalIgnoreCase) || locale.Contains("UTF8", StringComparison.OrdinalIgnoreCase);
+
+        string? GetNonEmpty(string name) => getEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    }
+
+    public static TerminalStatus Detect() => new(!Console.IsInputRedirected, !Console.IsOutputRedirected, !Console.IsErrorRedirected)
+    {
+        GetSize = static () => (Console.WindowWidth, Console.WindowHeight),
+    };
 
     /// <summary>Reads a line of user input.</summary>
     /// <param name="isSecret">Whether to disable echo.</param>

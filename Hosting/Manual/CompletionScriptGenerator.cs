@@ -1,9 +1,14 @@
 namespace ClusterMonitor.Hosting.Manual;
 
-/// <summary>Generates static shell completion scripts, so that completion does not have to start the program on each key press.</summary>
+/// <summary>
+/// Generates shell completion scripts. They contain the commands and options, and start the program only to ask the seed for names.
+/// </summary>
 internal static class CompletionScriptGenerator
 {
     public static readonly string[] Shells = ["bash", "zsh", "fish"];
+
+    /// <summary>The typed options that select the seed, which is asked for the names.</summary>
+    private static readonly string[] ConnectionOptions = ["--seed", "--data", "--config"];
 
     public static string Generate(string shell, IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands) => shell switch
     {
@@ -18,8 +23,8 @@ internal static class CompletionScriptGenerator
         var script = new StringBuilder();
         script.Append($$"""
             {{function}}() {
-                local at='' option='' operand='' word previous='' commands='' options='' choices=''
-                local -a typed=()
+                local at='' option='' first='' count=0 word previous='' commands='' options='' choices='' source=''
+                local -a typed=() connection=()
                 # COMP_WORDS is also split at "=" and ":".
                 for word in "${COMP_WORDS[@]:0:COMP_CWORD+1}"; do
                     if [[ $word == [=:] || $previous == [=:] ]]; then typed[${#typed[@]}-1]+=$word; else typed+=("$word"); fi
@@ -28,7 +33,7 @@ internal static class CompletionScriptGenerator
                 local current=${typed[${#typed[@]}-1]}
                 COMPREPLY=()
                 for word in "${typed[@]:1:${#typed[@]}-2}"; do
-            {{GenerateWordParser(commands, "return")}}
+            {{GenerateWordParser(commands, "compopt -o default; return")}}
                 done
                 if [[ $current == -*=* ]]; then
                     option=${current%%=*} current=${current#*=}
@@ -40,24 +45,33 @@ internal static class CompletionScriptGenerator
             """);
         foreach (var command in commands)
         {
-            var words = command.Subcommands.Select(c => c.Name).Concat(GetArgumentChoices(command));
+            var words = command.Subcommands.Select(c => c.Name);
             script.Append($"        {ShellQuoting.Quote(GetCommandKey(command))}) commands={ShellQuoting.Quote(string.Join(' ', words))}"
                 + $" options={ShellQuoting.Quote(string.Join(' ', command.Options.Select(o => o.Name)))} ;;\n");
         }
 
-        // With "-o default", bash completes file names if nothing else matches.
+        // Names come from other hosts, so they must not pass through the expansions of compgen.
         script.Append($$"""
                 esac
-                if [[ -n $option ]]; then
-            {{GenerateChoiceLookup(commands)}}
-                elif [[ $current == -* ]]; then
+                if [[ -z $option && $current == -* ]]; then
                     choices=$options
-                elif [[ -z $operand ]]; then
+                elif [[ -z $option && $count == 0 && -n $commands ]]; then
                     choices=$commands
+                else
+            {{GenerateValueLookup(commands)}}
                 fi
-                COMPREPLY=($(compgen -W "$choices" -- "$current"))
+                if [[ $source == {{CompletionSource.Files}} ]]; then
+                    compopt -o default
+                elif [[ -n $source ]]; then
+                    while IFS= read -r word; do
+                        printf -v word %q "$word"
+                        if [[ $word == "$current"* ]]; then COMPREPLY+=("$word"); fi
+                    done < <("${typed[0]}" {{CompletionSource.CommandName}} "$source" "${connection[@]}" 2>/dev/null)
+                else
+                    COMPREPLY=($(compgen -W "$choices" -- "$current"))
+                fi
             }
-            complete -o default -F {{function}} {{string.Join(' ', names)}}
+            complete -F {{function}} {{string.Join(' ', names)}}
 
             """);
         return script.ToString();
@@ -72,8 +86,8 @@ internal static class CompletionScriptGenerator
         script.Append($$"""
             #compdef {{string.Join(' ', names)}}
             {{function}}() {
-                local at='' option='' operand='' word choices=''
-                local -a verbs flags
+                local at='' option='' first='' count=0 word choices='' source=''
+                local -a verbs flags connection
                 for word in "${(@)words[2,CURRENT-1]}"; do
             {{GenerateWordParser(commands, "_files; return")}}
                 done
@@ -88,7 +102,7 @@ internal static class CompletionScriptGenerator
             """);
         foreach (var command in commands)
         {
-            var words = command.Subcommands.Select(c => $"{c.Name}:{c.Description}").Concat(GetArgumentChoices(command));
+            var words = command.Subcommands.Select(c => $"{c.Name}:{c.Description}");
             var options = command.Options.Select(o => $"{o.Name}:{o.Description}");
             script.Append($"        {ShellQuoting.Quote(GetCommandKey(command))})\n"
                 + $"            verbs=({string.Join(' ', words.Select(ShellQuoting.Quote))})\n"
@@ -97,15 +111,21 @@ internal static class CompletionScriptGenerator
 
         script.Append($$"""
                 esac
-                if [[ -n $option ]]; then
-            {{GenerateChoiceLookup(commands)}}
-                    if [[ -n $choices ]]; then compadd -- ${=choices}; else _files; fi
-                elif [[ $PREFIX == -* ]]; then
+                if [[ -z $option && $PREFIX == -* ]]; then
                     _describe option flags
-                elif [[ -z $operand ]] && (( $#verbs )); then
+                    return
+                elif [[ -z $option && $count == 0 ]] && (( $#verbs )); then
                     _describe command verbs
+                    return
                 else
+            {{GenerateValueLookup(commands)}}
+                fi
+                if [[ $source == {{CompletionSource.Files}} ]]; then
                     _files
+                elif [[ -n $source ]]; then
+                    compadd -- ${(f)"$($words[1] {{CompletionSource.CommandName}} $source $connection 2>/dev/null)"}
+                else
+                    compadd -- ${=choices}
                 fi
             }
             # The script is either autoloaded from fpath or sourced.
@@ -124,81 +144,146 @@ internal static class CompletionScriptGenerator
         var function = GetFunctionName(names);
         var script = new StringBuilder();
         script.Append($$"""
-            function {{function}}
+            # Prints the command key, the number of its arguments that have been typed, the first of them, and the connection options.
+            function {{function}}_parse
                 set -l at ''
-                set -l previous ''
+                set -l option ''
+                set -l operands
+                set -l connection
                 for word in (commandline -opc)[2..-1]
-                    if not contains -- "$previous" {{string.Join(' ', GetOptionsWithValues(commands))}}
-                        and contains -- "$at $word" {{JoinCommandKeys(commands, " ")}}
+                    if test -n "$option"
+                        contains -- $option {{string.Join(' ', ConnectionOptions)}}; and set -a connection $option $word
+                        set option ''
+                    else if contains -- $word {{string.Join(' ', GetOptionsWithValues(commands))}}
+                        set option $word
+                    else if string match -q -- '-*' $word
+                        contains -- (string split -m 1 -f 1 = -- $word) {{string.Join(' ', ConnectionOptions)}}; and set -a connection $word
+                    else if contains -- "$at $word" {{JoinCommandKeys(commands, " ")}}
                         set at "$at $word"
+                    else
+                        set -a operands $word
                     end
-                    set previous $word
                 end
-                test "$at" = "$argv[1]"
+                printf '%s\n' "$at" (count $operands) "$operands[1]" $connection
+            end
+
+            # Succeeds if the given command is being typed. Further arguments are a comparison for the number of typed arguments.
+            function {{function}}
+                set -l parsed ({{function}}_parse)
+                test "$parsed[1]" = "$argv[1]"; or return
+                test (count $argv) = 1; or test $parsed[2] $argv[2..3]
+            end
+
+            function {{function}}_names -a source
+                set -l parsed ({{function}}_parse)
+                set -l program (commandline -opc)[1]
+                test $source = {{CompletionSource.FirstArgument}}; and set source $parsed[3]
+                $program {{CompletionSource.CommandName}} $source $parsed[4..-1] 2>/dev/null
             end
 
             """);
         foreach (var name in names)
         {
+            script.Append($"complete -c {name} -f\n");
+            script.Append($"complete -c {name} -n 'contains -- -- (commandline -opc)' -F\n");
             foreach (var command in commands)
             {
-                var completePrefix = $"complete -c {name} -n \"{function} {ShellQuoting.Quote(GetCommandKey(command))}\"";
+                var condition = $"{function} {ShellQuoting.Quote(GetCommandKey(command))}";
                 foreach (var subcommand in command.Subcommands)
                 {
-                    script.Append($"{completePrefix} -f -a {subcommand.Name} -d {QuoteForFish(subcommand.Description)}\n");
+                    var description = QuoteForFish(subcommand.Description);
+                    script.Append($"complete -c {name} -n \"{condition}\" -a {subcommand.Name} -d {description}\n");
                 }
 
-                foreach (var choice in GetArgumentChoices(command))
+                foreach (var (index, argument) in command.Arguments.Index())
                 {
-                    script.Append($"{completePrefix} -f -a {QuoteForFish(choice)}\n");
+                    var comparison = argument.IsRepeatable ? "-ge" : "-eq";
+                    script.Append($"complete -c {name} -n \"{condition} {comparison} {index}\"{FormatValues(command, argument)}\n");
                 }
 
                 foreach (var option in command.Options)
                 {
                     var kind = option.Name.StartsWith("--", StringComparison.Ordinal) ? "-l" : "-s";
-                    var value = option.ValueName is null ? ""
-                        : option.Choices.Length == 0 ? " -r"
-                        : $" -x -a {QuoteForFish(option.Choices)}";
-                    script.Append($"{completePrefix} {kind} {option.Name.TrimStart('-')}{value} -d {QuoteForFish(option.Description)}\n");
+                    var value = option.ValueName is null ? "" : $" -r{FormatValues(command, option)}";
+                    script.Append($"complete -c {name} -n \"{condition}\" {kind} {option.Name.TrimStart('-')}{value}"
+                        + $" -d {QuoteForFish(option.Description)}\n");
                 }
             }
         }
 
         return script.ToString();
+
+        string FormatValues(CommandHelp command, ParameterHelp parameter) => FindSource(commands, command, parameter) switch
+        {
+            CompletionSource.Files => " -F",
+            { } source => $" -f -a '({function}_names {source})'",
+            null => parameter.Choices.Length > 0 ? $" -f -a {QuoteForFish(parameter.Choices)}" : " -f",
+        };
+    }
+
+    /// <summary>Only <c>clustermonitor</c> with the client commands can ask the seed for names.</summary>
+    private static string? FindSource(IReadOnlyList<CommandHelp> commands, CommandHelp command, ParameterHelp parameter)
+    {
+        if (parameter.Choices.Length > 0)
+        {
+            return null;
+        }
+
+        var source = parameter.Name.StartsWith('-')
+            ? CompletionSource.FindForOption(parameter)
+            : CompletionSource.FindForArgument(command.Path, parameter.Name);
+        return source == CompletionSource.Files || commands[0].Subcommands.Any(subcommand => subcommand.Name == "node") ? source : null;
     }
 
     /// <summary>
     /// Returns the bash and zsh code that processes one typed word. It sets <c>at</c> to the command key, <c>option</c> to the option that
-    /// expects a value, and <c>operand</c> once a positional argument has been typed.
+    /// expects a value, <c>count</c> to the number of positional arguments, and <c>first</c> to the first of them.
     /// </summary>
     /// <param name="completeFiles">The code that completes file names and returns. It runs after <c>--</c>.</param>
     private static string GenerateWordParser(IReadOnlyList<CommandHelp> commands, string completeFiles) => $"""
                 case "$word" in
                     --) {completeFiles} ;;
                     {string.Join(" | ", GetOptionsWithValues(commands))}) option=$word; continue ;;
+                    {string.Join(" | ", ConnectionOptions.Select(option => $"{option}=*"))}) connection+=("$word"); option=''; continue ;;
                     -*) option=''; continue ;;
+                esac
+                case "$option" in
+                    {string.Join(" | ", ConnectionOptions)}) connection+=("$option" "$word") ;;
                 esac
                 if [[ -n $option ]]; then option=''; continue; fi
                 case "$at $word" in
                     {JoinCommandKeys(commands, " | ")}) at="$at $word" ;;
-                    *) operand=1 ;;
+                    *) if (( count++ == 0 )); then first=$word; fi ;;
                 esac
         """;
 
-    /// <summary>Returns the bash and zsh code that sets <c>choices</c> to the values of the current option.</summary>
-    private static string GenerateChoiceLookup(IReadOnlyList<CommandHelp> commands)
+    /// <summary>Returns the bash and zsh code that sets <c>choices</c> or <c>source</c> for the current option or argument.</summary>
+    private static string GenerateValueLookup(IReadOnlyList<CommandHelp> commands)
     {
-        var branches =
+        var options =
             from command in commands
             from option in command.Options
-            where option.Choices.Length > 0
-            group ShellQuoting.Quote($"{GetCommandKey(command)} {option.Name}") by option.Choices into keys
-            select $"            {string.Join(" | ", keys)}) choices={ShellQuoting.Quote(keys.Key)} ;;\n";
-        return $"        case \"$at $option\" in\n{string.Concat(branches)}        esac";
-    }
+            select (Pattern: ShellQuoting.Quote($"{GetCommandKey(command)} {option.Name}"), Code: GetAssignment(command, option));
 
-    private static string[] GetArgumentChoices(CommandHelp command) =>
-        command.Arguments is [var first, ..] ? first.Choices.Split(' ', StringSplitOptions.RemoveEmptyEntries) : [];
+        // A repeatable argument is the last one, so its pattern applies only if those of the earlier arguments do not.
+        var arguments =
+            from command in commands
+            from argument in command.Arguments.Index()
+            let position = argument.Item.IsRepeatable ? "[0-9]*" : $"{argument.Index}"
+            select $"{ShellQuoting.Quote($"{GetCommandKey(command)} ")}{position}) {GetAssignment(command, argument.Item)} ;;";
+        var branches = options.Where(option => option.Code.Length > 0)
+            .GroupBy(option => option.Code, (code, group) => $"{string.Join(" | ", group.Select(option => option.Pattern))}) {code} ;;")
+            .Concat(arguments);
+        var body = string.Concat(branches.Select(branch => $"            {branch}\n"));
+        return $"        case \"$at ${{option:-$count}}\" in\n{body}        esac";
+
+        string GetAssignment(CommandHelp command, ParameterHelp parameter) => FindSource(commands, command, parameter) switch
+        {
+            CompletionSource.FirstArgument => "source=$first",
+            { } source => $"source={source}",
+            null => parameter.Choices.Length > 0 ? $"choices={ShellQuoting.Quote(parameter.Choices)}" : "",
+        };
+    }
 
     private static string GetFunctionName(IReadOnlyList<string> names) => "_" + names[^1].Replace('-', '_');
 

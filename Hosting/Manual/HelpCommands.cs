@@ -13,7 +13,7 @@ internal static class HelpCommands
         string[] names = context.IsUnifiedCli ? [context.Name] : [context.Name, context.PackageName];
         foreach (var help in root.Options.OfType<HelpOption>())
         {
-            help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context.Name, examples);
+            help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context, examples);
         }
 
         var shell = new Argument<string>("SHELL")
@@ -48,25 +48,25 @@ internal static class HelpCommands
         || (!subcommand.Hidden && IsAvailable(subcommand, words[1..]));
 
     /// <summary>Prints the standard System.CommandLine help, followed by the examples for the selected command.</summary>
-    private sealed class HelpWithExamplesAction(HelpAction help, string programName, IReadOnlyList<CommandExample> examples)
+    private sealed class HelpWithExamplesAction(HelpAction help, ProgramContext context, IReadOnlyList<CommandExample> examples)
         : SynchronousCommandLineAction
     {
         public override bool ClearsParseErrors => true;
 
         public override int Invoke(ParseResult parseResult)
         {
-            if (programName == UnifiedCli.Name && parseResult.CommandResult.Parent is null)
+            if (context.IsUnifiedCli && parseResult.CommandResult.Parent is null)
             {
-                RootHelpWriter.Write(parseResult.InvocationConfiguration.Output, parseResult.CommandResult.Command);
+                RootHelpWriter.Write(new CommandOutput(context), parseResult.CommandResult.Command);
                 return ExitCodes.Success;
             }
 
             var exitCode = help.Invoke(parseResult);
-            var path = programName;
+            var path = context.Name;
             for (var command = parseResult.CommandResult; command.Parent is not null; command =
                 (System.CommandLine.Parsing.CommandResult)command.Parent)
             {
-                path = path.Insert(programName.Length, " " + command.Command.Name);
+                path = path.Insert(context.Name.Length, " " + command.Command.Name);
             }
 
             var matching = SelectAvailable(parseResult.RootCommandResult.Command, examples)

@@ -5,9 +5,11 @@ namespace ClusterMonitor.Hosting.Manual;
 /// <summary>Writes the help of the <c>clustermonitor</c> root command, which lists the commands by section.</summary>
 internal static class RootHelpWriter
 {
-    public static void Write(TextWriter output, Command root)
+    private const int NameWidth = 18;
+
+    public static void Write(CommandOutput output, Command root)
     {
-        output.WriteLine(root.Description);
+        output.WriteLine(root.Description ?? "");
         output.WriteLine();
         output.WriteLine("Usage:");
         output.WriteLine($"  {root.Name} [COMMAND [SUBCOMMAND]] [options]");
@@ -33,13 +35,13 @@ internal static class RootHelpWriter
         output.WriteLine($"Run `{root.Name} COMMAND --help` for details and more examples.");
     }
 
-    private static void WriteSection(TextWriter output, string title, IEnumerable<(string Name, string Description)> rows)
+    private static void WriteSection(CommandOutput output, string title, IEnumerable<(string Name, string Description)> rows)
     {
         output.WriteLine();
         output.WriteLine($"{title}:");
         foreach (var (name, description) in rows)
         {
-            output.WriteLine($"  {name,-18} {description}");
+            output.WriteLine($"  {name,-NameWidth} {description}", indent: NameWidth + 3);
         }
     }
 }

@@ -136,7 +136,7 @@ internal static class AgentCommand
         var applications = CreateApplicationCollector(run.Settings, machine, timeProvider, TrustedRootStore.CreateDefault());
         var collectors = CollectorCatalog.CreateAll(
             machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider), applications]);
-        await SampleCommand.RunAsync(run.Context, collectors, count, json, stopSource.Token).ConfigureAwait(false);
+        await SampleCommand.RunAsync(run.Output, collectors, count, json, stopSource.Token).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 

@@ -11,6 +11,8 @@ internal static class AgentStatusCommand
     public const int DisconnectedExitCode = 4;
     public const int StoppedExitCode = 5;
 
+    private const int ValueIndent = 14;
+
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
 
     public static void AddTo(ProgramCommand agent)
@@ -49,9 +51,15 @@ internal static class AgentStatusCommand
         var now = run.Context.Time.GetUtcNow().UtcDateTime;
         foreach (var status in agents)
         {
-            foreach (var line in isJson ? [status.ToJson()] : Format(status, now).Select(ControlCharEscaper.Escape))
+            if (isJson)
             {
-                await run.Context.Out.WriteAsync($"{line}\n").ConfigureAwait(false);
+                await run.Context.Out.WriteAsync($"{status.ToJson()}\n").ConfigureAwait(false);
+                continue;
+            }
+
+            foreach (var line in Format(status, now))
+            {
+                run.Output.WriteLine(line, ValueIndent);
             }
         }
 

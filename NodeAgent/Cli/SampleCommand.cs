@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Applications;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.NodeAgent.Cli;
 
@@ -11,8 +12,9 @@ internal static class SampleCommand
     /// <summary>Collects one sample per second and writes each as a table or a line of JSON.</summary>
     /// <param name="sources">The collectors. This method takes ownership and disposes them.</param>
     public static async Task RunAsync(
-        ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken cancellationToken)
+        CommandOutput output, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken cancellationToken)
     {
+        var context = output.Context;
         using var collectors = new CollectorSet(sources, context.Time, context.WriteError);
         var loadTask = Task.WhenAll(
         [
@@ -36,38 +38,50 @@ internal static class SampleCommand
             var current = collectors.Collect();
             var time = context.Time.GetUtcNow();
             var elapsedSeconds = context.Time.GetElapsedTime(timestamp).TotalSeconds;
-            await context.Out.WriteAsync(json ? FormatJson(time, current) + "\n" : FormatTable(time, previous, current, elapsedSeconds))
-                .ConfigureAwait(false);
+            if (json)
+            {
+                await context.Out.WriteAsync(FormatJson(time, current) + "\n").ConfigureAwait(false);
+            }
+            else
+            {
+                WriteTables(output, time, previous, current, elapsedSeconds);
+            }
+
             await context.Out.FlushAsync(CancellationToken.None).ConfigureAwait(false);
             previous = current;
         }
     }
 
-    /// <summary>Formats one line per metric with its name, attributes, value and unit. Counters also include their rate.</summary>
-    public static string FormatTable(DateTimeOffset time, in CollectedValues previous, in CollectedValues current, double elapsedSeconds)
+    /// <summary>Writes one row per metric with its name, attributes, value and unit, and then the top processes.</summary>
+    public static void WriteTables(
+        CommandOutput output, DateTimeOffset time, in CollectedValues previous, in CollectedValues current, double elapsedSeconds)
     {
-        var text = new StringBuilder();
-        var columns = GetMetricColumns(current.Schema);
-        AppendLine($"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}  {columns.Count} metrics, schema {current.Schema.Hash:x16}");
-        foreach (var c in columns)
+        var metrics = new List<string[]>();
+        foreach (var column in GetMetricColumns(current.Schema))
         {
-            var metric = current.Schema.Descriptors[c];
+            var metric = current.Schema.Descriptors[column];
             var attributes = string.Join(" ", metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
-            var rate = metric.Kind == MetricKind.Counter ? FormatRate(c, previous, current, elapsedSeconds) : "";
-            AppendLine($"  {metric.Name,-34} {attributes,-52} {FormatValue(metric, current.Values[c]),20} {metric.Unit,-12}{rate}");
+            var rate = metric.Kind == MetricKind.Counter ? FormatRate(column, previous, current, elapsedSeconds) : "";
+            metrics.Add([metric.Name, attributes, FormatValue(metric, current.Values[column]), metric.Unit, rate]);
         }
 
-        foreach (var p in current.Processes)
+        output.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}  {metrics.Count} metrics, schema {current.Schema.Hash:x16}"));
+        OutputColumn[] metricColumns =
+            [Value("METRIC"), Text("ATTRIBUTES") with { MinTextWidth = 12 }, Number("VALUE"), Value("UNIT", 2), Number("RATE", 1)];
+        output.WriteTable(new OutputTable(metricColumns, metrics) { HasHeadings = output.IsTerminal, Indent = 2 });
+
+        var processes = current.Processes.Select(p => new[]
         {
-            var cpu = p.CpuPermyriad / 100.0;
-            var mebibytes = p.ResidentBytes / 1048576.0;
-            var name = ProcessSample.FormatName(p.Name, "", p.Count);
-            AppendLine($"  process {p.Pid,8} {name,-16} cpu {cpu,7:F2} %  resident {mebibytes,9:F1} MiB  threads {p.Threads}");
-        }
-
-        return text.ToString();
-
-        void AppendLine(FormattableString line) => text.Append(line.ToString(CultureInfo.InvariantCulture).TrimEnd()).Append('\n');
+            string.Create(CultureInfo.InvariantCulture, $"process {p.Pid}"),
+            ProcessSample.FormatName(p.Name, "", p.Count),
+            string.Create(CultureInfo.InvariantCulture, $"cpu {p.CpuPermyriad / 100.0:F2} %"),
+            string.Create(CultureInfo.InvariantCulture, $"resident {p.ResidentBytes / 1048576.0:F1} MiB"),
+            string.Create(CultureInfo.InvariantCulture, $"threads {p.Threads}"),
+        });
+        OutputColumn[] processColumns = [Value("PID"), Value("NAME"), Value("CPU"), Value("MEM", 1), Value("THREADS", 2)];
+        output.WriteTable(new OutputTable(processColumns, processes) { HasHeadings = false, Indent = 2 });
     }
 
     /// <summary>Formats a sample as a single-line JSON object. Missing values are written as null.</summary>
@@ -119,6 +133,6 @@ internal static class SampleCommand
             ? current.Schema.Descriptors[rateColumn].ToDouble(current.Values[rateColumn])
             : previousValue == MetricValue.Missing || value < previousValue || elapsedSeconds <= 0 ? double.NaN
             : metric.ToDouble(value - previousValue) / elapsedSeconds;
-        return double.IsNaN(rate) ? "" : string.Create(CultureInfo.InvariantCulture, $"{rate,16:F2} /s");
+        return double.IsNaN(rate) ? "" : string.Create(CultureInfo.InvariantCulture, $"{rate:F2} /s");
     }
 }

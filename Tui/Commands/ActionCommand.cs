@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -102,9 +103,8 @@ internal static class ActionCommand
             run.Context.WriteError(allowed.Problem);
         }
 
-        ReportTableWriter.Write(
-            run.Context,
-            ["ACTION", "TARGET", "STATE"],
+        run.Output.WriteTable(
+            [Value("ACTION"), Value("TARGET"), Text("STATE", 1)],
             [.. allowed.Actions.Select(a => new[] { ActionVerbs.ToName(a.Verb), a.Target, a.State })]);
     }
 

@@ -22,6 +22,11 @@ internal static class AlertsCommand
             // Seeds before version 0.3 ignore the filter.
             var filter = new AlertFilter("", search);
             alerts.RemoveAll(alert => !filter.Matches(alert));
+            if (alerts.Count == 0 && AlertFilter.FindError(search) is { } error)
+            {
+                throw new UsageError($"invalid --filter: {error}");
+            }
+
             if (run.Arguments.GetValue(json))
             {
                 JsonLinesOutput.Write(run, alerts.Select(alert => new AlertDto(alert)));
@@ -29,16 +34,16 @@ internal static class AlertsCommand
             else
             {
                 var rows = (currentFrame is null ? AlertListState.ForHistory(alerts) : AlertListState.WithoutSymptoms(alerts)).ToList();
-                AlertTableWriter.WriteTable(run.Context, rows, currentFrame, new Clock(time), isFiltered: search.Length > 0);
+                AlertTableWriter.WriteTable(run.Output, rows, currentFrame, new Clock(time), isFiltered: search.Length > 0);
             }
 
             if (omittedCount > 0)
             {
                 var omitted = Quantity.FormatCount(omittedCount, "more alert");
-                run.Context.WriteError($"warning: {omitted} not shown; narrow the list with --filter");
+                run.Output.WriteWarning($"{omitted} not shown; narrow the list with --filter");
             }
 
-            AlertTableWriter.WriteWarnings(run.Context, currentFrame?.Warnings ?? []);
+            AlertTableWriter.WriteWarnings(run.Output, currentFrame?.Warnings ?? []);
             return ExitCodes.Success;
         });
     }

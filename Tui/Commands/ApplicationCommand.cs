@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Tui.Commands.Entries;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -45,22 +46,21 @@ internal static class ApplicationCommand
 
             if (applications.Count > 0)
             {
-                ReportTableWriter.Write(
-                    run.Context,
-                    ["NODE", "NAME", "TYPE", "STATE", "ADDRESS", "MESSAGE"],
+                run.Output.WriteTable(
+                    [Value("NODE"), Value("NAME"), Value("TYPE", 2), Status("STATE"), Value("ADDRESS", 3), Text("MESSAGE", 1)],
                     [.. applications.Select(a => new[] { a.Node, a.Name, a.Type, a.State, a.Address ?? "", a.Message ?? "" })]);
             }
 
-            run.Context.Out.WriteLine(WorkloadsCommand.FormatSummary(list, Noun));
+            run.Output.WriteLine(WorkloadsCommand.FormatSummary(list, Noun));
             if (applications.Exists(a => a.Setup is not null))
             {
-                run.Context.Out.WriteLine("run `clustermonitor application show NAME --node NODE` to see the required setup");
+                run.Output.WriteLine("run `clustermonitor application show NAME --node NODE` to see the required setup");
             }
 
             if (!hasNode && await ScrapeTargetCommands.ListVisibleAsync(link).ConfigureAwait(false) is [_, ..] targets)
             {
-                run.Context.Out.WriteLine();
-                ScrapeTargetCommands.WriteTable(run.Context, targets);
+                run.Output.WriteLine();
+                ScrapeTargetCommands.WriteTable(run.Output, targets);
             }
 
             return ExitCodes.Success;
@@ -90,7 +90,7 @@ internal static class ApplicationCommand
             }
             else
             {
-                WriteDetails(run.Context, application);
+                WriteDetails(run.Output, application);
             }
 
             return ExitCodes.Success;
@@ -130,8 +130,9 @@ internal static class ApplicationCommand
         };
     }
 
-    private static void WriteDetails(ProgramContext context, ApplicationDto application)
+    private static void WriteDetails(CommandOutput output, ApplicationDto application)
     {
+        var context = output.Context;
         var since = application.Since is { } time
             ? $" since {new Clock(context.Time).FormatLongTime(time.ToUnixTimeMilliseconds(), new char[Quantity.BufferSize])}"
             : "";
@@ -148,11 +149,7 @@ internal static class ApplicationCommand
             ("state", application.State + since),
             ("message", application.Message),
         ];
-        foreach (var (label, value) in fields.Where(field => field.Value is not null))
-        {
-            context.Out.WriteLine(ControlCharEscaper.Escape($"{label,-11}{value}"));
-        }
-
+        output.WriteFields(fields.Select(field => (field.Label, field.Value ?? "")));
         if (application.Setup is { } setup)
         {
             // The snippet is not indented or wrapped, so that it can be copied as is.
@@ -166,8 +163,8 @@ internal static class ApplicationCommand
         var rows = application.Metrics!.Select(m => new[] { ApplicationMetrics.FormatName(m), ApplicationMetrics.FormatValue(m) }).ToList();
         if (rows.Count > 0)
         {
-            context.Out.WriteLine();
-            ReportTableWriter.Write(context, ["METRIC", "VALUE"], rows, firstNumericColumn: 1, lastNumericColumn: 1);
+            output.WriteLine();
+            output.WriteTable([Value("METRIC"), Number("VALUE")], rows);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ClusterMonitor.Tui.Commands.Access;
 using ClusterMonitor.Tui.Views.Boards;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -16,7 +17,7 @@ internal static class BoardCommands
             "List the stored boards, and the built-in boards that have data",
             async run => (await AccessCommands.AskAsync<BoardFrame>(run, new BoardQuery()).ConfigureAwait(false)).Boards
                 .Select(BoardInfoDto.From),
-            ["NAME", "TITLE", "PANELS", "SOURCE"],
+            [Value("NAME"), Text("TITLE"), Value("PANELS", 2), Text("SOURCE", 1)],
             board => [board.Name, board.Title, $"{board.Panels}", board.Problem ?? (board.BuiltIn ? "built in" : "store")]);
 
         var show = group.AddCommand("show", "Print the panels of a board once");
@@ -46,7 +47,7 @@ internal static class BoardCommands
             {
                 var fleet = new FleetState { IncludesStatus = true };
                 await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
-                await run.Context.Out.WriteLineAsync($" Now: {StatusLineDto.From(fleet).Text}").ConfigureAwait(false);
+                run.Output.WriteLine($" Now: {StatusLineDto.From(fleet).Text}");
             }
 
             await run.Context.Out.WriteLineAsync(arguments.GetValue(json)
@@ -95,7 +96,7 @@ internal static class BoardCommands
     private static string Draw(ProgramContext context, BoardFrame frame, TimeSpan range, bool isPast)
     {
         var width = QueryResultWriter.GetWidth(context);
-        var tier = Theme.IsUtf8(name => context.Environment.GetValueOrDefault(name)) ? GlyphTier.Full : GlyphTier.Ascii;
+        var tier = TerminalStatus.IsUtf8(name => context.Environment.GetValueOrDefault(name)) ? GlyphTier.Full : GlyphTier.Ascii;
         var theme = new Theme(ColorDepth.None, tier);
         var slots = BoardLayout.Arrange(frame.Panels, width, index => frame.Panels[index].Folded);
         var screen = new Screen(width, 1 + slots.Select(slot => slot.Area.Bottom).DefaultIfEmpty().Max()) { Ellipsis = theme.Ellipsis };

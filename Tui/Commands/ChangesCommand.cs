@@ -34,11 +34,11 @@ internal static class ChangesCommand
 
             var clock = new Clock(run.Context.Time);
             var glyphs = Theme.Detect(run.Context.Environment.GetValueOrDefault).SparklineGlyphs;
-            await run.PrintAsync($"What changed on {changes.Node}, {ChangesFormatter.FormatPeriod(changes, clock)}").ConfigureAwait(false);
+            run.Output.WriteLine($"What changed on {changes.Node}, {ChangesFormatter.FormatPeriod(changes, clock)}");
             foreach (var line in ChangesFormatter.GetLines(changes, clock, glyphs, ChartWidth))
             {
                 var indent = line.Style == ChangesLineStyle.Heading || line.Text.Length == 0 ? "" : "  ";
-                await run.PrintAsync(indent + line.Prefix + line.Text).ConfigureAwait(false);
+                run.Output.WriteLine(indent + line.Prefix + line.Text, line.Prefix.Length > 0 ? indent.Length + line.Prefix.Length : null);
             }
 
             return ExitCodes.Success;

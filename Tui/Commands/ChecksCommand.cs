@@ -21,11 +21,11 @@ internal static class ChecksCommand
             }
             else if (checkName.Length > 0)
             {
-                CheckTableWriter.WriteDetails(run.Context, frame.Services[0], new Clock(run.Context.Time));
+                CheckTableWriter.WriteDetails(run.Output, frame.Services[0], new Clock(run.Context.Time));
             }
             else
             {
-                CheckTableWriter.WriteTable(run.Context, frame, new Clock(run.Context.Time));
+                CheckTableWriter.WriteTable(run.Output, frame, new Clock(run.Context.Time));
             }
 
             return ExitCodes.Success;

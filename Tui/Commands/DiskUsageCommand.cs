@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -25,7 +26,7 @@ internal static class DiskUsageCommand
             }
             else
             {
-                Write(run.Context.Out, usage);
+                Write(run.Output, usage);
             }
 
             return ExitCodes.Success;
@@ -50,7 +51,7 @@ internal static class DiskUsageCommand
         };
     }
 
-    private static void Write(TextWriter output, DiskUsage usage)
+    private static void Write(CommandOutput output, DiskUsage usage)
     {
         output.WriteLine($"{usage.Path} on {usage.Node}: {DiskUsageFormatter.DescribeState(usage)}");
         foreach (var line in DiskUsageFormatter.Summarize(usage).Concat(DiskUsageFormatter.GetNotes(usage)))
@@ -59,12 +60,8 @@ internal static class DiskUsageCommand
         }
 
         output.WriteLine();
-        WriteRow(["SIZE", "LAST HOUR", "ITEMS"], "NAME");
-        foreach (var entry in usage.Entries)
-        {
-            WriteRow(DiskUsageFormatter.FormatValues(entry), DiskUsageFormatter.FormatName(entry));
-        }
-
-        void WriteRow(string[] values, string name) => output.WriteLine($"{values[0],10}  {values[1],10}  {values[2],10}  {name}");
+        output.WriteTable(
+            [Number("SIZE"), Number("LAST HOUR", 1), Number("ITEMS", 2), Value("NAME")],
+            usage.Entries.Select(string[] (entry) => [.. DiskUsageFormatter.FormatValues(entry), DiskUsageFormatter.FormatName(entry)]));
     }
 }

@@ -98,7 +98,7 @@ internal static class EventsCommand
                 else
                 {
                     var rows = isLegacy || run.Arguments.GetValue(all) ? lines : [.. Enumerable.Reverse(log.Summary)];
-                    ReportTableWriter.WriteEvents(run.Context, rows, clock);
+                    EventTableWriter.WriteTable(run.Output, rows, clock);
                 }
 
                 return ExitCodes.Success;
@@ -114,7 +114,7 @@ internal static class EventsCommand
                 }
                 else
                 {
-                    ReportTableWriter.WriteEventStream(run.Context, newEvents, clock);
+                    EventTableWriter.WriteStream(run.Output, newEvents, clock);
                 }
             }).ConfigureAwait(false);
         });

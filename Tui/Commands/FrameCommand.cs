@@ -14,10 +14,17 @@ internal static class FrameCommand
     {
         var viewNames = ViewCatalog.Names.ToArray();
         var command = parent.AddCommand("frame", "Print one dashboard frame as plain text");
-        var view = new Option<string>(
-            "--view")
-        { HelpName = "NAME", Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
-        var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "Frame size [default: 120x40]" };
+        var view = new Option<string>("--view")
+        {
+            HelpName = "NAME",
+            Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]",
+            CompletionSources = { viewNames },
+        };
+        var size = new Option<string>("--size")
+        {
+            HelpName = "COLUMNSxROWS",
+            Description = "Frame size [default: the size of the terminal, or 120x40]",
+        };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Node to show in the node view [default: first node]" };
         var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show, such as {TimeParser.Examples}" };
         command.Add(view, size, node, at);
@@ -30,7 +37,7 @@ internal static class FrameCommand
                 throw new UsageError($"invalid --view \"{name}\": must be one of {string.Join(", ", viewNames)}");
             }
 
-            var (width, height) = ParseSize(run.Arguments.GetValue(size) ?? "120x40");
+            var (width, height) = run.Arguments.GetValue(size) is { } sizeText ? ParseSize(sizeText) : GetDefaultSize(run.Context);
             var atMs = run.Arguments.GetValue(at) is { } time
                 ? TimeRangeOptions.ParseTime("--at", time, run.Context.Time).ToUnixTimeMilliseconds()
                 : (long?)null;
@@ -48,6 +55,18 @@ internal static class FrameCommand
         public TimeSpan Timeout => AtMs is null ? LoadTimeout : HistoryLoadTimeout;
     }
 
+    /// <summary>Leaves one row of a terminal for the next prompt.</summary>
+    private static (int Width, int Height) GetDefaultSize(ProgramContext context)
+    {
+        if (!context.Terminals.IsOutputTerminal)
+        {
+            return (120, 40);
+        }
+
+        var (columns, rows) = context.GetTerminalSize();
+        return (columns, Math.Max(1, rows - 1));
+    }
+
     internal static (int Width, int Height) ParseSize(string text)
     {
         var parts = text.Split('x');
@@ -63,7 +82,7 @@ internal static class FrameCommand
     {
         await using var link = SeedLink.Open(run);
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
-        var theme = new Theme(ColorDepth.None, Theme.IsUtf8(GetEnvironmentVariable) ? GlyphTier.Full : GlyphTier.Ascii);
+        var theme = new Theme(ColorDepth.None, TerminalStatus.IsUtf8(GetEnvironmentVariable) ? GlyphTier.Full : GlyphTier.Ascii);
         var time = run.Context.Time;
         var state = new AppState(new Clock(time), link.Seed.ToString(), theme, ViewCatalog.Default);
         var channel = Channel.CreateUnbounded<Action<AppState>>();

@@ -61,7 +61,7 @@ internal static class HistoryCommand
             IHistoryWriter writer = (arguments.GetValue(csv), arguments.GetValue(json), isMultiSeries) switch
             {
                 (true, _, _) => new HistoryCsvWriter(run.Context.Out, isMultiSeries),
-                (_, false, _) => new HistoryTableWriter(run.Context),
+                (_, false, _) => new HistoryTableWriter(run.Output),
                 (_, _, true) => new HistoryJsonLinesWriter(run.Context.Out),
                 _ => new HistoryJsonWriter(run.Context.Out, query.Selectors[0]),
             };

@@ -117,7 +117,7 @@ internal sealed class HistoryCsvWriter(TextWriter output, bool isMultiSeries) : 
 }
 
 /// <summary>Writes a human-readable table for each series, and rejects results that exceed the row limit.</summary>
-internal sealed class HistoryTableWriter(ProgramContext context) : IHistoryWriter
+internal sealed class HistoryTableWriter(CommandOutput output) : IHistoryWriter
 {
     private const int MaxRows = 20_000;
 
@@ -151,7 +151,7 @@ internal sealed class HistoryTableWriter(ProgramContext context) : IHistoryWrite
     {
         foreach (var (chunk, series) in _series)
         {
-            ReportTableWriter.WriteHistory(context, chunk, series, new Clock(context.Time));
+            MetricTableWriter.WriteHistory(output, chunk, series, new Clock(output.Context.Time));
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -37,16 +38,16 @@ internal static class KubernetesCommand
 
             if (list.Workloads.Count > 0)
             {
-                WriteTable(run.Context, list);
+                WriteTable(run.Output, list);
             }
 
             var hint = list.Total == 0 && query.Namespace.Length > 0 ? SpellingSuggester.FormatHint(query.Namespace, list.Namespaces) : "";
-            run.Context.Out.WriteLine(WorkloadsCommand.FormatSummary(list, Noun) + hint);
+            run.Output.WriteLine(WorkloadsCommand.FormatSummary(list, Noun) + hint);
             return ExitCodes.Success;
         });
     }
 
-    private static void WriteTable(ProgramContext context, WorkloadList list)
+    private static void WriteTable(CommandOutput output, WorkloadList list)
     {
         var rows = list.Workloads.Select(line => new[]
         {
@@ -57,7 +58,7 @@ internal static class KubernetesCommand
             KubernetesObjects.FormatReplicas(line),
             line.Output,
         }).ToList();
-        ReportTableWriter.Write(
-            context, ["READER", "NAME", "KIND", "STATE", "PODS", "REASON"], rows, firstNumericColumn: 4, lastNumericColumn: 4);
+        output.WriteTable(
+            [Value("READER", 4), Value("NAME"), Value("KIND", 3), Status("STATE"), Number("PODS", 1), Text("REASON", 2)], rows);
     }
 }

@@ -1,3 +1,5 @@
+using static ClusterMonitor.Hosting.Output.OutputColumn;
+
 namespace ClusterMonitor.Tui.Commands;
 
 internal static class MeshCommand
@@ -17,18 +19,18 @@ internal static class MeshCommand
             }
             else
             {
-                WriteTable(run.Context, frame, new Clock(run.Context.Time));
+                WriteTable(run.Output, frame, new Clock(run.Context.Time));
             }
 
             return ExitCodes.Success;
         });
     }
 
-    private static void WriteTable(ProgramContext context, MeshFrame frame, Clock clock)
+    private static void WriteTable(CommandOutput output, MeshFrame frame, Clock clock)
     {
         if (frame.Pairs.Count == 0)
         {
-            context.Out.WriteLine("no measurements yet; agents start measuring within 10 s");
+            output.WriteLine("no measurements yet; agents start measuring within 10 s");
             return;
         }
 
@@ -43,11 +45,11 @@ internal static class MeshCommand
             CheckTableWriter.FormatLatency(pair.BeforeUs, buffer).ToString(),
             pair.Reason,
         }).ToList();
-        ReportTableWriter.Write(
-            context,
-            ["FROM", "TO", "METHOD", "ROUND TRIP", "SINCE", "PREVIOUS", "REASON"],
-            rows,
-            firstNumericColumn: 3,
-            lastNumericColumn: 3);
+        output.WriteTable(
+            [
+                Value("FROM"), Value("TO"), Value("METHOD", 4), Number("ROUND TRIP", 1), Value("SINCE", 3), Value("PREVIOUS", 3),
+                Text("REASON", 2),
+            ],
+            rows);
     }
 }

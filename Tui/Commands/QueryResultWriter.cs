@@ -1,3 +1,5 @@
+using static ClusterMonitor.Hosting.Output.OutputColumn;
+
 namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Writes a PromQL result as a table, a chart or CSV.</summary>
@@ -18,7 +20,7 @@ internal static class QueryResultWriter
 
         var labels = result.Series.Select(series => series.GetLabels()).ToList();
         var names = GetColumnNames(labels);
-        string[] header = [.. names.Select(name => name == "__name__" ? "METRIC" : name)];
+        OutputColumn[] labelColumns = [.. names.Select(name => CreateLabelColumn(name, names, labels))];
         var clock = new Clock(run.Context.Time);
         if (result.Type == PromQLResultType.String)
         {
@@ -33,18 +35,19 @@ internal static class QueryResultWriter
             var endLabel = hasEnd ? FormatTime(request.EndMs) : "now";
             run.Context.Out.Write(DrawChart(run.Context, request, result, endLabel));
             var rows = result.Series.Select((series, i) => (string[])[GetLineLabel(i), .. GetCells(i), .. Summarize(series.GetValues())]);
-            await run.PrintTableAsync(["LINE", .. header, "MIN", "MEAN", "MAX", "LAST"], rows).ConfigureAwait(false);
+            run.Output.WriteTable(
+                [Value("LINE"), .. labelColumns, Value("MIN", 2), Value("MEAN", 1), Value("MAX", 1), Value("LAST")], rows);
         }
         else if (result.Type == PromQLResultType.Matrix)
         {
             var rows = result.Series.SelectMany((series, i) => GetPoints(series)
                 .Select(point => (string[])[.. GetCells(i), FormatTime(point.TimeMs), PrometheusJsonWriter.FormatValue(point.Value)]));
-            await run.PrintTableAsync([.. header, "TIME", "VALUE"], rows).ConfigureAwait(false);
+            run.Output.WriteTable([.. labelColumns, Value("TIME"), Value("VALUE")], rows);
         }
         else if (result.Type == PromQLResultType.Vector)
         {
             var rows = result.Series.Select((series, i) => (string[])[.. GetCells(i), FormatRounded(series.GetValues()[0])]);
-            await run.PrintTableAsync([.. header, "VALUE"], rows).ConfigureAwait(false);
+            run.Output.WriteTable([.. labelColumns, Value("VALUE")], rows);
         }
         else
         {
@@ -91,16 +94,29 @@ internal static class QueryResultWriter
         }
     }
 
-    /// <summary>Puts the name and the node first, and omits <c>instance</c> if it only repeats the node.</summary>
     /// <summary>Returns the number of columns that charts use.</summary>
     public static int GetWidth(ProgramContext context)
     {
         var width = int.TryParse(context.Environment.GetValueOrDefault("COLUMNS"), CultureInfo.InvariantCulture, out var columns) ? columns
-            : context.Terminals.IsOutputTerminal ? Console.WindowWidth
+            : context.Terminals.IsOutputTerminal ? context.GetTerminalSize().Columns
             : DefaultWidth;
         return Math.Clamp(width, 40, 200);
     }
 
+    /// <summary>A narrow terminal can drop a label that tells no more series apart than the labels before it.</summary>
+    private static OutputColumn CreateLabelColumn(string name, List<string> names, List<Dictionary<string, string>> labels)
+    {
+        var earlierNames = names.TakeWhile(other => other != name).ToList();
+        var isRedundant = CountDistinct([.. earlierNames, name]) == CountDistinct(earlierNames);
+
+        // Labels with one value for all series are dropped first.
+        var priority = 3 + earlierNames.Count + (CountDistinct([name]) == 1 ? names.Count : 0);
+        return Value(name == "__name__" ? "METRIC" : name, isRedundant && name != "node" ? priority : Required);
+
+        int CountDistinct(List<string> keys) => labels.DistinctBy(set => string.Join('\0', keys.Select(set.GetValueOrDefault))).Count();
+    }
+
+    /// <summary>Puts the name and the node first, and omits <c>instance</c> if it only repeats the node.</summary>
     private static List<string> GetColumnNames(List<Dictionary<string, string>> labels) =>
     [
         .. labels.SelectMany(set => set.Keys).Distinct()
@@ -137,7 +153,7 @@ internal static class QueryResultWriter
         var offset = min < 0 ? -AreaChart.RoundUpAxisMax(-min) : 0;
 
         // The output has no colors, so several lines are drawn with their letters, as on a monochrome terminal.
-        var tier = Theme.IsUtf8(name => context.Environment.GetValueOrDefault(name)) ? GlyphTier.Full : GlyphTier.Ascii;
+        var tier = TerminalStatus.IsUtf8(name => context.Environment.GetValueOrDefault(name)) ? GlyphTier.Full : GlyphTier.Ascii;
         var theme = new Theme(lines.Count == 1 ? ColorDepth.TrueColor : ColorDepth.None, tier);
         var screen = new Screen(width, ChartHeight);
         var title = result.Series.Count > MaxChartLines ? $"first {MaxChartLines} of {result.Series.Count} series" : request.Expression;

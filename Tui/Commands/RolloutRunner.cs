@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Hocon;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -55,12 +56,12 @@ internal sealed class RolloutRunner
             .ConfigureAwait(false);
         if (action.Verb.Length == 0)
         {
-            ReportTableWriter.Write(
-                run.Context, ["ACTION", "TARGET", "NODES"], [.. plan.Actions.Select(a => new[] { a.Verb, a.Target, a.State })]);
+            run.Output.WriteTable(
+                [Value("ACTION"), Value("TARGET"), Text("NODES")], plan.Actions.Select(a => new[] { a.Verb, a.Target, a.State }));
             return ExitCodes.Success;
         }
 
-        ReportTableWriter.Write(run.Context, ["NODE", "STATE", "DETAIL"], [.. plan.Nodes.Select(n => new[] { n.Name, n.State, n.Text })]);
+        run.Output.WriteTable([Value("NODE"), Status("STATE"), Text("DETAIL")], plan.Nodes.Select(n => new[] { n.Name, n.State, n.Text }));
         var blockedCount = plan.Nodes.Count(node => node.State == RolloutStates.Blocked);
         if (blockedCount == plan.Nodes.Count)
         {

@@ -41,17 +41,18 @@ internal static class StatusCommand
             var fleet = requestedTime is { } timestamp
                 ? await GetFleetAtAsync(link, timestamp, includeStatus, clock).ConfigureAwait(false)
                 : await GetCurrentFleetAsync(link, includeStatus, clock).ConfigureAwait(false);
+            ValidateFilter(nodes, fleet);
             if (run.Arguments.GetValue(json))
             {
                 WriteJson(run, fleet, nodes);
             }
             else
             {
-                ReportTableWriter.WriteStatus(run.Context, fleet, clock, nodes);
-                AlertTableWriter.WriteWarnings(run.Context, fleet.Status?.Warnings ?? []);
+                NodeTableWriter.WriteStatus(run.Output, fleet, clock, nodes);
+                AlertTableWriter.WriteWarnings(run.Output, fleet.Status?.Warnings ?? []);
                 if (fleet.Seed.Warning.Length > 0)
                 {
-                    run.Context.WriteError($"warning: {ControlCharEscaper.Escape(fleet.Seed.Warning)}");
+                    run.Output.WriteWarning(fleet.Seed.Warning);
                 }
             }
 
@@ -70,6 +71,7 @@ internal static class StatusCommand
     private static Task<int> FollowAsync(CommandInvocation run, SeedLink link, NodeFilter nodes)
     {
         var fleet = new FleetState();
+        var isValidated = false;
         return FollowModeRunner.RunAsync(run, async () =>
         {
             if (!await link.UpdateFleetAsync(fleet).ConfigureAwait(false))
@@ -78,8 +80,23 @@ internal static class StatusCommand
                 await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
             }
 
+            // A label that disappears later must not end the stream.
+            if (!isValidated)
+            {
+                ValidateFilter(nodes, fleet);
+                isValidated = true;
+            }
+
             WriteJson(run, fleet, nodes);
         });
+    }
+
+    private static void ValidateFilter(NodeFilter filter, FleetState fleet)
+    {
+        if (filter.FindError(fleet.Rows) is { } error)
+        {
+            throw new UsageError($"invalid --filter: {error}");
+        }
     }
 
     private static void WriteJson(CommandInvocation run, FleetState fleet, NodeFilter nodes)

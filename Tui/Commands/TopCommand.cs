@@ -62,7 +62,7 @@ internal static class TopCommand
             }
             else
             {
-                ReportTableWriter.WriteTop(run.Context, query, response, new Clock(run.Context.Time));
+                MetricTableWriter.WriteTop(run.Output, query, response, new Clock(run.Context.Time));
             }
 
             return ExitCodes.Success;

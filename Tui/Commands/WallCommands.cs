@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Tui.Forms.Boards;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands;
@@ -15,7 +16,7 @@ internal static class WallCommands
             "List wall links",
             async run => (await AskAsync<ConfigList>(run, new ListConfig { Kind = WallLinkDto.Kind }).ConfigureAwait(false)).Items
                 .Select(WallLinkDto.From),
-            ["NAME", "BOARD", "RANGE", "VARIABLES", "SCOPE", "AUTHOR"],
+            [Value("NAME"), Value("BOARD"), Value("RANGE", 2), Text("VARIABLES", 3), Text("SCOPE", 1), Value("AUTHOR", 4)],
             link =>
             [
                 link.Name, link.Problem is null ? link.Board : $"{link.Board} (deleted)", link.Range,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Tui.Views.Workloads;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -43,15 +44,15 @@ internal static class WorkloadsCommand
             {
                 if (kind == WorkloadKind.WorkloadJobs)
                 {
-                    WriteJobTable(run.Context, list);
+                    WriteJobTable(run.Output, list);
                 }
                 else
                 {
-                    WriteWorkloadTable(run.Context, list, hasTraffic: kind == WorkloadKind.WorkloadContainers);
+                    WriteWorkloadTable(run.Output, list, hasTraffic: kind == WorkloadKind.WorkloadContainers);
                 }
             }
 
-            run.Context.Out.WriteLine(FormatSummary(list, noun));
+            run.Output.WriteLine(FormatSummary(list, noun));
             return ExitCodes.Success;
         });
     }
@@ -84,7 +85,7 @@ internal static class WorkloadsCommand
         return $"{(list.Total == 0 ? "no" : countText)} {noun}{(list.Total == 1 ? "" : "s")}{unresponsiveSuffix}";
     }
 
-    private static void WriteWorkloadTable(ProgramContext context, WorkloadList list, bool hasTraffic)
+    private static void WriteWorkloadTable(CommandOutput output, WorkloadList list, bool hasTraffic)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = list.Workloads.Select(workload => new[]
@@ -105,16 +106,19 @@ internal static class WorkloadsCommand
         }).ToList();
 
         // The traffic comes last, so that the earlier columns keep their positions for scripts.
-        string[] headers = ["NODE", "NAME", "STATE", "HEALTH", "CPU", "MEM", "LIMIT", "AGE", "IMAGE", "RX/s", "TX/s"];
-        var columns = hasTraffic ? .. : ..^2;
-        ReportTableWriter.Write(
-            context, headers[columns], rows.ConvertAll(row => row[columns]), firstNumericColumn: 4, lastNumericColumn: 7);
+        OutputColumn[] columns =
+        [
+            Value("NODE"), Value("NAME"), Status("STATE"), Status("HEALTH", 1), Number("CPU", 2), Number("MEM", 2), Number("LIMIT", 5),
+            Number("AGE", 3), Text("IMAGE", 4), Number("RX/s", 6), Number("TX/s", 6),
+        ];
+        var shown = hasTraffic ? .. : ..^2;
+        output.WriteTable(columns[shown], rows.Select(row => row[shown]));
     }
 
-    internal static void WriteJobTable(ProgramContext context, WorkloadList list)
+    internal static void WriteJobTable(CommandOutput output, WorkloadList list)
     {
         var buffer = new char[Quantity.BufferSize];
-        var clock = new Clock(context.Time);
+        var clock = new Clock(output.Context.Time);
         var rows = list.Workloads.Select(workload => new[]
         {
             workload.Node,
@@ -125,15 +129,11 @@ internal static class WorkloadsCommand
             workload.NextMs == 0 ? "" : clock.FormatLongTime(workload.NextMs, buffer).ToString(),
             workload.Output,
         }).ToList();
-        ReportTableWriter.Write(context,
-        [
-            "NODE",
-            "NAME",
-            "STATE",
-            "LAST RUN",
-            "DURATION",
-            "NEXT",
-            "OUTPUT",
-        ], rows, firstNumericColumn: 4, lastNumericColumn: 4);
+        output.WriteTable(
+            [
+                Value("NODE"), Value("NAME"), Status("STATE"), Value("LAST RUN", 1), Number("DURATION", 4), Value("NEXT", 3),
+                Text("OUTPUT", 2),
+            ],
+            rows);
     }
 }

@@ -109,7 +109,7 @@ internal sealed class Screen
         var end = (int)Math.Min(Width, (long)x + Math.Max(0, maxColumns));
         for (var i = 0; i < text.Length;)
         {
-            if (Client.Tables.DisplayWidth.IsSimpleAscii(text, i))
+            if (Hosting.Output.DisplayWidth.IsSimpleAscii(text, i))
             {
                 if (x >= end)
                 {
@@ -124,7 +124,7 @@ internal sealed class Screen
             var length = StringInfo.GetNextTextElementLength(text[i..]);
             var cluster = text.Slice(i, length);
             i += length;
-            var columns = Client.Tables.DisplayWidth.GetGraphemeWidth(cluster);
+            var columns = Hosting.Output.DisplayWidth.GetGraphemeWidth(cluster);
             if (columns == 0)
             {
                 continue;
@@ -150,7 +150,7 @@ internal sealed class Screen
             return x;
         }
 
-        if (Client.Tables.DisplayWidth.GetTextWidth(text) <= columns)
+        if (Hosting.Output.DisplayWidth.GetTextWidth(text) <= columns)
         {
             DrawText(x, y, text, style, columns);
             return x + columns;
@@ -163,7 +163,7 @@ internal sealed class Screen
 
     /// <summary>Draws right-aligned text that ends just before column <paramref name="right"/>.</summary>
     public void DrawTextRight(int right, int y, ReadOnlySpan<char> text, Style style) =>
-        DrawText(right - Client.Tables.DisplayWidth.GetTextWidth(text), y, text, style);
+        DrawText(right - Hosting.Output.DisplayWidth.GetTextWidth(text), y, text, style);
 
     public string Dump(bool trimRight = false)
     {
@@ -225,7 +225,7 @@ internal sealed class Screen
         foreach (var rune in rest.EnumerateRunes())
         {
             // Allow tag characters, which are used in regional flags. They are format characters but are safe inside a grapheme cluster.
-            if (Client.Tables.DisplayWidth.GetRuneWidth(rune) < 0 && rune.Value is not (>= 0xE0020 and <= 0xE007F))
+            if (Hosting.Output.DisplayWidth.GetRuneWidth(rune) < 0 && rune.Value is not (>= 0xE0020 and <= 0xE007F))
             {
                 return false;
             }

@@ -139,15 +139,8 @@ internal sealed record Theme : ThemeColors
     public static Theme Detect(Func<string, string?> getEnvironmentVariable, ColorDepth? depth = null, GlyphTier? tier = null)
     {
         var term = getEnvironmentVariable("TERM") ?? "";
-        return new Theme(depth ?? DetectDepth(getEnvironmentVariable, term), tier ?? DetectTier(term, IsUtf8(getEnvironmentVariable)));
-    }
-
-    public static bool IsUtf8(Func<string, string?> getEnvironmentVariable)
-    {
-        var locale = GetNonEmpty("LC_ALL") ?? GetNonEmpty("LC_CTYPE") ?? GetNonEmpty("LANG") ?? "";
-        return locale.Contains("UTF-8", StringComparison.OrdinalIgnoreCase) || locale.Contains("UTF8", StringComparison.OrdinalIgnoreCase);
-
-        string? GetNonEmpty(string name) => getEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+        var isUtf8 = TerminalStatus.IsUtf8(getEnvironmentVariable);
+        return new Theme(depth ?? DetectDepth(getEnvironmentVariable, term), tier ?? DetectTier(term, isUtf8));
     }
 
     private static ColorDepth DetectDepth(Func<string, string?> getEnvironmentVariable, string term)

@@ -81,7 +81,7 @@ internal static class Dashboard
             state.Notice = (error, false);
         }
 
-        var writer = new AnsiWriter(theme.Depth, Theme.IsUtf8(options.GetEnvironmentVariable));
+        var writer = new AnsiWriter(theme.Depth, TerminalStatus.IsUtf8(options.GetEnvironmentVariable));
         using IDashboardTerminal terminal = OperatingSystem.IsWindows()
             ? new WindowsTerminal(writer, theme, options)
             : new UnixTerminal(writer, options);

@@ -7,6 +7,7 @@ internal sealed class ViewTable<T> : IEnumerable
     where T : class
 {
     private readonly List<(Column Layout, Action<TableCell, T, AppState> Draw)> _columns = [];
+    private readonly List<(int Column, Func<T, string> GetName)> _nameColumns = [];
     private TableColumns? _table;
 
     private TableColumns Table => _table ??= new TableColumns([.. _columns.Select(c => c.Layout)]);
@@ -15,11 +16,23 @@ internal sealed class ViewTable<T> : IEnumerable
 
     public void Add(Column layout, Action<TableCell, T, AppState> draw) => _columns.Add((layout, draw));
 
+    /// <summary>Adds a column that receives spare width first, until its names fit.</summary>
+    public void Add(Column layout, Action<TableCell, T, AppState> draw, Func<T, string> getName)
+    {
+        _nameColumns.Add((_columns.Count, getName));
+        Add(layout, draw);
+    }
+
     public int? GetHeadingAt(Mouse mouse) => mouse.IsLeftPress ? Table.GetHeadingAt(mouse.ScreenPosition.X, mouse.ScreenPosition.Y) : null;
 
     public void Draw(
         Screen screen, Rect area, RowList<T> list, AppState state, Theme theme, int? sortColumn = null, char sortIndicator = '\0')
     {
+        foreach (var (column, getName) in _nameColumns)
+        {
+            Table.FitNames(column, list, area, getName);
+        }
+
         var rows = Table.Draw(screen, area, theme, sortColumn, sortIndicator);
         foreach (var (row, item) in Table.GetVisibleRows(screen, rows, list, theme))
         {

@@ -9,7 +9,11 @@ namespace ClusterMonitor.Tui.Widgets;
 /// <param name="MinTableWidth">The minimum table width at which the column is shown.</param>
 internal readonly record struct Column(
     string Title, int MinWidth, int PreferredWidth, int MaxWidth, int Priority, bool RightAligned = false,
-    int MinTableWidth = 0);
+    int MinTableWidth = 0)
+{
+    /// <summary>Gets the width of the longest name in the column. Names receive spare width before anything else.</summary>
+    public int NameWidth { get; init; }
+}
 
 /// <summary>The position of a table column. A width of zero means that the column is hidden.</summary>
 internal readonly record struct ColumnPosition(int X, int Width)
@@ -38,6 +42,7 @@ internal static class ColumnLayout
         {
         }
 
+        Grow(columns, widths, width - GetRequiredWidth(widths), static c => Math.Min(c.NameWidth, c.MaxWidth));
         Grow(columns, widths, width - GetRequiredWidth(widths), static c => c.PreferredWidth);
         Grow(columns, widths, width - GetRequiredWidth(widths), static c => c.MaxWidth);
         for (var i = 0; i < columns.Length; i++)

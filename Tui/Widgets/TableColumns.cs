@@ -11,6 +11,23 @@ internal sealed class TableColumns(params Column[] columns)
 
     public ColumnPosition this[int column] => _positions[column];
 
+    /// <summary>
+    /// Makes room for the names around the visible rows, up to a third of the table. Scrolling never shrinks the column, which keeps the
+    /// layout stable.
+    /// </summary>
+    public void FitNames<T>(int column, RowList<T> list, Rect area, Func<T, string> getName)
+        where T : class
+    {
+        var width = columns[column].NameWidth;
+        var end = Math.Min(list.Rows.Count, list.SelectedIndex + area.Height);
+        for (var i = Math.Max(0, list.SelectedIndex - area.Height); i < end; i++)
+        {
+            width = Math.Max(width, DisplayWidth.GetTextWidth(getName(list.Rows[i])));
+        }
+
+        columns[column] = columns[column] with { NameWidth = Math.Min(width, area.Width / 3) };
+    }
+
     public void Arrange(Rect area) => ColumnLayout.Arrange(columns, area.X + 1, area.Width - 2, _positions);
 
     /// <summary>

@@ -43,9 +43,10 @@ internal sealed class ReportRequest
     public ReportOutput Render(ReportAnswer report) => new()
     {
         Html = _request.Html ? ReportRenderer.RenderHtml(report, _period.Zone) : "",
+        Json = _request.Json ? Json.Serialize(ReportDtoFactory.Create(report, _period.Zone)) : "",
         Text = _request.HasCsvTable ? new ReportCsvWriter(report, _period.Zone, _decimalComma).WriteWithBom(_request.CsvTable)
-            : _request.Html || _request.HasReceiver ? ""
-            : new ReportTextWriter(report, _period, int.MaxValue).Write(),
+            : _request.Html || _request.Json || _request.HasReceiver ? ""
+            : new ReportTextWriter(report, _period, int.MaxValue, _request.Width > 0 ? _request.Width : null).Write(),
     };
 
     public Notification CreateEmail(ReportAnswer report, DateTimeOffset now)

@@ -1,9 +1,11 @@
 using ClusterMonitor.Seed.Alerting.Notifications.Formatting;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <summary>Formats a report as plain text for terminals and mail clients that do not render HTML.</summary>
-internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period, int maxRows)
+/// <param name="width">The number of columns of the terminal, or null if there is no limit.</param>
+internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period, int maxRows, int? width = null)
 {
     private const int MaxCellLength = 60;
 
@@ -15,37 +17,38 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
     public string Write()
     {
         _builder.Append($"{period.Name} report\n");
-        _builder.Append($"{ReportFormatter.FormatRange(report, Zone)}\n\n");
+        AppendSentence(ReportFormatter.FormatRange(report, Zone));
+        _builder.Append('\n');
         AppendSummary("node", report.Nodes);
         AppendSummary("check", report.Services);
         foreach (var note in _sections.GetNotes(Zone))
         {
-            _builder.Append(note).Append('\n');
+            AppendSentence(note);
         }
 
-        AppendTable("Availability", _sections.Downtime, t =>
+        AppendTable("Availability", _sections.Downtime, [Value("NAME"), Value("DOWN"), Value("AVAILABLE", 1), Value("OUTAGES", 2)], t =>
             [
                 t.Name, $"down {ReportFormatter.FormatDuration(t.DownMs)}",
                 ReportFormatter.GetAvailability(t).Format(),
                 ReportFormatter.FormatCount(t.Outages, "outage"),
             ]);
-        AppendTable("Longest outages", _sections.Outages, o =>
+        AppendTable("Longest outages", _sections.Outages, [Value("NAME"), Value("FROM"), Value("LENGTH"), Text("REASON", 1)], o =>
             [
                 o.Name,
                 ReportFormatter.FormatShortTime(o.FromMs, Zone),
                 ReportFormatter.FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? ", ongoing" : ""),
                 o.Reason,
             ]);
-        AppendTable("Alerts", _sections.Rules, r =>
+        AppendTable("Alerts", _sections.Rules, [Value("RULE"), Value("SEVERITY"), Value("ALERTS"), Value("LONGEST", 1)], r =>
             [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"longest {ReportFormatter.FormatDuration(r.LongestMs)}"]);
-        AppendTable("Disk forecast", _sections.Disks, d =>
+        AppendTable("Disk forecast", _sections.Disks, [Value("NODE"), Value("MOUNT"), Value("USED"), Value("FULL")], d =>
             [
                 d.Node, d.Mountpoint, $"{d.Used:0%}",
                 $"full: {ReportFormatter.FormatDiskFullDate(d, Zone)}",
             ]);
         if (_sections.HasQuotas)
         {
-            AppendTable("Traffic quotas", _sections.Traffic, n =>
+            AppendTable("Traffic quotas", _sections.Traffic, [Value("NODE"), Value("TRAFFIC"), Value("USED")], n =>
                 [
                     n.Name, $"{ReportFormatter.FormatBytes(n.CountedBytes)} of {ReportFormatter.FormatBytes(n.QuotaBytes)}",
                     double.IsNaN(n.CountedBytes) ? "" : $"{n.CountedBytes / n.QuotaBytes:0%}",
@@ -53,7 +56,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         }
         else
         {
-            AppendTable("Top nodes by traffic", _sections.Traffic, n =>
+            AppendTable("Top nodes by traffic", _sections.Traffic, [Value("NODE"), Value("RECEIVED"), Value("SENT")], n =>
                 [n.Name, $"received {ReportFormatter.FormatBytes(n.ReceivedBytes)}", $"sent {ReportFormatter.FormatBytes(n.SentBytes)}"]);
         }
 
@@ -64,13 +67,22 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
     {
         if (subjects.Count > 0)
         {
-            _builder.Append(
-                $"{ReportFormatter.GetAvailability(subjects).Format(" available")}: "
-                    + $"{ReportFormatter.FormatTotals(subjects, singularNoun)}\n");
+            var availability = ReportFormatter.GetAvailability(subjects).Format(" available");
+            AppendSentence($"{availability}: {ReportFormatter.FormatTotals(subjects, singularNoun)}");
         }
     }
 
-    private void AppendTable<T>(string title, (IReadOnlyList<T> Rows, int More) table, Func<T, string[]> getCells)
+    private void AppendSentence(string text) => AppendLines(width is null ? [text] : LineFitter.Wrap(text, width.Value));
+
+    private void AppendLines(IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+        {
+            _builder.Append(line).Append('\n');
+        }
+    }
+
+    private void AppendTable<T>(string title, (IReadOnlyList<T> Rows, int More) table, OutputColumn[] columns, Func<T, string[]> getCells)
     {
         if (table.Rows.Count == 0)
         {
@@ -79,12 +91,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
 
         _builder.Append($"\n{title}\n");
         var rows = table.Rows.Select(r => Array.ConvertAll(getCells(r), c => TextSanitizer.ToSingleLine(c, MaxCellLength))).ToList();
-        var widths = rows[0].Select((_, i) => rows.Max(r => r[i].Length)).ToArray();
-        foreach (var row in rows)
-        {
-            _builder.Append("  ").Append(string.Join("  ", row.Select((c, i) => c.PadRight(widths[i]))).TrimEnd()).Append('\n');
-        }
-
+        AppendLines(new OutputTable(columns, rows) { HasHeadings = false, Indent = 2 }.Format(new OutputFormat(width)).Lines);
         if (table.More > 0)
         {
             _builder.Append(CultureInfo.InvariantCulture, $"  and {table.More:N0} more\n");

@@ -32,6 +32,6 @@ internal static class AuditCommand
         var store = new AuditStore(database);
         var entries = await AuditCommands.ReadAllAsync(query, () => Task.FromResult(store.Query(query, includeAdminOnly: true)))
             .ConfigureAwait(false);
-        return await (asJson ? run.PrintAsync(Json.Serialize(entries)) : AuditCommands.PrintAsync(run, entries)).ConfigureAwait(false);
+        return asJson ? await run.PrintAsync(Json.Serialize(entries)).ConfigureAwait(false) : AuditCommands.Print(run, entries);
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Tui.Commands.Entries;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
@@ -170,8 +171,8 @@ internal static class ChecksFileCommand
             c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
             $"{c.Quorum}",
         }).ToList();
-        ReportTableWriter.Write(
-            run.Context, ["CHECK", "KIND", "TARGET", "INTERVAL", "LOCATIONS", "QUORUM"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
+        run.Output.WriteTable(
+            [Value("CHECK"), Value("KIND"), Text("TARGET"), Number("INTERVAL", 1), Number("LOCATIONS", 2), Number("QUORUM", 2)], rows);
         return ExitCodes.Success;
     }
 

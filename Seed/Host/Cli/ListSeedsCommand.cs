@@ -25,7 +25,7 @@ internal static class ListSeedsCommand
             return await run.PrintAsync(Json.Serialize(seeds)).ConfigureAwait(false);
         }
 
-        await run.PrintTableAsync(StatusListCommands.SeedHeader, seeds.Select(StatusListCommands.FormatRow)).ConfigureAwait(false);
+        run.Output.WriteTable(StatusListCommands.SeedColumns, seeds.Select(StatusListCommands.FormatRow));
         return ExitCodes.Success;
     }
 }

@@ -41,7 +41,7 @@ internal static class ReportCommand
                 .ConfigureAwait(false);
         }
 
-        await run.Context.Out.WriteAsync(output.Text).ConfigureAwait(false);
+        await options.PrintAsync(run, output).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 }

@@ -73,14 +73,14 @@ internal static class TrustCommand
     private static async Task<int> ListTokensAsync(CommandInvocation run)
     {
         var rows = OpenManager(run).ListTokens().Items.Select(JoinTokenInfoDto.From).Select(EnrollmentCommands.FormatRow);
-        await run.PrintTableAsync(EnrollmentCommands.TokenHeader, rows).ConfigureAwait(false);
+        run.Output.WriteTable(EnrollmentCommands.TokenColumns, rows);
         return ExitCodes.Success;
     }
 
     private static async Task<int> ListCertificatesAsync(CommandInvocation run)
     {
         var rows = OpenManager(run).ListCertificates().Items.Select(CertificateInfoDto.From).Select(EnrollmentCommands.FormatRow);
-        await run.PrintTableAsync(EnrollmentCommands.CertificateHeader, rows).ConfigureAwait(false);
+        run.Output.WriteTable(EnrollmentCommands.CertificateColumns, rows);
         return ExitCodes.Success;
     }
 

@@ -7,6 +7,7 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Tui.Commands.Access;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
@@ -150,7 +151,8 @@ internal static class WebCommand
             .ToList();
         if (rows.Count > 0)
         {
-            await run.PrintTableAsync(["NAME", "ROLE", "STATE", "UNTIL", "ENTRY", "LIMITS"], rows).ConfigureAwait(false);
+            run.Output.WriteTable(
+                [Value("NAME"), Value("ROLE"), Status("STATE"), Value("UNTIL", 2), Value("ENTRY", 3), Text("LIMITS", 1)], rows);
         }
 
         return ExitCodes.Success;

@@ -48,8 +48,16 @@ internal static class AccessCommands
         ProgramCommand group,
         string description,
         Func<CommandInvocation, Task<IEnumerable<T>>> read,
-        string[] header,
-        Func<T, string[]> formatRow)
+        IReadOnlyList<OutputColumn> columns,
+        Func<T, string[]> formatRow) => AddList(group, description, read, columns, (item, _) => formatRow(item));
+
+    /// <summary>Adds a <c>list</c> command whose cells depend on whether they must fit a terminal.</summary>
+    public static void AddList<T>(
+        ProgramCommand group,
+        string description,
+        Func<CommandInvocation, Task<IEnumerable<T>>> read,
+        IReadOnlyList<OutputColumn> columns,
+        Func<T, CommandOutput, string[]> formatRow)
     {
         var command = group.AddCommand("list", description);
         var json = JsonLinesOutput.CreateOption();
@@ -63,7 +71,7 @@ internal static class AccessCommands
             }
             else
             {
-                await run.PrintTableAsync(header, items.Select(formatRow)).ConfigureAwait(false);
+                run.Output.WriteTable(columns, items.Select(item => formatRow(item, run.Output)));
             }
 
             return ExitCodes.Success;
@@ -80,4 +88,9 @@ internal static class AccessCommands
 
     public static string FormatTime(DateTimeOffset? time) =>
         time is { } value ? $"{TimestampFormat.Format(value.ToUnixTimeMilliseconds())}Z" : "-";
+
+    /// <summary>Formats a time that is at most a few months away. A terminal gets the shorter local time.</summary>
+    public static string FormatNearTime(DateTimeOffset? time, CommandOutput output) => time is { } value && output.Width is not null
+        ? new Clock(output.Context.Time).FormatShortTime(value.ToUnixTimeMilliseconds(), new char[Quantity.BufferSize]).ToString()
+        : FormatTime(time);
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -18,7 +19,7 @@ internal static class AccountCommands
             user,
             "List users",
             run => ReadAsync(run, UsersKind),
-            ["NAME", "ROLE", "SIGN-IN", "2FA", "EXPIRES", "SCOPE"],
+            [Value("NAME"), Value("ROLE"), Value("SIGN-IN", 2), Value("2FA", 2), Value("EXPIRES", 3), Text("SCOPE", 1)],
             u => [u.Name, u.Role, u.SignIn!, AccountEntry.FormatTwoFactor(u), FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
         ConfigureEdit(user.AddCommand("edit", "Change the role, scope or expiration date of a user"));
         AddWithArgument(
@@ -39,7 +40,7 @@ internal static class AccountCommands
             token,
             "List API tokens",
             run => ReadAsync(run, TokensKind),
-            ["NAME", "ROLE", "PURPOSE", "EXPIRES", "SCOPE"],
+            [Value("NAME"), Value("ROLE"), Text("PURPOSE", 3), Value("EXPIRES", 2), Text("SCOPE", 1)],
             t => [t.Name, t.Role, t.Purpose ?? "-", FormatTime(t.Expires), AccountEntry.FormatScope(t.Scope)]);
         AddWithArgument(
             token.AddCommand("revoke", "Revoke an API token immediately"),

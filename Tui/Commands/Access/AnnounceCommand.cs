@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -49,8 +50,8 @@ internal static class AnnounceCommand
 
         if (announcement.Unconfirmed.Count > 0)
         {
-            await run.PrintTableAsync(["NODE", "REASON"], announcement.Unconfirmed.Select(node => new[] { node.Name, node.Reason }))
-                .ConfigureAwait(false);
+            run.Output.WriteTable(
+                [Value("NODE"), Text("REASON")], announcement.Unconfirmed.Select(node => new[] { node.Name, node.Reason }));
             PrintNote(run, $"These nodes still need the old address. To check again, run `{UnifiedCli.Name} seed announce`.");
         }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Access;
 
@@ -17,7 +18,7 @@ internal static class AuditCommands
             var entries = await ReadAllAsync(query, () => link.AskAsync<AuditPage>(query, PageTimeout)).ConfigureAwait(false);
             if (!run.Arguments.GetValue(json))
             {
-                return await PrintAsync(run, entries).ConfigureAwait(false);
+                return Print(run, entries);
             }
 
             JsonLinesOutput.Write(run, entries);
@@ -77,45 +78,32 @@ internal static class AuditCommands
             ? time.ToUnixTimeMilliseconds()
             : throw new UsageError($"{option.Name} must be {TimeParser.ExpectedFormat}");
 
-    public static async Task<int> PrintAsync(CommandInvocation run, IEnumerable<AuditEntryDto> entries)
+    public static int Print(CommandInvocation run, IEnumerable<AuditEntryDto> entries)
     {
-        if (run.Context.Terminals.IsOutputTerminal)
-        {
-            await PrintCompactAsync(run, entries).ConfigureAwait(false);
-            return ExitCodes.Success;
-        }
-
-        await run.PrintTableAsync(
-            ["TIME", "USER", "ACTION", "TARGET", "NODE", "OUTCOME", "DETAIL"],
-            entries.Select(entry => new[]
-            {
-                FormatTime(entry),
-                FormatUser(entry),
-                entry.Action,
-                entry.Target,
-                entry.Node ?? entry.Check ?? "-",
-                entry.Outcome,
-                FormatDetail(entry),
-            })).ConfigureAwait(false);
+        // A terminal gets the local time, and the remark in a column that it can drop.
+        var isCompact = run.Output.Width is not null;
+        var clock = new Clock(run.Context.Time);
+        OutputColumn[] columns =
+        [
+            Value("TIME"), Value("USER"), Value("ACTION"), Text("TARGET") with { MinTextWidth = 16 }, Value("NODE", 3),
+            Status("OUTCOME"), Text("DETAIL", 1), Value("REMARK", 2),
+        ];
+        var shown = isCompact ? .. : ..^1;
+        run.Output.WriteTable(columns[shown], entries.Select(entry => FormatRow(entry)[shown]));
         return ExitCodes.Success;
-    }
 
-    /// <summary>Prints variable-length fields on a second line so that the table fits in 80 columns.</summary>
-    private static async Task PrintCompactAsync(CommandInvocation run, IEnumerable<AuditEntryDto> entries)
-    {
-        await run.PrintAsync(FormatRow("TIME", "OUTCOME", "ACTION", "USER")).ConfigureAwait(false);
-        foreach (var entry in entries)
-        {
-            await run.PrintAsync(FormatRow(FormatTime(entry), entry.Outcome, entry.Action, FormatUser(entry))).ConfigureAwait(false);
-            var target = (entry.Node ?? entry.Check) is { } node && node != entry.Target ? $"{entry.Target} on {node}" : entry.Target;
-            if (string.Join(": ", new[] { target, FormatDetail(entry) }.Where(part => part.Length > 0)) is { Length: > 0 } line)
-            {
-                await run.PrintAsync($"  {line}").ConfigureAwait(false);
-            }
-        }
-
-        static string FormatRow(string time, string outcome, string action, string user) =>
-            $"{time,-20}  {outcome,-9}  {action,-19}  {user}";
+        string[] FormatRow(AuditEntryDto entry) =>
+        [
+            isCompact ? clock.FormatTimestamp(entry.Time.ToUnixTimeMilliseconds(), new char[Quantity.BufferSize]).ToString()
+                : FormatTime(entry),
+            isCompact ? entry.User : FormatUser(entry),
+            entry.Action,
+            entry.Target,
+            entry.Node ?? entry.Check ?? "-",
+            entry.Outcome,
+            FormatDetail(entry),
+            entry.Remark ?? "",
+        ];
     }
 
     private static string FormatTime(AuditEntryDto entry) =>

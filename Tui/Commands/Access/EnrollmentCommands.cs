@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ClusterMonitor.Hosting.Links;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -12,9 +13,11 @@ internal static class EnrollmentCommands
     public const string ListenersKind = "listeners";
     public const string RemoteAgents = "remote-agents";
 
-    public static string[] TokenHeader => ["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"];
+    public static IReadOnlyList<OutputColumn> TokenColumns { get; } =
+        [Value("TOKEN"), Value("ROLE"), Status("STATE"), Value("USED", 2), Text("NAMES", 3), Value("EXPIRES", 1)];
 
-    public static string[] CertificateHeader => ["NAME", "ROLE", "STATE", "EXPIRES", "SOURCE", "SERIAL"];
+    public static IReadOnlyList<OutputColumn> CertificateColumns { get; } =
+        [Value("NAME"), Value("ROLE"), Status("STATE"), Value("EXPIRES", 1), Text("SOURCE", 2), Value("SERIAL", 3)];
 
     public static void AddTo(ProgramCommand root)
     {
@@ -28,7 +31,7 @@ internal static class EnrollmentCommands
         }.WithChoices(PeerRoles.Agent, Viewer, PeerRoles.Operator, PeerRoles.Admin, PeerRoles.Seed);
         create.Add(role);
         ConfigureCreate(create, run => run.Arguments.GetRequiredValue(role) is var name && name == Viewer ? PeerRoles.Dashboard : name);
-        AddList(token, "List join tokens", ReadTokensAsync, TokenHeader, FormatRow);
+        AddList(token, "List join tokens", ReadTokensAsync, TokenColumns, FormatRow);
         AddWithArgument(
             token.AddCommand("revoke", "Revoke a join token"),
             "ID",
@@ -36,7 +39,7 @@ internal static class EnrollmentCommands
             (run, id) => RevokeAsync(run, new RevokeJoinToken { Id = id, Who = GetUserName(run) }));
 
         var cert = root.GetOrAddGroup("cert");
-        AddList(cert, "List certificates", ReadCertificatesAsync, CertificateHeader, FormatRow);
+        AddList(cert, "List certificates", ReadCertificatesAsync, CertificateColumns, FormatRow);
         var revoke = cert.AddCommand("revoke", "Revoke a certificate immediately");
         var force = new Option<bool>("--force") { Description = "Revoke a certificate that is not listed, for example after a restore" };
         revoke.Add(force);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -14,8 +15,8 @@ internal static class IncidentCommands
             group,
             "List incidents from the last three months",
             async run => await SendAsync(run, new ListIncidents()).ConfigureAwait(false),
-            ["ID", "STATE", "FROM", "UNTIL", "TITLE"],
-            i => [$"{i.Id}", FormatState(i.State), FormatTime(i.From), FormatTime(i.To), i.Title]);
+            [Value("ID"), Status("STATE"), Value("FROM", 1), Value("UNTIL", 2), Text("TITLE")],
+            (i, output) => [$"{i.Id}", FormatState(i.State), FormatNearTime(i.From, output), FormatNearTime(i.To, output), i.Title]);
     }
 
     /// <param name="getTime">Provides the time zone in which <c>--from</c> is interpreted.</param>

@@ -1,4 +1,5 @@
 using Hocon;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -31,11 +32,11 @@ internal static class MaintenanceCommands
             group,
             "List recurring schedules and the nodes and checks in maintenance",
             ReadAsync,
-            ["NAME", "NODES", "STATE", "FROM", "UNTIL", "SCHEDULE", "REASON"],
-            w =>
+            [Value("NAME"), Text("NODES"), Status("STATE"), Value("FROM", 1), Value("UNTIL", 1), Text("SCHEDULE", 3), Text("REASON", 2)],
+            (w, output) =>
             [
-                w.Name ?? "-", w.Nodes, w.Active ? "active" : "scheduled", FormatTime(w.From), FormatTime(w.To), w.Schedule ?? "-",
-                w.Reason ?? "-",
+                w.Name ?? "-", w.Nodes, w.Active ? "active" : "scheduled", FormatNearTime(w.From, output), FormatNearTime(w.To, output),
+                w.Schedule ?? "-", w.Reason ?? "-",
             ]);
         AddWithArgument(
             group.AddCommand("remove", "Remove a recurring schedule; an active window is not interrupted"),

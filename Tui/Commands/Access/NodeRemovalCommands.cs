@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -70,8 +71,9 @@ internal static class NodeRemovalCommands
         }
         else
         {
-            await run.PrintTableAsync(["NAME", "FIRST SEEN (UTC)", "LAST SEEN (UTC)", "RETIRED BY", "ID"], list.Nodes.Select(FormatRow))
-                .ConfigureAwait(false);
+            run.Output.WriteTable(
+                [Value("NAME"), Value("FIRST SEEN (UTC)", 3), Value("LAST SEEN (UTC)", 1), Value("RETIRED BY", 2), Value("ID", 4)],
+                list.Nodes.Select(FormatRow));
         }
 
         if (list.Total > list.Nodes.Count)

@@ -34,7 +34,9 @@ internal sealed class ReportOptions
 
     private readonly Option<string> _to = new("--to") { HelpName = "RECEIVER", Description = "Send the report to this email receiver" };
 
-    public ReportOptions(ProgramCommand command) => command.Add(_month, _week, _zone, _html, _csv, _decimalComma, _to);
+    private readonly Option<bool> _json = new("--json") { Description = "Print the report as a JSON object" };
+
+    public ReportOptions(ProgramCommand command) => command.Add(_month, _week, _zone, _html, _csv, _json, _decimalComma, _to);
 
     public static void ConfigureCommand(ProgramCommand command)
     {
@@ -48,7 +50,7 @@ internal sealed class ReportOptions
                 AccessCommands.PrintNote(run, $"Report sent: {output.DeliveredTo}");
             }
 
-            await run.Context.Out.WriteAsync(output.Text).ConfigureAwait(false);
+            await options.PrintAsync(run, output).ConfigureAwait(false);
             return ExitCodes.Success;
         });
     }
@@ -63,10 +65,17 @@ internal sealed class ReportOptions
             throw new UsageError("--month and --week cannot be used together");
         }
 
+        if (arguments.GetValue(_json) && (arguments.GetResult(_csv) is not null || arguments.GetValue(_html) is not null))
+        {
+            throw new UsageError("--json cannot be used with --csv or --html");
+        }
+
         var request = new RenderReport
         {
             Zone = arguments.GetValue(_zone) ?? "",
             Html = arguments.GetValue(_html) is not null,
+            Json = arguments.GetValue(_json),
+            Width = run.Output.Width ?? 0,
             Who = AccessCommands.GetUserName(run),
         };
         if (isWeek || isMonth)
@@ -95,6 +104,18 @@ internal sealed class ReportOptions
         }
 
         return request;
+    }
+
+    public Task PrintAsync(CommandInvocation run, ReportOutput output)
+    {
+        if (!run.Arguments.GetValue(_json))
+        {
+            return run.Context.Out.WriteAsync(output.Text);
+        }
+
+        return output.Json.Length > 0
+            ? run.Context.Out.WriteLineAsync(output.Json)
+            : throw new UserError("the seed does not support --json; upgrade the seed, or use --csv");
     }
 
     public async Task WriteHtmlAsync(CommandInvocation run, ReportOutput output)

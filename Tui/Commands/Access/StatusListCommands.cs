@@ -1,3 +1,4 @@
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -7,7 +8,11 @@ internal static class StatusListCommands
 {
     private const string Unknown = "-";
 
-    public static string[] SeedHeader => ["NAME", "ADDRESS", "VERSION", "ROLE", "STATE", "NODES", "SETTINGS", "LAST BACKUP"];
+    public static IReadOnlyList<OutputColumn> SeedColumns { get; } =
+    [
+        Value("NAME"), Value("ADDRESS", 4), Value("VERSION", 3), Value("ROLE"), Status("STATE"), Value("NODES", 1), Value("SETTINGS", 1),
+        Text("LAST BACKUP", 2) with { MinTextWidth = 24 },
+    ];
 
     public static void AddTo(ProgramCommand root)
     {
@@ -15,19 +20,19 @@ internal static class StatusListCommands
             root.GetOrAddGroup("seed"),
             "List the seeds with their version, role, state and node count",
             async run => (await AskAsync<SeedList>(run, new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From),
-            SeedHeader,
+            SeedColumns,
             FormatRow);
         AddList(
             root.GetOrAddGroup("on-call"),
             "List who is notified now and during the next two weeks",
             async run => OnCallShiftDto.From(await AskAsync<ConfigList>(run, new ListConfig { Kind = "routes" }).ConfigureAwait(false)),
-            ["FROM", "NOTIFIED"],
+            [Value("FROM"), Text("NOTIFIED")],
             shift => [shift.StartText, shift.Gap ? $"{shift.Receivers} (gap)" : shift.Receivers]);
         AddList(
             root.GetOrAddGroup("output"),
             "List outputs and their status",
             async run => (await AskAsync<OutputList>(run, new ListOutputs()).ConfigureAwait(false)).Items.Select(OutputStatusDto.From),
-            ["NAME", "DESTINATION", "STATE"],
+            [Value("NAME"), Text("DESTINATION", 1), Text("STATE")],
             output => [output.Name, output.Destination ?? Unknown, FormatStatus(output)]);
     }
 

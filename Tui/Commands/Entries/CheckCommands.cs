@@ -56,7 +56,7 @@ internal static class CheckCommands
     public static async Task<int> TestAsync(CommandInvocation run, SeedLink link, string name)
     {
         var response = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, TestTimeout).ConfigureAwait(false);
-        CheckTableWriter.WriteLocations(run.Context, response.Places);
+        CheckTableWriter.WriteLocations(run.Output, response.Places);
         return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
     }
 
@@ -176,11 +176,11 @@ internal static class CheckCommands
         }
         else if (frame.Services.Count + paused.Count == 0 && session.Run.Arguments.GetValue(selection.Filter) is { } filter)
         {
-            session.Print(CheckSelectionCommands.FormatNoMatch(filter));
+            session.Run.Output.WriteLine(CheckSelectionCommands.FormatNoMatch(filter));
         }
         else
         {
-            CheckTableWriter.WriteTable(session.Run.Context, frame, new Clock(session.Run.Context.Time), paused);
+            CheckTableWriter.WriteTable(session.Run.Output, frame, new Clock(session.Run.Context.Time), paused);
         }
 
         return ExitCodes.Success;
@@ -212,11 +212,11 @@ internal static class CheckCommands
 
         if (entry.IsEnabled)
         {
-            CheckTableWriter.WriteDetails(context, check, new Clock(context.Time));
+            CheckTableWriter.WriteDetails(session.Run.Output, check, new Clock(context.Time));
         }
         else
         {
-            session.Print($"{name} ({CheckTableWriter.FormatTarget(check)}) is paused");
+            session.Run.Output.WriteLine($"{name} ({CheckTableWriter.FormatTarget(check)}) is paused");
         }
 
         if (pushUrl.Length > 0)

@@ -22,13 +22,19 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
     {
         var filter = CheckFilter.Parse(session.Run.Arguments.GetValue(Filter) ?? "");
         var frame = await session.Link.GetChecksAsync().ConfigureAwait(false);
-        var running = frame.Services.Where(filter.Matches).ToList();
-        frame.Services.Clear();
-        frame.Services.Add(running);
 
         // The settings of all checks can exceed the frame size. Older seeds ignore the filter.
         var entries = await session.ListAsync(disabledOnly: true).ConfigureAwait(false);
-        return (frame, [.. entries.Where(entry => !entry.IsEnabled).Select(entry => entry.ToPausedCheck()).Where(filter.Matches)]);
+        var paused = entries.Where(entry => !entry.IsEnabled).Select(entry => entry.ToPausedCheck()).ToList();
+        if (filter.FindError([.. frame.Services, .. paused]) is { } error)
+        {
+            throw new UsageError($"invalid --filter: {error}");
+        }
+
+        var running = frame.Services.Where(filter.Matches).ToList();
+        frame.Services.Clear();
+        frame.Services.Add(running);
+        return (frame, paused.FindAll(filter.Matches));
     }
 
     public void AddSwitch(string verb, string description, CheckChange change) =>

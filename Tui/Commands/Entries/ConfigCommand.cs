@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Hocon;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -115,9 +116,8 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
             return ExitCodes.Success;
         }
 
-        ReportTableWriter.Write(
-            run.Context,
-            ["NAME", "SOURCE", "REVISION", "AUTHOR", "UPDATED (UTC)", "PROBLEM"],
+        run.Output.WriteTable(
+            [Value("NAME"), Value("SOURCE", 2), Value("REVISION", 5), Value("AUTHOR", 4), Value("UPDATED (UTC)", 3), Text("PROBLEM", 1)],
             [
                 .. items.Select(item => new[]
                 {

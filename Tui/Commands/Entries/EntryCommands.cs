@@ -1,4 +1,5 @@
 using Hocon;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -9,18 +10,20 @@ internal static class EntryCommands
         "routes",
         "route",
         "match.severity=critical receivers=ops",
-        new("STATE", entry => entry.IsEnabled ? "enabled" : "paused"),
-        new("ORDER", entry => entry.Format("order")),
-        new("MATCH", entry => entry.Settings.Find(["match"]) is HoconObject { Fields.Count: > 0 } ? entry.Format("match") : "all alerts"),
-        new("RECEIVERS", entry => entry.Format("receivers")));
+        new(Status("STATE"), entry => entry.IsEnabled ? "enabled" : "paused"),
+        new(Value("ORDER", 2), entry => entry.Format("order")),
+        new(
+            Text("MATCH"),
+            entry => entry.Settings.Find(["match"]) is HoconObject { Fields.Count: > 0 } ? entry.Format("match") : "all alerts"),
+        new(Text("RECEIVERS"), entry => entry.Format("receivers")));
 
     private static readonly EntryKind StatusPages = new(
         "status-pages",
         "status-page",
         "title=Shop groups.Shop.Website.check=shop.example",
-        new("STATE", entry => entry.IsEnabled ? "published" : "paused"),
-        new("TITLE", entry => entry.Format("title")),
-        new("PATH", entry => GetStatusPagePath(entry.Item.Name)))
+        new(Status("STATE"), entry => entry.IsEnabled ? "published" : "paused"),
+        new(Text("TITLE", 2), entry => entry.Format("title")),
+        new(Value("PATH", 1), entry => GetStatusPagePath(entry.Item.Name)))
     {
         GetNextStep = name => $"The web UI serves it at {GetStatusPagePath(name)}",
     };

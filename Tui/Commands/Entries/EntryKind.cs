@@ -24,4 +24,4 @@ internal sealed record EntryKind(string Name, string Command, string Example, pa
     public Func<IEnumerable<EntryChange>, IEnumerable<EntryChange>> ExpandShorthands { get; init; } = changes => changes;
 }
 
-internal sealed record EntryColumn(string Header, Func<LoadedEntry, string> GetText);
+internal sealed record EntryColumn(OutputColumn Column, Func<LoadedEntry, string> GetText);

@@ -112,14 +112,25 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
     {
         var item = entry.Item;
         var change = item.UpdatedMs > 0 ? $", changed by {item.Author} at {TimestampFormat.Format(item.UpdatedMs)} UTC" : "";
-        Print($"# {kind.Noun} {item.Name} (source: {entry.Source}{change})");
+        PrintComment($"{kind.Noun} {item.Name} (source: {entry.Source}{change})");
         if (item.Problem.Length > 0)
         {
-            Print($"# problem: {item.Problem}");
+            PrintComment($"problem: {item.Problem}");
         }
 
         // Rendered HOCON contains no control characters other than line breaks.
         run.Context.Out.WriteLine(entry.Settings.ToHocon().TrimEnd('\n'));
+    }
+
+    /// <summary>Prints a HOCON comment, which is wrapped on a terminal.</summary>
+    public void PrintComment(string text)
+    {
+        const string Prefix = "# ";
+        var escaped = ControlCharEscaper.Escape(text);
+        foreach (var line in run.Output.Width is { } width ? LineFitter.Wrap(escaped, width - Prefix.Length, indent: 0) : [escaped])
+        {
+            Print(Prefix + line);
+        }
     }
 
     /// <returns>The success exit code.</returns>

@@ -8,6 +8,7 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
 {
     private const int MaxListedWarnings = 3;
+    private const int SourcePriority = 9;
 
     public ProgramCommand Group { get; } = root.GetOrAddGroup(kind.Command);
 
@@ -60,10 +61,14 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
 
     public void WriteTable(EntrySession session, List<LoadedEntry> entries)
     {
-        EntryColumn[] columns = [new("NAME", entry => entry.Item.Name), .. kind.Columns, new("SOURCE", entry => entry.Source)];
-        ReportTableWriter.Write(
-            session.Run.Context,
-            [.. columns.Select(column => column.Header)],
+        EntryColumn[] columns =
+        [
+            new(OutputColumn.Value("NAME"), entry => entry.Item.Name),
+            .. kind.Columns,
+            new(OutputColumn.Value("SOURCE", SourcePriority), entry => entry.Source),
+        ];
+        session.Run.Output.WriteTable(
+            [.. columns.Select(column => column.Column)],
             entries.ConvertAll(entry => Array.ConvertAll(columns, column => column.GetText(entry))));
     }
 
@@ -75,7 +80,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
         // The seed refuses the request while its alerts are loading. The list is still useful without the warnings.
         if (kind.Name == "routes" && await session.Link.AskAsync<object>(new AlertsPull()).ConfigureAwait(false) is AlertsFrame alerts)
         {
-            AlertTableWriter.WriteWarnings(session.Run.Context, alerts.Warnings);
+            AlertTableWriter.WriteWarnings(session.Run.Output, alerts.Warnings);
         }
 
         if (session.Run.Arguments.GetValue(Json))
@@ -86,13 +91,15 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
 
         if (entries.Count == 0)
         {
-            return session.Print($"no {kind.Noun}s configured; run `{UnifiedCli.Name} {kind.Command} add {kind.AddUsage}` to add one");
+            session.Run.Output.WriteLine(
+                $"no {kind.Noun}s configured; run `{UnifiedCli.Name} {kind.Command} add {kind.AddUsage}` to add one");
+            return ExitCodes.Success;
         }
 
         write(session, entries);
         foreach (var item in entries.Select(entry => entry.Item).Where(item => item.Problem.Length > 0))
         {
-            session.Run.Context.WriteError($"warning: {kind.Noun} {item.Name}: {item.Problem}");
+            session.Run.Output.WriteWarning($"{kind.Noun} {item.Name}: {item.Problem}");
         }
 
         var warnings = entries.Select(entry => entry.Item.RuleStatus?.Warning ?? "").Where(warning => warning.Length > 0).ToList();
@@ -103,7 +110,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
 
         foreach (var warning in warnings)
         {
-            session.Run.Context.WriteError($"warning: {warning}");
+            session.Run.Output.WriteWarning(warning);
         }
 
         return ExitCodes.Success;
@@ -125,7 +132,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
         session.PrintSettings(entry);
         if (status is { EvaluatedMs: > 0 })
         {
-            session.Print($"# last evaluated: {TimestampFormat.Format(status.EvaluatedMs)} UTC");
+            session.PrintComment($"last evaluated: {TimestampFormat.Format(status.EvaluatedMs)} UTC");
         }
 
         if (status is { Warning.Length: > 0 })

@@ -1,4 +1,5 @@
 using ClusterMonitor.Tui.Forms.Config;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -24,18 +25,19 @@ internal static class ReceiverListCommand
 
     private static void Write(EntrySession session, List<ReceiverEntry> receivers)
     {
-        var context = session.Run.Context;
-        var clock = new Clock(context.Time);
+        var output = session.Run.Output;
+        var clock = new Clock(session.Run.Context.Time);
         var rows = receivers.ConvertAll(receiver => new[]
         {
             receiver.Name, receiver.State, receiver.Format("type"), receiver.Destination, receiver.Source, FormatDelivery(receiver, clock),
         });
-        ReportTableWriter.Write(context, ["NAME", "STATE", "TYPE", "DESTINATION", "SOURCE", "DELIVERY"], rows);
+        output.WriteTable(
+            [Value("NAME"), Status("STATE"), Value("TYPE", 1), Text("DESTINATION", 3), Value("SOURCE", 4), Text("DELIVERY", 2)], rows);
         foreach (var status in receivers.Select(receiver => receiver.Status).OfType<ReceiverStatus>())
         {
             if (ReceiverStatusFormatter.IsFailing(status))
             {
-                context.WriteError($"warning: receiver {status.Name} is failing: {status.Error}");
+                output.WriteWarning($"receiver {status.Name} is failing: {status.Error}");
             }
         }
     }

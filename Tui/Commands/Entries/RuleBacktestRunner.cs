@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Hocon;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -25,10 +26,13 @@ internal static class RuleBacktestRunner
         query.ToMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         query.FromMs = Math.Max(0, query.ToMs - (long)lookback.TotalMilliseconds);
         var response = await link.AskAsync<ReplayAnswer>(query, ReplayTimeout).ConfigureAwait(false);
-        foreach (var firing in response.Firings.OrderBy(f => f.FromMs))
+        var firings = new OutputTable(
+            [Value("FROM"), Value("UNTIL", 1), Value("NODE"), Text("SERIES", 3), Value("VALUE", 2)],
+            response.Firings.OrderBy(f => f.FromMs).Select(FormatFiring))
         {
-            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(FormatFiring(firing))).ConfigureAwait(false);
-        }
+            HasHeadings = run.Output.IsTerminal && response.Firings.Count > 0,
+        };
+        run.Output.WriteTable(firings);
 
         var targetKind = appliesToChecks ? "check" : "node";
         var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
@@ -37,7 +41,7 @@ internal static class RuleBacktestRunner
             : response.Nodes == 1 ? $"1 {targetKind}"
             : $"{firedCount} of {response.Nodes} {targetKind}s";
         var summary = $"{query.Name} would have fired {times} on {targets} since {FormatTime(response.FromMs)}";
-        await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
+        run.Output.WriteLine(summary);
         if (response.Total > response.Firings.Count)
         {
             run.Context.WriteError($"output truncated to the first {response.Firings.Count} results");
@@ -61,12 +65,14 @@ internal static class RuleBacktestRunner
         return ExitCodes.Success;
     }
 
-    private static string FormatFiring(ReplayedFiring firing)
-    {
-        var until = firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still firing        ";
-        var value = double.IsNaN(firing.Value) ? "" : Quantity.Say(firing.Value, firing.Unit);
-        return $"{FormatTime(firing.FromMs)}  {until}  {firing.Node}  {firing.Instance}  {value}".TrimEnd();
-    }
+    private static string[] FormatFiring(ReplayedFiring firing) =>
+    [
+        FormatTime(firing.FromMs),
+        firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still firing",
+        firing.Node,
+        firing.Instance,
+        double.IsNaN(firing.Value) ? "" : Quantity.Say(firing.Value, firing.Unit),
+    ];
 
     private static string FormatTime(long unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString(TimeFormat, CultureInfo.InvariantCulture);

@@ -3,6 +3,7 @@ using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Views.Rules;
 using Hocon;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -15,13 +16,15 @@ internal static class RuleCommands
         "rules",
         "rule",
         "metric=cpu above=90% average=5m",
-        new("STATE", entry => entry.IsEnabled ? "enabled" : "paused"),
-        new("SERIES", entry => FormatSeriesCount(new RuleRow(entry.Item))),
-        new("SEVERITY", entry => new RuleRow(entry.Item).Severity),
-        new("CONDITION", entry => FormatCondition(new RuleRow(entry.Item))),
-        new("THRESHOLD", entry => new RuleRow(entry.Item).Threshold),
-        new("FOR", entry => entry.Format("for")),
-        new("OVERRIDES", entry => string.Join(", ", (entry.Settings.Find(["overrides"]) as HoconObject)?.Fields.Select(f => f.Key) ?? [])))
+        new(Status("STATE", 2), entry => entry.IsEnabled ? "enabled" : "paused"),
+        new(Value("SERIES", 6), entry => FormatSeriesCount(new RuleRow(entry.Item))),
+        new(Value("SEVERITY", 4), entry => new RuleRow(entry.Item).Severity),
+        new(Text("CONDITION"), entry => FormatCondition(new RuleRow(entry.Item))),
+        new(Text("THRESHOLD", 1), entry => new RuleRow(entry.Item).Threshold),
+        new(Value("FOR", 3), entry => entry.Format("for")),
+        new(
+            Text("OVERRIDES", 5),
+            entry => string.Join(", ", (entry.Settings.Find(["overrides"]) as HoconObject)?.Fields.Select(f => f.Key) ?? [])))
     {
         GetNextStep = name => $"Run `{UnifiedCli.Name} rule test {ShellQuoting.QuoteIfNeeded(name)}` to see when it would have fired",
 
@@ -42,7 +45,7 @@ internal static class RuleCommands
                 }
                 else
                 {
-                    WriteSentences(session.Run.Context.Out, entries.ConvertAll(entry => new RuleRow(entry.Item)));
+                    WriteSentences(session.Run.Output, entries.ConvertAll(entry => new RuleRow(entry.Item)));
                 }
             },
             expressions);
@@ -71,7 +74,7 @@ internal static class RuleCommands
     internal static string FormatCondition(RuleRow rule) =>
         rule.Condition is { Length: > MaxConditionLength } text ? $"{text[..(MaxConditionLength - 3)]}..." : rule.Condition;
 
-    private static void WriteSentences(TextWriter output, List<RuleRow> rules)
+    private static void WriteSentences(CommandOutput output, List<RuleRow> rules)
     {
         var unused = rules.FindAll(rule => rule.Item.RuleStatus is { Unused: true });
         var rows = new List<string[]>();
@@ -84,8 +87,9 @@ internal static class RuleCommands
             }));
         }
 
-        // A table with borders would leave only a narrow column for the sentences.
-        ReportTableWriter.WriteColumns(output, ["NAME", "STATE", "SERIES", "SEVERITY", "FIRES WHEN"], rows, -1, -1);
+        output.WriteTable(
+            [Value("NAME"), Status("STATE"), Value("SERIES", 2), Value("SEVERITY", 1), Text("FIRES WHEN") with { MinTextWidth = 32 }],
+            rows);
         if (unused.Count > 0)
         {
             var subjects = RuleRow.FormatSubjects(unused.Select(rule => rule.Name));

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
+using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -50,7 +51,7 @@ internal sealed class ScrapeTargetCommands
         }
         else
         {
-            WriteTable(run.Context, [.. list.Items.Select(item => new ScrapeTargetEntry(item))]);
+            WriteTable(run.Output, [.. list.Items.Select(item => new ScrapeTargetEntry(item))]);
         }
 
         return ExitCodes.Success;
@@ -69,17 +70,16 @@ internal sealed class ScrapeTargetCommands
         return [.. list.Items.Select(item => new ScrapeTargetEntry(item))];
     }
 
-    public static void WriteTable(ProgramContext context, List<ScrapeTargetEntry> targets)
+    public static void WriteTable(CommandOutput output, List<ScrapeTargetEntry> targets)
     {
-        ReportTableWriter.Write(
-            context,
-            ["TARGET", "STATE", "SCRAPING", "NODES", "URL"],
+        output.WriteTable(
+            [Value("TARGET"), Status("STATE"), Value("SCRAPING", 1), Text("NODES", 2), Text("URL", 3)],
             targets.ConvertAll(target => new[] { target.Name, target.Status.State, target.ScrapingCount, target.Nodes, target.Url }));
         foreach (var target in targets)
         {
             foreach (var message in target.Status.Messages)
             {
-                context.Out.WriteLine(ControlCharEscaper.Escape($"{target.Name}: {message}"));
+                output.WriteNote($"{target.Name}: {message}");
             }
         }
     }

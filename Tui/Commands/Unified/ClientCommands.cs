@@ -35,6 +35,7 @@ internal static class ClientCommands
 
         var node = root.GetOrAddGroup("node");
         StatusCommand.AddTo(node, "list");
+        NodeShowCommand.AddTo(node);
         EntryCommands.AddTo(root, seedHost);
         AccessCommands.AddTo(root);
         ChangesCommand.AddTo(node);
@@ -43,6 +44,7 @@ internal static class ClientCommands
         ActionCommand.AddTo(node);
 
         var metric = root.GetOrAddGroup("metric");
+        MetricListCommand.AddTo(metric);
         HistoryCommand.AddTo(metric);
         TopCommand.AddTo(metric);
         QueryCommand.AddTo(root);
@@ -57,7 +59,9 @@ internal static class ClientCommands
         EventsCommand.AddTo(root.GetOrAddGroup("event"), "list");
         LogSearchCommand.AddTo(root.GetOrAddGroup("log"));
         ApplicationCommand.AddTo(root);
+        ProcessListCommand.AddTo(root.GetOrAddGroup("process"));
         WorkloadsCommand.AddTo(root);
         KubernetesCommand.AddTo(root.GetOrAddGroup("kubernetes"));
+        CompleteCommand.AddTo(root);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class AlertsTable
             new("SINCE", 8, 8, 15, 2),
             (cell, alert, state) => cell.DrawText(FormatStartTime(cell, alert.SinceMs, state.Clock), cell.MutedStyle)
         },
-        { new("TARGET", 8, 16, 26, 0), DrawTarget },
+        { new("TARGET", 8, 16, 26, 0), DrawTarget, alert => alert.Node },
         { new("SUMMARY", 20, 70, 400, 1), (cell, alert, _) => DrawSummary(cell, alert, list.Category) },
         { new("RULE", 22, 22, 26, 5, MinTableWidth: 126), (cell, alert, _) => cell.DrawText(alert.Rule, cell.MutedStyle) },
         { new("", 14, 24, 40, 4, MinTableWidth: 96), (cell, alert, state) => DrawNote(cell, alert, list.Category, state) },

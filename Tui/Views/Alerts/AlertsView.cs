@@ -322,7 +322,7 @@ internal sealed class AlertsView : IView
     private void DrawEmptyState(Screen screen, Rect body, AppState state, Theme theme)
     {
         var text = !state.Alerts.IsLoaded ? $"loading {theme.Ellipsis}"
-            : _list.Filter.Length > 0 ? "no alerts match the filter"
+            : _list.Filter.Length > 0 ? AlertFilter.FindError(_list.Filter) ?? "no alerts match the filter"
             : _list.Category switch
             {
                 AlertCategory.Firing => "no active alerts; an alert appears here when one of the :rules fires",

@@ -35,6 +35,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     public string Filter { get; private set; } = "";
 
+    public string? FilterError { get; private set; }
+
     public bool HasGroupsOrLabels { get; private set; }
 
     private IEnumerable<ServiceInfo> AllChecks => _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
@@ -157,8 +159,10 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private void UpdateRows()
     {
         var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
-        var checks = _past.TimeMs is null ? AllChecks : AllChecks.Select(_past.Find).OfType<ServiceInfo>();
-        var matches = checks.Where(CheckFilter.Parse(Filter).Matches);
+        var checks = (_past.TimeMs is null ? AllChecks : AllChecks.Select(_past.Find).OfType<ServiceInfo>()).ToList();
+        var filter = CheckFilter.Parse(Filter);
+        var matches = checks.Where(filter.Matches);
+        FilterError = filter.FindError(checks);
         SetRows([.. matches.OrderBy(GetSortRank).ThenBy(s => s.Group, nameComparer).ThenBy(s => s.Name, nameComparer)]);
         HasGroupsOrLabels = Rows.Any(check => check.Group.Length > 0 || GetListedLabels(check).Any());
         if (_pendingSelection.Length > 0 && TrySelect(new ServiceInfo { Name = _pendingSelection }))

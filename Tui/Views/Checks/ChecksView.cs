@@ -208,7 +208,7 @@ internal sealed class ChecksView : IView, IEntryList
                 { IsLoaded: false } or { IsLoadingHistory: true } => $"loading {theme.Ellipsis}",
                 { HistoryError.Length: > 0 } => _list.HistoryError,
                 { ConfigError.Length: > 0 } => _list.ConfigError,
-                { Filter.Length: > 0 } => "no checks match the filter",
+                { Filter.Length: > 0 } => _list.FilterError ?? "no checks match the filter",
                 _ when !isLive => "none of the current checks ran at this time; press n to return to live data",
                 _ => state.IsOperator ? $"{EmptyText}; press N to add one" : EmptyText,
             };
@@ -285,7 +285,7 @@ internal sealed class ChecksView : IView, IEntryList
     {
         ViewTable<ServiceInfo> table = new()
         {
-            { new("CHECK", withGroups ? 16 : 10, 20, 40, 0), (cell, check, _) => DrawName(cell, check) },
+            { new("CHECK", withGroups ? 16 : 10, 20, 40, 0), (cell, check, _) => DrawName(cell, check), GetDisplayName },
             { new("STATE", 14, 14, 14, 0), (cell, check, _) => DrawState(cell, check) },
         };
         if (isLive)
@@ -316,8 +316,9 @@ internal sealed class ChecksView : IView, IEntryList
         return table;
     }
 
-    private static void DrawName(TableCell cell, ServiceInfo check) =>
-        cell.DrawText(check.Title.Length > 0 ? check.Title : check.Name, cell.DefaultStyle.Bold);
+    private static string GetDisplayName(ServiceInfo check) => check.Title.Length > 0 ? check.Title : check.Name;
+
+    private static void DrawName(TableCell cell, ServiceInfo check) => cell.DrawText(GetDisplayName(check), cell.DefaultStyle.Bold);
 
     private string? GetSelectedName(bool isPush) =>
         _list.Selected is { } check && (check.Kind == CheckKind.Push) == isPush ? check.Name : null;

@@ -138,7 +138,8 @@ internal sealed class NodesView : IView
 
         if (list.Rows.Count == 0)
         {
-            EmptyNodeListMessage.DrawMessage(screen, inner, theme, "no nodes match the filter", "press Esc to clear the filter");
+            var lines = TextWrapper.Wrap(list.FindFilterError() ?? "no nodes match the filter", inner.Width - 2);
+            EmptyNodeListMessage.DrawMessage(screen, inner, theme, lines[0], [.. lines.Skip(1), "press Esc to clear the filter"]);
         }
 
         if (_problems.IsVisible || state.Fleet.Status is null)
@@ -224,6 +225,7 @@ internal sealed class NodesView : IView
 
         var sortColumn = Array.IndexOf(_columns, list.SortColumn) + 1;
         var sortIndicator = list.Descending ? theme.SortDescendingGlyph : theme.SortAscendingGlyph;
+        _table.FitNames(column: 1, list, inner, static row => row.Name);
         var rows = _table.Draw(screen, inner, theme, sortColumn > 0 ? sortColumn : null, sortIndicator);
         for (var i = 0; i < _columns.Length; i++)
         {

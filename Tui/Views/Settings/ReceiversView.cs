@@ -13,7 +13,7 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
     {
         Table = new()
         {
-            { new("RECEIVER", 10, 16, 40, 0), DrawName },
+            { new("RECEIVER", 10, 16, 40, 0), DrawName, row => row.Name },
             { new("TYPE", 8, 10, 12, 2), (cell, row, _) => cell.DrawText(row.Format("type"), cell.DefaultStyle) },
             { new("STATE", 22, 22, 30, 1), DrawState },
             { new("OWED", 9, 9, 12, 2), DrawOwedAlerts },

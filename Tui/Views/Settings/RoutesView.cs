@@ -17,7 +17,7 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
     {
         Table = new()
         {
-            { new("ROUTE", 10, 16, 40, 0), DrawName },
+            { new("ROUTE", 10, 16, 40, 0), DrawName, row => row.Name },
             { new("STATE", 7, 7, 7, 3), DrawState },
             { new("MATCHES", 16, 40, 400, 1), (cell, row, _) => cell.DrawText(FormatMatchers(row), cell.DefaultStyle) },
             { new("SENDS TO", 12, 24, 60, 2), (cell, row, _) => cell.DrawText(FormatReceivers(row.Settings), cell.DefaultStyle) },

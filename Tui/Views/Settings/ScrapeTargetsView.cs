@@ -12,7 +12,7 @@ internal sealed class ScrapeTargetsView : EntryListView<ScrapeTargetEntry>
     {
         Table = new()
         {
-            { new("TARGET", 10, 14, 40, 0), DrawName },
+            { new("TARGET", 10, 14, 40, 0), DrawName, row => row.Name },
             { new("STATE", 11, 11, 11, 0), (cell, row, _) => cell.DrawText(row.Status.State, cell.GetStyle(GetColor(row, cell.Theme))) },
             { new("SCRAPING", 8, 10, 14, 1), (cell, row, _) => cell.DrawText(row.ScrapingCount, cell.DefaultStyle) },
             { new("NODES", 10, 14, 40, 2), (cell, row, _) => cell.DrawText(row.Nodes, cell.DefaultStyle) },

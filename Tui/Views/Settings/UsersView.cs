@@ -41,7 +41,7 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
 
     protected override ViewTable<Row> Table { get; } = new()
     {
-        { new("USER", 10, 20, 40, 0), DrawName },
+        { new("USER", 10, 20, 40, 0), DrawName, row => row.Name },
         { new("ROLE", 8, 8, 8, 1), (cell, row, _) => cell.DrawText(row.Account.Role, cell.DefaultStyle) },
         { new("SIGN-IN", 10, 10, 10, 3), (cell, row, _) => cell.DrawText(row.Account.SignIn, cell.MutedStyle) },
         { new("2FA", 3, 3, 3, 3), (cell, row, _) => cell.DrawText(AccountEntry.FormatTwoFactor(row.Account), cell.MutedStyle) },

@@ -10,7 +10,11 @@ internal sealed class TopView : IView
             new("#", 3, 3, 4, 2, RightAligned: true),
             (cell, entry, state) => cell.DrawNumber(state.Top.Response!.Entries.IndexOf(entry) + 1, cell.MutedStyle)
         },
-        { new("NAME", 10, 18, 32, 0), (cell, entry, _) => cell.DrawText(TopAggregations.GetDisplayName(entry), cell.NameStyle) },
+        {
+            new("NAME", 10, 18, 32, 0),
+            (cell, entry, _) => cell.DrawText(TopAggregations.GetDisplayName(entry), cell.NameStyle),
+            TopAggregations.GetDisplayName
+        },
         { new("", 4, 20, 60, 3), (cell, entry, state) => DrawBar(cell, entry, state.Top) },
         { new("MEAN", 8, 8, 9, 0, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Mean, state.Top, cell.DefaultStyle) },
         { new("MAX", 8, 8, 9, 1, RightAligned: true), (cell, entry, state) => DrawValue(cell, entry.Max, state.Top, cell.DefaultStyle) },

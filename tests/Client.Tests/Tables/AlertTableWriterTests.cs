@@ -85,7 +85,7 @@ public sealed class AlertTableWriterTests
         using var output = new StringWriter { NewLine = "\n" };
         var time = new ManualTimeProvider(SampleFleet.Now);
         var context = new ProgramContext("Tui", output, output, time, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
-        AlertTableWriter.WriteTable(context, alerts, currentFrame: null, new Clock(time));
+        AlertTableWriter.WriteTable(new CommandOutput(context), alerts, currentFrame: null, new Clock(time));
         return output.ToString();
     }
 }

@@ -76,7 +76,11 @@ public sealed class SlowCounterTests : IDisposable
         ReportAndCollectRates(0, seconds: 5);
         ReportAndCollectRates(50, seconds: 2);
         var (before, now) = (_set.Collect(), _set.Collect());
-        Assert.Contains("10.00 /s", SampleCommand.FormatTable(_clock.GetUtcNow(), before, now, 1), StringComparison.Ordinal);
+        using var output = new StringWriter();
+        var context = new ProgramContext(
+            "NodeAgent", output, output, _clock, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
+        SampleCommand.WriteTables(new CommandOutput(context), _clock.GetUtcNow(), before, now, 1);
+        Assert.Contains("10.00 /s", output.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain(".rate", SampleCommand.FormatJson(_clock.GetUtcNow(), now), StringComparison.Ordinal);
     }
 

@@ -8,7 +8,8 @@ namespace ClusterMonitor.Seed.Tests.Web;
 public sealed class CheckFilterScriptTests : IDisposable
 {
     private const string TestModule = """
-        import { compareChecks, parseCheckFilter } from './js/checks/model.js';
+        import { compareChecks, findCheckFilterError, parseCheckFilter } from './js/checks/model.js';
+        export const error = (checks, text) => findCheckFilterError(text, JSON.parse(checks)) ?? '';
         export { getLabelTerm } from '../nodes/filter.js';
         export const names = (checks, text) => JSON.parse(checks).filter(parseCheckFilter(text)).map(check => check.name).join(' ');
         export const compare = (...flags) => compareChecks(...flags.map(flag => ({ state: 'up', has_warning: flag, places: [] })));
@@ -68,6 +69,16 @@ public sealed class CheckFilterScriptTests : IDisposable
     public void Both_filters_match_the_same_checks(string filter, string expected) => AssertMatches(filter, expected);
 
     [Theory]
+    [InlineData("status:down", "unknown field \"status\"; use state:, type=, group= or LABEL=VALUE")]
+    [InlineData("latency>100", "unknown field \"latency\"; use state:, type=, group= or LABEL=VALUE")]
+    [InlineData("state:failed", "unknown state \"failed\"; the states are up, degraded, down, pending, maintenance, unknown, paused")]
+    [InlineData("grup=jobs", "no check has the label \"grup\"; the labels are group, type")]
+    [InlineData("group=none", "")]
+    [InlineData("state:unknown", "")]
+    [InlineData("https://new.example/", "")]
+    public void Both_filters_report_the_same_error(string filter, string error) => AssertMatches(filter, "", error);
+
+    [Theory]
     [InlineData("Web shop", "c1")]
     [InlineData("19\" rack", "c3")]
     public void The_button_of_a_group_selects_only_that_group(string group, string expected) =>
@@ -77,10 +88,12 @@ public sealed class CheckFilterScriptTests : IDisposable
     public void A_slow_check_is_listed_above_a_healthy_one() => Assert.Equal(
         -1, _engine.Invoke(_engine.Modules.Import("caller").Get("compare"), true, false).AsNumber());
 
-    private void AssertMatches(string filter, string expected)
+    private void AssertMatches(string filter, string expected, string error = "")
     {
         var json = string.Join(
             ',', Checks.Select(check => Client.Dtos.Json.Serialize(new CheckDto(check, isPaused: CheckFilter.IsPaused(check)))));
+        Assert.Equal(error, CheckFilter.Parse(filter).FindError(Checks) ?? "");
+        Assert.Equal(error, _engine.Invoke(_engine.Modules.Import("caller").Get("error"), $"[{json}]", filter).AsString());
         Assert.Equal(expected, string.Join(' ', Checks.Where(CheckFilter.Parse(filter).Matches).Select(check => check.Name)));
         Assert.Equal(expected, _engine.Invoke(_engine.Modules.Import("caller").Get("names"), $"[{json}]", filter).AsString());
     }

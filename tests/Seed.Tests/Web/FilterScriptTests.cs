@@ -9,7 +9,8 @@ namespace ClusterMonitor.Seed.Tests.Web;
 public sealed class FilterScriptTests : IDisposable
 {
     private const string TestModule = """
-        import { parseFilter } from './js/nodes/filter.js';
+        import { findFilterError, parseFilter } from './js/nodes/filter.js';
+        export const error = (frame, text) => findFilterError(text, JSON.parse(frame)) ?? '';
         export function names(frame, text) {
           const fleet = JSON.parse(frame);
           const matches = parseFilter(text);
@@ -67,9 +68,43 @@ public sealed class FilterScriptTests : IDisposable
     [MemberData(nameof(FilterExpressions))]
     public void Matches_the_dashboard_filter_for_every_kind_of_term(string filter) => AssertSameMatches(filter);
 
+    [Theory]
+    [InlineData("security>0", "unknown field \"security\"; use state:")]
+    [InlineData("!security<1", "unknown field \"security\"")]
+    [InlineData("gpu os:debian", "unknown field \"os\"")]
+    [InlineData("cpu:80", "unknown field \"cpu\"")]
+    [InlineData("cpu>=80", "invalid comparison \"cpu>=80\"")]
+    [InlineData("rx>fast", "invalid comparison \"rx>fast\"")]
+    [InlineData("state:dwn", "unknown state \"dwn\"; the states are up,")]
+    [InlineData("rol=db", "no node has the label \"rol\"; the labels are Rack, place, rack, role")]
+    [InlineData("state=down", "no node has the label \"state\"")]
+    public void An_unknown_field_is_an_error(string filter, string expected)
+    {
+        Assert.StartsWith(expected, NodeFilter.Parse(filter).FindError(_fleet.Rows), StringComparison.Ordinal);
+        AssertSameMatches(filter);
+    }
+
+    [Fact]
+    public void A_valid_filter_that_matches_nothing_is_not_an_error()
+    {
+        string[] filters =
+        [
+            "role=web", "!canary=true", "version:9", "nothing", "db.example:5432", "https://shop.example/",
+            .. SummaryColumn.All.Select(column => $"{column.FilterWord}>9000000"),
+            .. Enum.GetValues<AvailabilityState>().SelectMany(state => new[] { state.Word(), Client.Formatting.StateNames.Format(state) })
+                .Select(state => $"state:{state}"),
+        ];
+        Assert.All(filters, filter => Assert.Null(NodeFilter.Parse(filter).FindError(_fleet.Rows)));
+        Assert.All(filters, filter => Assert.Equal("", GetScriptError(filter)));
+    }
+
+    private string GetScriptError(string filter) =>
+        _engine.Invoke(_engine.Modules.Import("caller").Get("error"), _frame, filter).AsString();
+
     private void AssertSameMatches(string filter)
     {
         var nodeFilter = NodeFilter.Parse(filter);
+        Assert.Equal(nodeFilter.FindError(_fleet.Rows) ?? "", GetScriptError(filter));
         Assert.Equal(
             string.Join(", ", _fleet.Rows.Where(nodeFilter.Matches).Select(r => r.Name)),
             _engine.Invoke(_getNames, _frame, filter).AsString());

@@ -48,7 +48,7 @@ public sealed class CommandOutputTests
         using var output = new StringWriter { NewLine = "\n" };
         var (context, series) = (CreateContext(output), CreateSeries());
         series.Add(31_000, 999_999.9, 1_003_660, 1_250_000_000);
-        ReportTableWriter.WriteHistory(context, new HistoryAnswer(), series, new Clock(context.Time));
+        MetricTableWriter.WriteHistory(new CommandOutput(context), new HistoryAnswer(), series, new Clock(context.Time));
         Assert.Matches("1000000 +1003660 +1250000000", output.ToString());
     }
 
@@ -61,12 +61,12 @@ public sealed class CommandOutputTests
         var context = CreateContext(output);
         var series = new HistorySeries { Selector = new MetricSelector { Metric = metric }, Unit = "1" };
         series.Add(1000, 0, 0.75, 1);
-        ReportTableWriter.WriteHistory(context, new HistoryAnswer(), series, new Clock(context.Time));
+        MetricTableWriter.WriteHistory(new CommandOutput(context), new HistoryAnswer(), series, new Clock(context.Time));
         Assert.Matches(minMeanMax, output.ToString());
 
         output.GetStringBuilder().Clear();
         var top = new TopAnswer { Unit = "1", Entries = { new TopEntry { Mean = 0.75, Max = 1, Last = 1 } } };
-        ReportTableWriter.WriteTop(context, new TopQuery { Selector = series.Selector }, top, new Clock(context.Time));
+        MetricTableWriter.WriteTop(new CommandOutput(context), new TopQuery { Selector = series.Selector }, top, new Clock(context.Time));
         Assert.Equal(minMeanMax.Contains('%'), output.ToString().Contains('%'));
     }
 
@@ -75,7 +75,7 @@ public sealed class CommandOutputTests
     {
         using var output = new StringWriter { NewLine = "\n" };
         var context = CreateContext(output);
-        var error = Assert.Throws<UsageError>(() => WriteHistory(new HistoryTableWriter(context), pageCount: 10_001));
+        var error = Assert.Throws<UsageError>(() => WriteHistory(new HistoryTableWriter(new CommandOutput(context)), pageCount: 10_001));
         Assert.Contains("--csv", error.Message);
     }
 

@@ -86,7 +86,7 @@ internal sealed class EmulatedTerminal
         {
             var length = StringInfo.GetNextTextElementLength(text);
             var cluster = text[..length];
-            var columns = Client.Tables.DisplayWidth.GetGraphemeWidth(cluster);
+            var columns = Hosting.Output.DisplayWidth.GetGraphemeWidth(cluster);
             Assert.True(columns is 1 or 2, $"cluster U+{(int)cluster[0]:X4} of width {columns} in the output");
 
             // Auto-wrap is disabled, so text past the right margin overwrites the last column.

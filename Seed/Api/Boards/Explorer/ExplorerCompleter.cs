@@ -8,7 +8,6 @@ namespace ClusterMonitor.Seed.Api.Boards.Explorer;
 internal sealed partial class ExplorerCompleter(ExplorerCatalog catalog)
 {
     private const int MaxCompletions = 500;
-    private const int MaxStoredMetrics = 10_000;
 
     /// <exception cref="UserError">The field is unknown, or the catalog cannot be read.</exception>
     public Task<ExplorerResult> CompleteAsync(ExplorerQuery query) => query.Complete switch
@@ -58,7 +57,7 @@ internal sealed partial class ExplorerCompleter(ExplorerCatalog catalog)
         {
             (await catalog.ListMetricsAsync().ConfigureAwait(false))
                 .Where(metric => metric.IsStored && metric.Name.StartsWith(prefix, StringComparison.Ordinal))
-                .Take(MaxStoredMetrics).Select(metric => new ExplorerCompletion { Text = metric.Name }),
+                .Take(BoardFormat.MaxStoredMetrics).Select(metric => new ExplorerCompletion { Text = metric.Name }),
         },
     };
 

@@ -31,25 +31,6 @@ public sealed class AuditCommandTests : DataFolderTestBase
         Assert.Contains("names web-*", Assert.Single(table[1..]), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Prints_two_short_lines_per_entry_on_a_terminal()
-    {
-        Folder.CreateSubdirectory(Folder.SeedDirectory);
-        var denial = new AuditEvent(
-            "session.create", "ann", "password from 192.0.2.7")
-        { Outcome = AuditOutcome.Denied, Error = "incorrect" };
-        new AuditStore(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile))
-            .Append([denial.ToEntry("anonymous", "none", DateTimeOffset.UtcNow.AddMinutes(-1))]);
-        using var output = new StringWriter { NewLine = "\n" };
-        var context = TestCli.CreateContext() with { Out = output, Terminals = TerminalStatus.None with { IsOutputTerminal = true } };
-
-        await SeedCommand.Build(context).RunAsync(["audit", "--data", Folder.Path]);
-
-        var lines = output.ToString().TrimEnd().Split('\n');
-        Assert.Equal("  ann: incorrect (password from 192.0.2.7)", lines[2]);
-        Assert.All(lines, line => Assert.InRange(line.Length, 1, 80));
-    }
-
     [Theory]
     [InlineData("--outcome", "maybe", "--outcome must be")]
     [InlineData("--since", "soon", "--since must be")]

@@ -22,6 +22,13 @@ public sealed class ShellIntegrationTests : IDisposable
         zpty -d shell
         """;
 
+    /// <summary>Stands in for the program. It prints one name, which shows the source and the seed that it was asked for.</summary>
+    private const string ProgramScript = """
+        #!/bin/sh
+        [ "$1" = complete ] || exit 1
+        echo "$2-1${4:+-of-${4%:*}}"
+        """;
+
     private static readonly (string Typed, string Completed)[] Completions =
     [
         ("node li", "node list"),
@@ -39,6 +46,17 @@ public sealed class ShellIntegrationTests : IDisposable
         ("report --csv o", "report --csv outages"),
         ("completion z", "completion zsh"),
         ("backup ", "backup seed.conf"),
+        ("node show ", "node show nodes-1"),
+        ("node show --json n", "node show --json nodes-1"),
+        ("--seed a:1 process list n", "--seed a:1 process list nodes-1-of-a"),
+        ("metric history web-1 cpu m", "metric history web-1 cpu metrics-1"),
+        ("check pause first c", "check pause first checks-1"),
+        ("rule edit cpu-busy --node n", "rule edit cpu-busy --node nodes-1"),
+        ("rule show r", "rule show rules-1"),
+        ("config list k", "config list kinds-1"),
+        ("config get routes r", "config get routes routes-1"),
+        ("node show see", "node show see"),
+        ("rule add s", "rule add s"),
         ("agent job backup -- ls --he", "agent job backup -- ls --he"),
     ];
 
@@ -106,12 +124,19 @@ public sealed class ShellIntegrationTests : IDisposable
     {
         var directory = Directory.CreateDirectory(_folder.File("work")).FullName;
         await File.WriteAllTextAsync(Path.Combine(directory, "seed.conf"), "");
+        var programs = Directory.CreateDirectory(_folder.File("bin")).FullName;
+        TestScript.Write(Path.Combine(programs, "clustermonitor"), ProgramScript);
         using var process = Process.Start(new ProcessStartInfo("timeout", ["60", program, .. arguments])
         {
             WorkingDirectory = directory,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment = { ["HOME"] = _folder.Path, ["TERM"] = "dumb" },
+            Environment =
+            {
+                ["HOME"] = _folder.Path,
+                ["TERM"] = "dumb",
+                ["PATH"] = $"{programs}:{Environment.GetEnvironmentVariable("PATH")}",
+            },
         })!;
         var error = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();

@@ -61,7 +61,7 @@ public sealed class UnifiedCommandTests
     [Theory]
     [InlineData("completion bash", "' agent hardware list'")]
     [InlineData("completion zsh", "#compdef clustermonitor\n")]
-    [InlineData("completion fish", "complete -c clustermonitor -n \"_clustermonitor ' db'\" -f -a verify")]
+    [InlineData("completion fish", "complete -c clustermonitor -n \"_clustermonitor ' db'\" -a verify")]
     [InlineData("manual", ".SS metric top")]
     public async Task Completion_and_the_man_page_cover_the_whole_tree(string line, string expected) =>
         Assert.Contains(expected, (await TestCli.RunUnifiedAsync(line.Split(' '))).Output, StringComparison.Ordinal);

@@ -17,7 +17,7 @@ public sealed class JobStateTests
             "Tui", output, output, TimeProvider.System, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
         var job = new WorkloadLine { Name = "backup", State = state };
 
-        WorkloadsCommand.WriteJobTable(context, new WorkloadList { Workloads = { job } });
+        WorkloadsCommand.WriteJobTable(new CommandOutput(context), new WorkloadList { Workloads = { job } });
 
         Assert.Matches($"backup +{displayName}", output.ToString());
         Assert.Equal(displayName, WorkloadRowList.FormatState(job));

@@ -14,7 +14,8 @@ import { getLabelTerm, replaceTerm, splitTerms } from '../nodes/filter.js';
 import { getType } from './catalog.js';
 import { openCheckEditor } from './editor.js';
 import {
-  STATUSES, compareChecks, createIdleCheck, getActiveLocations, getCertificateExpiry, getResponseTime, getStatus, parseCheckFilter,
+  STATUSES, compareChecks, createIdleCheck, findCheckFilterError, getActiveLocations, getCertificateExpiry, getResponseTime, getStatus,
+  parseCheckFilter,
 } from './model.js';
 import { SELECTION_VERBS, changeChecks } from './selection.js';
 import { loadTimelines } from './timelines.js';
@@ -195,8 +196,10 @@ export function showCheckList() {
     findAll('[data-view]').forEach(element => setText(element, String(filtered.filter(VIEWS[element.dataset.view ?? '']).length)));
     find('#checks table').hidden = find('#checks footer').hidden = visible.length === 0;
     find('#checks .empty').hidden = visible.length > 0;
+    const filterError = filtered.length === 0 && findCheckFilterError(getParam('filter'), checks);
+    const noMatchText = filterError ? `Invalid filter: ${filterError}.` : 'No checks match the filter.';
     setText(find('#checks .empty'),
-      checks.length ? 'No checks match the filter.' : 'Add a check to probe a website, port, certificate or DNS record from your nodes.');
+      checks.length ? noMatchText : 'Add a check to probe a website, port, certificate or DNS record from your nodes.');
   }
 
   /**

@@ -1,5 +1,5 @@
 // Derives the displayed status of checks. This module does not use the DOM.
-import { STATE_PREFIX, parseLabelTerm, parseNegations } from '../nodes/filter.js';
+import { STATE_PREFIX, describeTermError, parseLabelTerm, parseNegations } from '../nodes/filter.js';
 import { findType } from './catalog.js';
 
 /**
@@ -61,6 +61,15 @@ export const RESULTS = {
   nothing: { label: 'Pending', tone: 'info' },
 };
 
+/** @type {import('../nodes/filter.js').FilterFields} */
+const CHECK_FIELDS = {
+  noun: 'check',
+  states: ['up', 'degraded', 'down', 'pending', 'maintenance', 'unknown', 'paused'],
+  stateAliases: ['expected-off', 'joining'],
+  usage: 'use state:, type=, group= or LABEL=VALUE',
+  isComparable: () => false,
+};
+
 const STATUS_ORDER = Object.keys(STATUSES);
 const collator = new Intl.Collator('en', { numeric: true });
 
@@ -84,19 +93,41 @@ export function compareChecks(first, second) {
 }
 
 /**
+ * @param {string} term A term without the leading `!`.
+ * @returns {(check: Check) => boolean}
+ */
+function parseCheckTerm(term) {
+  const text = term.toLowerCase();
+  const label = parseLabelTerm(term);
+  return check => {
+    const states = [check.state, STATUSES[getStatus(check)].label.toLowerCase()];
+    const texts = [check.name, check.title, check.group, check.target, check.kind, check.reason, ...states];
+    return text.startsWith(STATE_PREFIX) ? states.some(state => state.startsWith(text.slice(STATE_PREFIX.length)))
+      : label ? label({ type: check.kind, ...check.labels, ...check.group && { group: check.group } })
+        : texts.some(value => value?.toLowerCase().includes(text));
+  };
+}
+
+/**
  * Implements the same filter as the terminal dashboard (CheckFilter.cs).
  * @param {string} filter
  * @returns {(check: Check) => boolean}
  */
 export function parseCheckFilter(filter) {
-  const terms = parseNegations(filter).map(({ term, isNegated }) => ({ text: term.toLowerCase(), label: parseLabelTerm(term), isNegated }));
-  return check => terms.every(({ text, label, isNegated }) => {
-    const states = [check.state, STATUSES[getStatus(check)].label.toLowerCase()];
-    const texts = [check.name, check.title, check.group, check.target, check.kind, check.reason, ...states];
-    return isNegated !== (text.startsWith(STATE_PREFIX) ? states.some(state => state.startsWith(text.slice(STATE_PREFIX.length)))
-      : label ? label({ type: check.kind, ...check.labels, ...check.group && { group: check.group } })
-        : texts.some(value => value?.toLowerCase().includes(text)));
-  });
+  const terms = parseNegations(filter).map(({ term, isNegated }) => ({ matches: parseCheckTerm(term), isNegated }));
+  return check => terms.every(({ matches, isNegated }) => matches(check) !== isNegated);
+}
+
+/**
+ * Describes the first term that matches no check because it is invalid. Returns null if there is none.
+ * @param {string} filter
+ * @param {Check[]} checks
+ */
+export function findCheckFilterError(filter, checks) {
+  return parseNegations(filter)
+    .filter(({ term }) => !checks.some(parseCheckTerm(term)))
+    .map(parsed => describeTermError(parsed, CHECK_FIELDS, checks.map(check => [...Object.keys(check.labels), 'group', 'type'])))
+    .find(Boolean) ?? null;
 }
 
 /** @param {Check} check */

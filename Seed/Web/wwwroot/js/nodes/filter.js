@@ -17,6 +17,27 @@ const EXTRA_COLUMNS = ['swap', 'read_bytes_per_s', 'write_bytes_per_s', 'updates
 export const STATE_PREFIX = 'state:';
 export const VERSION_PREFIX = 'version:';
 
+const MAX_LISTED_LABELS = 10;
+
+/**
+ * Describes what the items of a filter can be selected by.
+ * @typedef {object} FilterFields
+ * @property {string} noun
+ * @property {string[]} states The states as lists show them.
+ * @property {string[]} stateAliases
+ * @property {string} usage The end of the error for an unknown field.
+ * @property {(field: string) => boolean} isComparable
+ */
+
+/** @type {FilterFields} */
+const NODE_FIELDS = {
+  noun: 'node',
+  states: ['up', 'suspect', 'unreachable', 'down', 'joining', 'left', 'maintenance', 'unknown', 'retiring'],
+  stateAliases: ['expected-off'],
+  usage: 'use state:, version:, LABEL=VALUE, or < and > with cpu, mem, swap, disk, rx, tx, read, write, load, updates',
+  isComparable: field => Object.hasOwn({ ...NUMBER_COLUMNS, ...RATE_COLUMNS }, field.toLowerCase()),
+};
+
 /** @type {Map<string, number>} The size units of HOCON. */
 const BYTES_PER_UNIT = new Map(['', 'B', 'b', 'byte', 'bytes'].map(unit => [unit, 1]));
 ['K kilo kibi', 'M mega mebi', 'G giga gibi', 'T tera tebi', 'P peta pebi', 'E exa exbi'].forEach((prefixes, index) => {
@@ -130,6 +151,51 @@ export function needsExtraColumns(filter) {
 export function parseFilter(filter) {
   const terms = parseNegations(filter).map(({ term, isNegated }) => ({ matches: parseTerm(term), isNegated }));
   return (fleet, index) => terms.every(({ matches, isNegated }) => matches(fleet, index) !== isNegated);
+}
+
+/**
+ * Describes a term that matches nothing because it names an unknown field, state or label. Returns null for other terms.
+ * @param {{ term: string, isNegated: boolean }} parsed
+ * @param {FilterFields} fields
+ * @param {string[][]} labelKeys The label keys of each item.
+ */
+export function describeTermError({ term, isNegated }, fields, labelKeys) {
+  const match = /^([A-Za-z_]+)(:)(?!\/\/)(.*)$/.exec(term) ?? /^([^=<>:]+)([=<>])(.*)$/.exec(term);
+  if (!match) {
+    return null;
+  }
+  const [, field, separator, value] = match;
+  if (term.toLowerCase().startsWith(STATE_PREFIX)) {
+    const isKnown = [...fields.states, ...fields.stateAliases].some(state => state.startsWith(value.toLowerCase()));
+    return isKnown ? null : `unknown state "${value}"; the states are ${fields.states.join(', ')}`;
+  }
+  if (separator === '=') {
+    // Excluding a label is useful even while no item has it.
+    const keys = [...new Set(labelKeys.flat())].sort();
+    const hint = keys.length > 0 ? `the labels are ${keys.slice(0, MAX_LISTED_LABELS).join(', ')}` : fields.usage;
+    return isNegated || labelKeys.length === 0 || keys.includes(field)
+      ? null
+      : `no ${fields.noun} has the label "${field}"; ${hint}${keys.length > MAX_LISTED_LABELS ? ' and more' : ''}`;
+  }
+  return separator !== ':' && fields.isComparable(field)
+    ? `invalid comparison "${term}"; write it like cpu>80 or rx<10MB`
+    : `unknown field "${field}"; ${fields.usage}`;
+}
+
+/**
+ * Describes the first term that matches no node because it is invalid. Returns null if there is none.
+ * @param {string} filter
+ * @param {Fleet} fleet
+ */
+export function findFilterError(filter, fleet) {
+  return parseNegations(filter)
+    .filter(({ term }) => !term.toLowerCase().startsWith(VERSION_PREFIX) && !parseComparison(term))
+    .filter(({ term }) => {
+      const matches = parseTerm(term);
+      return !fleet.name.some((name, index) => matches(fleet, index));
+    })
+    .map(parsed => describeTermError(parsed, NODE_FIELDS, fleet.label_map.map(labels => Object.keys(labels))))
+    .find(Boolean) ?? null;
 }
 
 /**

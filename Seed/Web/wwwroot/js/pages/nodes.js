@@ -7,7 +7,7 @@ import { readStorage, writeStorage } from '../lib/storage.js';
 import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange, setParams } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { renderFacets, syncFacets } from '../nodes/facets.js';
-import { VERSION_PREFIX, needsExtraColumns, parseFilter, replaceTerm, splitTerms } from '../nodes/filter.js';
+import { VERSION_PREFIX, findFilterError, needsExtraColumns, parseFilter, replaceTerm, splitTerms } from '../nodes/filter.js';
 import { applyFrame, createFleet } from '../nodes/fleet.js';
 import { createNodeMap } from '../nodes/map.js';
 import { initMarks } from '../nodes/marks.js';
@@ -70,7 +70,9 @@ function arrange() {
   compare.hidden = indexes.length < 2 || compared.length > MAX_COMPARED_NODES;
   compare.setAttribute('href', getPageUrl('explorer', { node: compared.slice(0, MAX_COMPARED_NODES).map(index => fleet.name[index]) }));
   find('#empty').hidden = indexes.length > 0;
-  setText(find('#empty'), fleet.name.length ? 'No nodes match. Press Esc to clear the filter.' : 'No nodes yet.');
+  const filterError = indexes.length === 0 && findFilterError(getParam('filter'), fleet);
+  const noMatchText = filterError ? `Invalid filter: ${filterError}.` : 'No nodes match. Press Esc to clear the filter.';
+  setText(find('#empty'), fleet.name.length ? noMatchText : 'No nodes yet.');
   setText(find('#node-count'), [
     (indexes.length < fleet.name.length ? `${indexes.length.toLocaleString('en')} of ` : '') + pluralize(fleet.name.length, 'node'),
     !isMapView() && !getParam('sort') && 'problems first',

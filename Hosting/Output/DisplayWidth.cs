@@ -1,9 +1,7 @@
-using System.Text;
-
-namespace ClusterMonitor.Client.Tables;
+namespace ClusterMonitor.Hosting.Output;
 
 /// <summary>Computes the display width of text in terminal columns.</summary>
-internal static class DisplayWidth
+public static class DisplayWidth
 {
     /// <summary>
     /// The sentinel width for control characters, format characters and invalid sequences. These are never sent to the terminal.

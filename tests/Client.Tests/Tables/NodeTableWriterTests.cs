@@ -4,7 +4,7 @@ using ClusterMonitor.Hosting.CommandLine;
 
 namespace ClusterMonitor.Client.Tests.Tables;
 
-public sealed class ReportTableWriterTests
+public sealed class NodeTableWriterTests
 {
     [Fact]
     public void Piped_status_output_is_plain_text_without_escape_sequences()
@@ -13,7 +13,7 @@ public sealed class ReportTableWriterTests
         var context = CreateContext(output);
         var fleet = new FleetState();
         fleet.Apply(SampleFleet.CreateFrame(26));
-        ReportTableWriter.WriteStatus(context, fleet, new Clock(context.Time));
+        NodeTableWriter.WriteStatus(new CommandOutput(context), fleet, new Clock(context.Time));
 
         var lines = output.ToString().Split(output.NewLine);
         Assert.StartsWith("NODE ", lines[0]);
@@ -33,7 +33,7 @@ public sealed class ReportTableWriterTests
         fleet.Apply(SampleFleet.CreateFrame(26));
         fleet.Rows.First(row => row.HasCurrentMetrics).Metrics.Inodes = 1;
 
-        ReportTableWriter.WriteStatus(context, fleet, new Clock(context.Time));
+        NodeTableWriter.WriteStatus(new CommandOutput(context), fleet, new Clock(context.Time));
 
         Assert.Matches("(?s) 100%i .*i: DISK shows inode usage", output.ToString());
     }
@@ -60,7 +60,7 @@ public sealed class ReportTableWriterTests
         });
         fleet.Apply(frame);
 
-        ReportTableWriter.WriteStatus(context, fleet, new Clock(context.Time));
+        NodeTableWriter.WriteStatus(new CommandOutput(context), fleet, new Clock(context.Time));
         Assert.Contains("up agent, unreachable", output.ToString(), StringComparison.Ordinal);
         Assert.Contains(
             "cluster member without a node: 10.0.0.9:1 joining agent",

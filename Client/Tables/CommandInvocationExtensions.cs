@@ -1,0 +1,12 @@
+namespace ClusterMonitor.Client.Tables;
+
+internal static class CommandInvocationExtensions
+{
+    /// <summary>Writes a line without wrapping it, so that it can be copied. Control characters are escaped.</summary>
+    /// <returns>The success exit code.</returns>
+    public static async Task<int> PrintAsync(this CommandInvocation run, string line)
+    {
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+}
