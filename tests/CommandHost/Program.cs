@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
+using ClusterMonitor.CommandHost.Tour;
 using ClusterMonitor.Hosting;
 using ClusterMonitor.Hosting.CommandLine;
 using ClusterMonitor.Seed.Host.Cli;
@@ -10,7 +11,8 @@ namespace ClusterMonitor.CommandHost;
 
 /// <summary>
 /// Runs many command lines in one process, because most of the CPU time of a short-lived .NET process is spent on loading and compiling.
-/// Requests and responses are JSON lines on the standard streams. The process exits at the end of its input.
+/// Requests and responses are JSON lines on the standard streams. The process exits at the end of its input. With arguments, it runs a
+/// part of the terminal tour instead.
 /// </summary>
 internal static class Program
 {
@@ -18,7 +20,26 @@ internal static class Program
     private static readonly TextWriter Responses =
         TextWriter.Synchronized(new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true });
 
-    private static void Main()
+    private static async Task Main(string[] args)
+    {
+        switch (args)
+        {
+            case ["catalog"]:
+                Console.WriteLine(JsonSerializer.Serialize(TourShell.ReadCatalog()));
+                break;
+            case ["shell"]:
+                await TourShell.RunAsync();
+                break;
+            case ["agents", var seed, var data, .. var names]:
+                await Task.WhenAll(names.Select(name => StagedAgent.RunAsync(seed, data, name)));
+                break;
+            default:
+                Serve();
+                break;
+        }
+    }
+
+    private static void Serve()
     {
         Console.SetOut(Console.Error);
         while (Console.ReadLine() is { } line)

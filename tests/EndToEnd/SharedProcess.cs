@@ -32,12 +32,14 @@ internal sealed class SharedProcess : IAsyncDisposable
 
     /// <param name="program"><see cref="Programs.Seed"/> or <see cref="Programs.Tui"/>.</param>
     /// <param name="stateDirectory">The directory of the test.</param>
-    public ProgramRun Start(string program, string stateDirectory, params string[] args)
+    public ProgramRun Start(string program, string stateDirectory, params string[] args) =>
+        Start(program, ProgramRun.CreateEnvironment(stateDirectory), args);
+
+    public ProgramRun Start(string program, Dictionary<string, string> environment, params string[] args)
     {
         var name = Path.GetFileNameWithoutExtension(program);
         var id = Interlocked.Increment(ref _lastId);
         var hosted = _programs[id] = new HostedProgram(name, () => Send(new HostRequest(id)));
-        var environment = ProgramRun.CreateEnvironment(stateDirectory);
         environment["PATH"] = Environment.GetEnvironmentVariable("PATH")!;
         Send(new HostRequest(id, name, args, environment));
         return hosted;

@@ -26,12 +26,17 @@ internal sealed class TmuxTerminal : IAsyncDisposable
     }
 
     /// <summary>Types the text followed by Enter.</summary>
-    public Task SendLineAsync(string line) => RunTmuxAsync("send-keys", "-l", line + "\r");
+    public Task SendLineAsync(string line) => RunTmuxAsync("send-keys", "-l", "--", line + "\r");
 
     /// <summary>Sends keys by their tmux names, such as <c>q</c>, <c>Down</c> or <c>C-c</c>.</summary>
     public Task SendKeysAsync(params string[] keys) => RunTmuxAsync(["send-keys", .. keys]);
 
     public Task<string> CaptureScreenAsync() => RunTmuxAsync("capture-pane", "-p");
+
+    /// <summary>Returns the scrollback and the screen. Lines that the terminal had to wrap are joined.</summary>
+    public Task<string> CaptureUnwrappedAsync() => RunTmuxAsync("capture-pane", "-p", "-J", "-S", "-");
+
+    public Task ResizeAsync(int width, int height) => RunTmuxAsync("resize-window", "-x", $"{width}", "-y", $"{height}");
 
     /// <summary>Waits until the text appears and returns the screen contents.</summary>
     public Task<string> WaitForTextAsync(string text) =>
