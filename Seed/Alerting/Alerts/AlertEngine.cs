@@ -282,6 +282,20 @@ internal sealed class AlertEngine
         _hasChanges = true;
     }
 
+    /// <summary>Ends the failures that an isolation has caused. No notification may be left whose delivery would end them.</summary>
+    public void Apply(ReceiverReached reached, ClockReading now)
+    {
+        var recipients = State.Notifications.Log.Failures
+            .Where(failure => failure.Key.Receiver == reached.Receiver && failure.Value.IsProbeFailure)
+            .Select(failure => failure.Key)
+            .ToList();
+        if (recipients.Count > 0)
+        {
+            recipients.ForEach(recipient => _events.Emit(new RecipientFailureCleared(recipient), now));
+            Apply(new ReceiverTested { Receiver = reached.Receiver, Recipients = { recipients.Select(r => r.Address) } }, now);
+        }
+    }
+
     /// <returns>True if the isolation has changed. No attempt starts until the planner has run again.</returns>
     public bool UpdateIsolation(bool hasLostPeers, bool hasLostAgents, ClockReading now)
     {

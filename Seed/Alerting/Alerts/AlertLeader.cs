@@ -141,8 +141,8 @@ internal sealed class AlertLeader
                 _committer.PersistEvents();
                 _notifications.SendDue();
                 break;
-            case ReceiverReconnected reconnected:
-                _notifications.Apply(reconnected);
+            case ReceiverReached reached:
+                _engine.Apply(reached, Now);
                 break;
             case AlertEvidence evidence:
                 _engine.RecordEvidence(evidence, Now);

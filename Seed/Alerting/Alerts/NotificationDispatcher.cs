@@ -25,6 +25,11 @@ internal sealed class NotificationDispatcher(
         _awaitingReport.Clear();
         UpdateReceivers();
         engine.TakeOverDeliveries(Now);
+        foreach (var failure in engine.State.Notifications.Log.Failures.Values.Where(failure => failure.IsProbeFailure))
+        {
+            dependencies.NotificationSender.Tell(new ProbeReceiver(failure.Receiver), owner);
+        }
+
         foreach (var notification in engine.State.Notifications.Pending.Values.OrderBy(p => p.TimeMs))
         {
             Prepare(notification, isNew: false);
@@ -72,15 +77,6 @@ internal sealed class NotificationDispatcher(
     {
         engine.Apply(tested, Now);
         dependencies.NotificationSender.Tell(tested, owner);
-    }
-
-    /// <summary>Ends the failures that an isolation has caused. No notification may be left whose delivery would end them.</summary>
-    public void Apply(ReceiverReconnected reconnected)
-    {
-        var recipients = engine.State.Notifications.Log.Failures.Values
-            .Where(failure => failure.Receiver == reconnected.Receiver && reconnected.Errors.Contains(failure.Error))
-            .Select(failure => failure.Recipient);
-        engine.Apply(new ReceiverTested { Receiver = reconnected.Receiver, Recipients = { recipients } }, Now);
     }
 
     public void SendDue()

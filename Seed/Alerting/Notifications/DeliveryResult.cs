@@ -23,6 +23,9 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     /// <summary>Whether the message may have been sent but no response was received, in which case a retry can cause a duplicate.</summary>
     public bool MayHaveArrived { get; init; }
 
+    /// <summary>Whether no attempt was made, because <see cref="IChannel.ProbeAsync"/> has failed.</summary>
+    public bool IsProbeFailure { get; init; }
+
     /// <summary>The exception that the channel threw, if any. Its message can contain secrets.</summary>
     public Exception? Exception { get; init; }
 

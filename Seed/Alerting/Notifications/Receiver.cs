@@ -96,11 +96,11 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         }
         catch (OperationCanceledException)
         {
-            return DeliveryResult.ConnectTimeout;
+            return DeliveryResult.ConnectTimeout with { IsProbeFailure = true };
         }
         catch (SocketException e)
         {
-            return DeliveryResult.Retry(TextSanitizer.ToSingleLine(redactor.Scrub(e.Message), MaxReasonLength));
+            return DeliveryResult.Retry(TextSanitizer.ToSingleLine(redactor.Scrub(e.Message), MaxReasonLength)) with { IsProbeFailure = true };
         }
         catch (Exception e) when (e is SecretException or IOException)
         {

@@ -35,7 +35,9 @@ internal sealed class PartitionChecker(PartitionWorld world)
     {
         foreach (var subject in Subjects)
         {
-            if (world.IsFailing(subject))
+            // A check is not known to have recovered while a seed has no agent that can probe it.
+            var isUnprobed = subject == PartitionConfig.Check && !world.Sites.All(site => world.Nodes.Any(site.IsConnectedTo));
+            if (world.IsFailing(subject) || (isUnprobed && _lastFailing.TryGetValue(subject, out var last) && Now - last <= RecoveryTime))
             {
                 _lastFailing[subject] = Now;
             }

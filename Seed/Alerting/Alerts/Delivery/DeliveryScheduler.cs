@@ -362,6 +362,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
                 || retryAfterMs > RetryPolicy.MaxDelayMs
                 || schedule.IsPersistentlyFailing(now.MonotonicMs),
             SettingsHash = GetSettingsHash(schedule.Definition),
+            IsProbeFailure = result.IsProbeFailure,
         };
         if (previous is null)
         {
@@ -369,6 +370,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
         }
         else if (failure.IsConfirmed == previous.IsConfirmed
             && failure.MayHaveArrived == previous.MayHaveArrived
+            && failure.IsProbeFailure == previous.IsProbeFailure
             && failure.SettingsHash == previous.SettingsHash)
         {
             if ((failure.Error == previous.Error && retryAfterMs == 0) || schedule.ErrorUpdateCount >= MaxErrorUpdates)

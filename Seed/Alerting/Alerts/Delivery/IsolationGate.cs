@@ -57,10 +57,11 @@ internal sealed class IsolationGate
         _receivers[receiver] = new Reachability(failure, nowMs, opensAtMs);
     }
 
-    /// <summary>No probe is needed while the last one is recent, or while peers and agents still have time to reconnect.</summary>
-    public bool NeedsProbe(string receiver, long nowMs) => IsIsolated
-        && FindRecent(receiver, nowMs) is null
-        && !(_receivers.GetValueOrDefault(receiver) is { Failure: null } state && nowMs < state.OpensAtMs);
+    /// <summary>Returns whether the receiver is reachable again, but peers and agents still have time to reconnect.</summary>
+    public bool IsWaiting(string receiver, long nowMs) =>
+        _receivers.GetValueOrDefault(receiver) is { Failure: null } state && nowMs < state.OpensAtMs;
+
+    public bool NeedsProbe(string receiver, long nowMs) => IsIsolated && FindRecent(receiver, nowMs) is null && !IsWaiting(receiver, nowMs);
 
     /// <param name="failure">The result of a recent probe that failed. Null if the gate is open or the attempt must wait.</param>
     public bool IsOpen(string receiver, long nowMs, out DeliveryResult? failure)

@@ -26,9 +26,6 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
     private readonly IsolationGate _gate = new();
     private readonly HashSet<string> _probedReceivers = new(StringComparer.Ordinal);
 
-    /// <summary>The errors of each receiver whose latest probe has failed.</summary>
-    private readonly Dictionary<string, HashSet<string>> _probeErrors = new(StringComparer.Ordinal);
-
     /// <param name="state">The same instance is reused across actor restarts.</param>
     public NotificationSender(SenderState state, NotificationSenderDependencies dependencies)
     {
@@ -38,7 +35,13 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         Receive<AttemptEnded>(Complete);
         Receive<IsolationChanged>(Apply);
         Receive<ProbeEnded>(Complete);
-        Receive<RetryProbe>(Retry);
+        Receive<ProbeReceiver>(request =>
+        {
+            if (_state.Receivers.ByName.TryGetValue(request.Receiver, out var receiver))
+            {
+                StartProbe(receiver);
+            }
+        });
         Receive<UpdateReceivers>(message =>
         {
             foreach (var removed in _state.UpdateReceivers(message.Receivers))
@@ -102,6 +105,11 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
 
         if (!_gate.IsOpen(receiver.Name, NowMs, out var failure))
         {
+            if (failure is not null)
+            {
+                _log.Info("Cannot connect to {Receiver}; will retry: {Error}", request.Recipient, failure.Reason);
+            }
+
             Report(request, failure);
             return;
         }
@@ -120,18 +128,6 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
             {
                 StartProbe(receiver);
             }
-        }
-    }
-
-    private void Retry(RetryProbe retry)
-    {
-        if (_probeErrors.ContainsKey(retry.Receiver) && _state.Receivers.ByName.TryGetValue(retry.Receiver, out var receiver))
-        {
-            StartProbe(receiver);
-        }
-        else
-        {
-            _probeErrors.Remove(retry.Receiver);
         }
     }
 
@@ -161,21 +157,15 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
     {
         _probedReceivers.Remove(probe.Receiver);
         _gate.RecordProbe(probe.Receiver, probe.Failure, probe.StartedMs, NowMs);
-        if (probe.Failure is { } failure)
+        if (probe.Failure is not null || _gate.IsWaiting(probe.Receiver, NowMs))
         {
-            _probeErrors.TryAdd(probe.Receiver, new HashSet<string>(StringComparer.Ordinal));
-            if (_probeErrors[probe.Receiver].Add(failure.Reason))
-            {
-                _log.Info("Cannot connect to receiver {Receiver}; will retry: {Error}", probe.Receiver, failure.Reason);
-            }
-
             // Continue after the isolation, because its notifications are canceled and no attempt would show that the failure has ended.
-            var retry = new RetryProbe(probe.Receiver);
+            var retry = new ProbeReceiver(probe.Receiver);
             Timers.StartSingleTimer(retry, retry, ProbeRetryDelay);
         }
-        else if (_probeErrors.Remove(probe.Receiver, out var errors))
+        else
         {
-            _dependencies.Alerts.Tell(new ReceiverReconnected(probe.Receiver, errors), Self);
+            _dependencies.Alerts.Tell(new ReceiverReached(probe.Receiver), Self);
         }
     }
 
@@ -244,8 +234,6 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         _dependencies.Alerts.Tell(new AttemptCompleted(request.Recipient, request.Keys, result), Self);
 
     private sealed record AttemptEnded(SendNotification Request, DeliveryResult Result);
-
-    private sealed record RetryProbe(string Receiver);
 
     private sealed record ProbeEnded(string Receiver, long StartedMs, DeliveryResult? Failure);
 }

@@ -14,9 +14,11 @@ internal sealed record UpdateReceivers(ReceiverSet Receivers);
 /// <summary>Reports that the seed has lost or regained contact with all other seeds or with all agents.</summary>
 internal sealed record IsolationChanged(bool HasLostPeers, bool HasLostAgents);
 
-/// <summary>Reports that a receiver that was unreachable during an isolation accepts connections again.</summary>
-/// <param name="Errors">The errors with which the connections had failed.</param>
-internal sealed record ReceiverReconnected(string Receiver, IReadOnlySet<string> Errors);
+/// <summary>Requests connection probes until one succeeds. The response is <see cref="ReceiverReached"/>.</summary>
+internal sealed record ProbeReceiver(string Receiver);
+
+/// <summary>Reports that a receiver accepts connections, and that attempts no longer wait for peers and agents.</summary>
+internal sealed record ReceiverReached(string Receiver);
 
 /// <param name="Result">The result, or null if the attempt could not be started and must be requested again.</param>
 internal sealed record AttemptCompleted(RecipientId Recipient, ImmutableArray<string> Keys, DeliveryResult? Result);

@@ -14,6 +14,9 @@ internal sealed record MergedGroup(IncidentInfo Info, IReadOnlyList<PagePlanned>
 internal sealed class GroupMerger(
     MergeSide primary, MergeSide other, IReadOnlyDictionary<string, AlertInfo> alerts, Predicate<string> tracksIncidents)
 {
+    /// <summary>A seed records the time of the response, so notifications that are closer may have arrived in either order.</summary>
+    private const long MinOrderedGapMs = 1_000;
+
     /// <returns>The merged group, or null if the primary state needs no change.</returns>
     public MergedGroup? Merge(string id)
     {
@@ -130,7 +133,8 @@ internal sealed class GroupMerger(
             announcedMs = failure is null ? Math.Max(announcedMs, page.TimeMs) : announcedMs;
         }
 
-        return opposite.FindRecord(record) is not { } later || later.TimeMs >= announcedMs;
+        // A partial recovery leaves the time of the record unchanged.
+        return opposite.FindRecord(record) is not { } later || later.TimeMs - announcedMs is 0 or >= MinOrderedGapMs;
     }
 
     /// <summary>One seed's copy of a group, which is empty if that seed does not have the group.</summary>
