@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
+
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
 /// <summary>Replicates and persists the events of the <see cref="AlertEngine"/>, and releases the notifications that they plan.</summary>
@@ -7,26 +9,27 @@ internal sealed class AlertCommitter(
     AlertEngine engine,
     AlertPeers peers,
     NotificationDispatcher notifications,
+    UnwrittenAlertKeeper unwritten,
     AlertSettings settings,
     AlertDependencies dependencies,
     Action<IReadOnlyList<IMessage>, Action?> commit,
     IActorRef owner,
     ILoggingAdapter log)
 {
-    private readonly PostCommitQueue _postCommitQueue = new((long)settings.CommitTimeout.TotalMilliseconds);
+    private readonly PostCommitQueue _postCommitQueue = new();
 
     private ClockReading Now => ClockReading.From(dependencies.Clock);
 
     /// <summary>
-    /// Persists pending events. Notifications are sent after the commit, so that a crash cannot cause a duplicate with a different key. If
-    /// the write fails or times out, <see cref="PostCommitQueue"/> sends them anyway.
+    /// Persists pending events. Notifications are sent after the commit, so that a crash cannot cause a duplicate with a different key.
     /// </summary>
-    public void PersistEvents(Action? onCommitted = null)
+    /// <param name="onCompleted">Receives whether the events are stored, either in the journal or in the data directory.</param>
+    public void PersistEvents(Action<bool>? onCompleted = null)
     {
         var events = engine.DrainEvents();
         if (events.Count == 0)
         {
-            onCommitted?.Invoke();
+            onCompleted?.Invoke(true);
             return;
         }
 
@@ -42,12 +45,12 @@ internal sealed class AlertCommitter(
         }
 
         var sequence = _postCommitQueue.Add(Dispatch, Now.MonotonicMs);
-        commit(events, () => _postCommitQueue.OnCommitted(sequence));
+        commit(events, () => _postCommitQueue.Complete(sequence, isStored: true));
 
-        void Dispatch()
+        void Dispatch(bool isStored)
         {
             notifications.Release(events);
-            onCommitted?.Invoke();
+            onCompleted?.Invoke(isStored);
         }
     }
 
@@ -63,6 +66,19 @@ internal sealed class AlertCommitter(
         commit(events, onCommitted);
     }
 
-    /// <inheritdoc cref="PostCommitQueue.RunOverdue"/>
-    public void RunOverdue(ClockReading now, bool canWrite) => _postCommitQueue.RunOverdue(now.MonotonicMs, canWrite);
+    /// <summary>
+    /// Saves the state in the data directory if the journal has failed or is slow. If that fails or is slow too, the notifications are sent
+    /// anyway.
+    /// </summary>
+    public void RunOverdue(ClockReading now, bool canWrite)
+    {
+        var timeoutMs = (long)settings.CommitTimeout.TotalMilliseconds;
+        if (_postCommitQueue.IsWaitingSince(canWrite ? now.MonotonicMs - timeoutMs : long.MaxValue))
+        {
+            var sequence = _postCommitQueue.LastSequence;
+            unwritten.Save(isStored => _postCommitQueue.Complete(sequence, isStored));
+        }
+
+        _postCommitQueue.Expire(now.MonotonicMs - (2 * timeoutMs));
+    }
 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Changes;
 using ClusterMonitor.Seed.History.Query;
@@ -24,6 +25,8 @@ internal sealed record AlertDependencies(
 
     /// <summary>Provides the changes that notifications include, or null if there is no history.</summary>
     public required AlertChangesCache? Changes { get; init; }
+
+    public required UnwrittenAlertStore Unwritten { get; init; }
 
     public required SeedProblemRegistry Problems { get; init; }
 

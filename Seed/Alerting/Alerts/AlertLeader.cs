@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Queries;
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.History;
 
@@ -25,6 +26,7 @@ internal sealed class AlertLeader
         AlertEngine engine,
         AlertPublisher publisher,
         AlertPeers peers,
+        UnwrittenAlertKeeper unwritten,
         AlertSettings settings,
         AlertDependencies dependencies,
         IActorContext context,
@@ -37,7 +39,7 @@ internal sealed class AlertLeader
         _dependencies = dependencies;
         _owner = context.Self;
         _notifications = new NotificationDispatcher(engine, settings, dependencies, _owner, log);
-        _committer = new AlertCommitter(engine, peers, _notifications, settings, dependencies, commit, _owner, log);
+        _committer = new AlertCommitter(engine, peers, _notifications, unwritten, settings, dependencies, commit, _owner, log);
         _actions = new ActionRecorder(engine, dependencies.Actions, _owner, _committer.PersistAction);
         _unmatchedNameMonitor = new UnmatchedNameMonitor(
             log, text => dependencies.Problems.Set(SeedProblemKind.Notice, "unmatched names", text));
@@ -122,13 +124,13 @@ internal sealed class AlertLeader
                 _history.Apply(history);
                 break;
             case AckAlert ack:
-                ReplyAfterCommit(sender, _engine.ExecuteCommand(ack, Now));
+                ReplyAfterCommit(sender, _engine.ExecuteCommand(ack, Now), ack.Undo ? "change" : "acknowledgment");
                 break;
             case SetSilence set:
-                ReplyAfterCommit(sender, _engine.ExecuteCommand(set, Now));
+                ReplyAfterCommit(sender, _engine.ExecuteCommand(set, Now), "mute");
                 break;
             case EndSilence end:
-                ReplyAfterCommit(sender, _engine.ExecuteCommand(end, Now));
+                ReplyAfterCommit(sender, _engine.ExecuteCommand(end, Now), "change");
                 break;
             case MachineAction action:
                 _actions.Record(action, sender, canWrite);
@@ -209,6 +211,21 @@ internal sealed class AlertLeader
         return hasEvaluated;
     }
 
-    /// <summary>Replies to an operator once the command has been persisted or persistence has failed.</summary>
-    private void ReplyAfterCommit(IActorRef requester, object response) => _committer.PersistEvents(() => requester.Tell(response));
+    /// <summary>Replies once a command is stored. If it cannot be, the reply is an error, so that scripts notice it too.</summary>
+    /// <param name="noun">What the command has created, for the error message.</param>
+    private void ReplyAfterCommit(IActorRef requester, IMessage response, string noun) => _committer.PersistEvents(isStored =>
+    {
+        if (isStored || response is not OperatorDone)
+        {
+            requester.Tell(response);
+            return;
+        }
+
+        requester.Tell(new QueryRefused
+        {
+            Reason = QueryRefusal.Unavailable,
+            Text = $"the {noun} is not stored and lasts only until the seed restarts, unless the database recovers first",
+            Hint = "the seed can write neither to its database nor to its data directory; see the seed log",
+        });
+    });
 }

@@ -26,7 +26,7 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     /// <summary>The interval at which the rules file is checked for changes and the seed's own metrics are sampled.</summary>
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a notification or command response waits for its events to be persisted before it is sent anyway.</summary>
+    /// <summary>How long a notification or command response waits for the journal, and then for the data directory.</summary>
     public TimeSpan CommitTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The persistence limits, sized for bursts of 10,000 alerts.</summary>

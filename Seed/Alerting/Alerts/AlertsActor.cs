@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Merging;
 using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Alerts.Status;
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Storage.Journal;
 using ClusterMonitor.Seed.Storage.Legacy;
@@ -22,9 +23,11 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private readonly AlertPeers _peers;
     private readonly SeedMonitor _seedMonitor;
     private readonly RuleDistributor _rules;
+    private readonly UnwrittenAlertKeeper _unwritten;
     private readonly AlertLeader _leader;
     private readonly AlertFollower _follower;
     private readonly RefreshThrottle _refreshThrottle = new();
+    private bool _hasStarted;
     private bool _isEvaluating;
 
     /// <param name="pendingEvents">
@@ -40,7 +43,9 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _peers = new AlertPeers(Context, settings.RequiresLeaderElection);
         _seedMonitor = new SeedMonitor(_engine, dependencies, _log);
         _rules = new RuleDistributor(_engine, _publisher, dependencies, Context, _log);
-        _leader = new AlertLeader(_engine, _publisher, _peers, settings, dependencies, Context, Commit);
+        _unwritten = new UnwrittenAlertKeeper(
+            dependencies.Unwritten, Context, () => ((AlertsSnapshot)State.ToSnapshot(Now), LastSequenceNr));
+        _leader = new AlertLeader(_engine, _publisher, _peers, _unwritten, settings, dependencies, Context, Commit);
         _follower = new AlertFollower(_engine, _publisher, _peers, dependencies, ReplaceState, events => ApplyEvents(events), _log);
         AwaitRecovery(HandleWhileLoading);
     }
@@ -55,10 +60,16 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     protected override void PostStop()
     {
         _publisher.CompletePolls();
+        var hasUnwrittenEvents = _hasStarted && !IsStateWritten;
         if (_isEvaluating && _engine.CreateFinalCheckpoint(Now) is { } checkpoint)
         {
             // The event stays in the buffer, from which the next instance restores the timers.
             ApplyEvents([checkpoint]);
+        }
+
+        if (hasUnwrittenEvents)
+        {
+            _unwritten.SaveNow();
         }
     }
 
@@ -143,8 +154,27 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void CompleteStartup()
     {
         Timers.Cancel(TimerKind.MigrationTimeout);
+        RestoreUnwrittenStates();
+        _hasStarted = true;
         SwitchToCurrentRole();
         Stash.UnstashAll();
+    }
+
+    /// <summary>Adds what earlier processes could not write to the journal, before any of their notifications can be repeated.</summary>
+    private void RestoreUnwrittenStates()
+    {
+        foreach (var unwritten in _unwritten.TakeAll())
+        {
+            _log.Info("Restoring the alerts, mutes and deliveries that were not written to the journal");
+            var saved = UnwrittenAlertsCodec.Decode(unwritten);
+            var recovered = (AlertsSnapshot)State.ToSnapshot(Now);
+            var (newer, older) = unwritten.SequenceNr >= LastSequenceNr ? (saved, recovered) : (recovered, saved);
+            var rules = _dependencies.Config.Current.Rules.RuleSet;
+            var state = new AlertsState();
+            state.Load(AlertsMerger.Merge(newer, older, receiver => rules.FindChannel(receiver) is { TracksIncidents: true }), Now);
+            ReplaceState(state);
+            CorrectRecoveredTimes();
+        }
     }
 
     /// <summary>Switches to leader or follower behavior. Called at startup and whenever the role changes.</summary>
@@ -174,6 +204,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         RegisterJournalHandlers();
         Receive<JournalStatusChanged>(_seedMonitor.Apply);
+        Receive<UnwrittenAlertsSaved>(_unwritten.Apply);
         Receive<PeerConnected>(HandlePeerConnected);
         Receive<PeerDisconnected>(peer =>
         {
@@ -327,6 +358,12 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
+        foreach (var copy in _unwritten.TakeCopies())
+        {
+            MergeState(UnwrittenAlertsCodec.Decode(copy));
+        }
+
+        _unwritten.RemoveWritten(IsStateWritten);
         ReloadRules();
         _seedMonitor.Sample(Now);
         if (_leader.Refresh())
@@ -356,6 +393,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         {
             // A follower makes progress by keeping its rules current, so that it can take over.
             ReloadRules();
+            _unwritten.RemoveWritten(IsStateWritten);
             ReportProgress();
         });
         ReceiveAny(_ => { });

@@ -80,7 +80,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             if (_peerNamesByAddress.TryGetValue(Sender.Path.Address, out var peer) && !_removedSeeds.Contains(peer)
                 && _chunker.Reassemble(peer, chunk) is { } message)
             {
-                dependencies.Replicated?.Alerts.Tell(new PeerMessage(peer, message), Self);
+                dependencies.AlertSubscriber?.Tell(new PeerMessage(peer, message), Self);
             }
         });
         ForwardFromPeers<AuditPull>(dependencies.Replicated?.Audit);
@@ -389,7 +389,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     {
         _dependencies.Replicated?.Membership.Tell(message, Self);
         _dependencies.Trust.Tell(message, Self);
-        _dependencies.Replicated?.Alerts.Tell(message, Self);
+        _dependencies.AlertSubscriber?.Tell(message, Self);
     }
 
     private void PublishSeedList()

@@ -15,6 +15,12 @@ internal sealed record SeedPeersDependencies(
 {
     public bool SharesDatabase => Replicated is null;
 
+    /// <summary>The actor that exchanges unwritten alerts, or null if the seeds have separate databases.</summary>
+    public ICanTell? UnwrittenAlerts { get; init; }
+
+    /// <summary>The recipient of the connections and alert messages of other seeds.</summary>
+    public ICanTell? AlertSubscriber => Replicated?.Alerts ?? UnwrittenAlerts;
+
     public required SeedProblemRegistry Problems { get; init; }
 
     public required SeedLeadership Leadership { get; init; }

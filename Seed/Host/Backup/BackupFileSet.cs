@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Host.Backup;
 
@@ -26,6 +27,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         WebUrlFile.FileName,
         DataFolder.RecordedConfigName, Web.SelfSignedCertificateProvider.FileName, // Valid only on this host.
         "journal.db*", // The database, disk reserve and replaced databases.
+        UnwrittenStateFile.FilePattern, // Belongs to the current database.
         "config.db*", // Copied through SQLite by ControlDatabaseBackup.
         StoreUrlFile.FileName, AlertingConfigCache.FileName, // Rewritten by the seed.
         "outbox", "outbox.damaged", // Samples pending delivery.

@@ -12,6 +12,7 @@ using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Host.Backup;
 using ClusterMonitor.Seed.Host.Supervision;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Journal;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Microsoft.Extensions.DependencyInjection;
@@ -36,7 +37,21 @@ internal static class HostServiceCollectionExtensions
             var database = HistoryDatabase.FromConfig(provider.GetRequiredService<ActorSystem>().Settings.Config);
             return new SqlHistoryStore(database, text => logger.LogWarning("{Text}", text));
         })
-        .AddSingleton<INodeJournal>(provider => provider.GetRequiredService<SqlHistoryStore>());
+        .AddSingleton<INodeJournal>(provider => provider.GetRequiredService<SqlHistoryStore>())
+        .AddSingleton<IUnwrittenStateFile>(provider =>
+        {
+            var file = new UnwrittenStateFile(provider.GetRequiredService<SeedOptions>().Folder.SeedDirectory);
+            try
+            {
+                file.Reserve();
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                provider.GetLogger<UnwrittenStateFile>().LogWarning("Failed to reserve space for unwritten alerts: {Error}", e.Message);
+            }
+
+            return file;
+        });
 
     public static IServiceCollection AddBackups(this IServiceCollection services, SeedOptions options) => services
         .AddSingleton<IHostedService>(provider =>

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.State;
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
 using ClusterMonitor.Seed.Alerting.Checks;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Outputs;
@@ -20,6 +21,7 @@ using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.Fleet.Retirement;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Query;
+using ClusterMonitor.Seed.Storage.Journal;
 using ClusterMonitor.Seed.Web;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -77,6 +79,8 @@ internal static class MonitoringServiceCollectionExtensions
         });
 
     private static IServiceCollection AddAlerts(this IServiceCollection services) => services
+        .AddSingleton(provider =>
+            new UnwrittenAlertStore(provider.GetRequiredService<IUnwrittenStateFile>(), provider.GetLogger<UnwrittenAlertStore>()))
         .AddActor(SeedPaths.Alerts, (provider, options, context) =>
         {
             var health = provider.GetRequiredService<MonitoringHealth>();
@@ -92,6 +96,7 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 WasJournalFailing = context.Retained.WasJournalFailing,
                 Problems = context.Problems,
+                Unwritten = provider.GetRequiredService<UnwrittenAlertStore>(),
                 IsSeedHealthy = () => health.IsDependable,
                 GetStoredProblems = WatchStoredProblems(provider, options),
                 GetScrapeTargets = provider.GetRequiredService<NodeRegistrySettings>().GetScrapeTargets ?? (() => null),
@@ -108,6 +113,7 @@ internal static class MonitoringServiceCollectionExtensions
                 IsActorRestart = provider.GetRequiredService<MonitoringHealth>().HasCrashed,
                 GetExternalUrl = provider.WatchSetting(s => WebSettings.GetExternalUrl(options.Web, s.ExternalUrl)),
             };
+            settings = settings with { Persistence = settings.Persistence with { IsShared = context.SharedDatabaseSinceMs is not null } };
             var pendingEvents = context.Retained.GetPendingEvents(SeedPaths.Alerts, settings.Persistence);
             return Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents));
         });

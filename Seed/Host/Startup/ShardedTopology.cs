@@ -2,6 +2,7 @@ using System.Data.Common;
 using Akka.Cluster.Sharding;
 using Akka.Cluster.Tools.Singleton;
 using ClusterMonitor.Seed.Alerting;
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
 using ClusterMonitor.Seed.Alerting.Checks.Mesh;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Clustering.Replication;
@@ -86,6 +87,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
         var region = await StartNodeShardingAsync(system, database, singleton, incarnation).ConfigureAwait(false);
 
+        var unwritten = services.GetRequiredService<UnwrittenAlertStore>();
+        var unwrittenRelay = system.ActorOf(Props.Create(() => new UnwrittenAlertRelay(unwritten)), "unwritten-alerts");
         system.ActorOf(
             ClusterSingletonManager.Props(
                 Props.Create(() => new SeedSingleton(services, name, now, address, region)),
@@ -113,6 +116,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             trust, agents, Replicated: null, options.Folder.HasCaKey, services.GetRequiredService<ConfigStore>())
         {
             Problems = Problems,
+            UnwrittenAlerts = unwrittenRelay,
             IsDelayedByBacklog = PeerLinkManager.Get(system).IsDelayedByBacklog,
             Leadership = new SeedLeadership(services.GetRequiredService<MonitoringHealth>(), options.Time),
         };

@@ -27,6 +27,9 @@ internal sealed class PendingEventBuffer(int capacity)
     /// <summary>The sequence number of the first event in <see cref="All"/>.</summary>
     public long FirstSequenceNr => _committedSequenceNr + 1;
 
+    /// <summary>The sequence number of the newest event, even if it is unconfirmed. After an overflow, the buffer counts as full.</summary>
+    public long LastSequenceNr => _committedSequenceNr + (HasOverflowed ? capacity : _events.Count);
+
     public IReadOnlyList<IMessage> All => [.. _events];
 
     /// <param name="events">The events in chronological order.</param>
@@ -61,6 +64,14 @@ internal sealed class PendingEventBuffer(int capacity)
             _callbacks.RemoveAt(0);
             onCommitted();
         }
+    }
+
+    /// <summary>Returns true if a recovered journal ends with an event that did not come from this buffer.</summary>
+    /// <param name="lastEvent">The event with the sequence number, or null if a snapshot has replaced it.</param>
+    public bool IsFromAnotherWriter(long sequenceNr, IMessage? lastEvent)
+    {
+        var index = sequenceNr - FirstSequenceNr;
+        return !HasOverflowed && index >= 0 && (index >= _events.Count || !_events[(int)index].Equals(lastEvent));
     }
 
     /// <summary>Aligns the buffer with a recovered journal, whose last sequence number decreases in a rollback.</summary>

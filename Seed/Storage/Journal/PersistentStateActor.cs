@@ -1,7 +1,8 @@
 namespace ClusterMonitor.Seed.Storage.Journal;
 
 /// <summary>Delivers the recovered state to the supervisor, which takes ownership of the state object.</summary>
-internal sealed record StateRecovered<TState>(TState State, long SequenceNr, int EventsSinceSnapshot);
+/// <param name="LastEvent">The event with the sequence number, or null if no event follows the snapshot.</param>
+internal sealed record StateRecovered<TState>(TState State, long SequenceNr, int EventsSinceSnapshot, IMessage? LastEvent);
 
 /// <summary>Confirms that all events up to the given sequence number have been committed.</summary>
 internal sealed record EventsWritten(long SequenceNr);
@@ -40,7 +41,9 @@ internal sealed class PersistentStateActor<TState> : ReceivePersistentActor
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private TState? _state = new();
+    private IMessage? _lastReplayedEvent;
     private int _replayedCount;
+    private int _pendingSnapshotCount;
     private bool _isRequiredSnapshotPending;
 
     public PersistentStateActor(string persistenceId, ClockMonitor clock)
@@ -50,22 +53,25 @@ internal sealed class PersistentStateActor<TState> : ReceivePersistentActor
         Recover<IMessage>(e =>
         {
             _state!.Apply(e, ClockReading.From(clock));
+            _lastReplayedEvent = e;
             _replayedCount++;
         });
         Recover<RecoveryCompleted>(_ =>
         {
-            Context.Parent.Tell(new StateRecovered<TState>(_state!, LastSequenceNr, _replayedCount), Self);
+            Context.Parent.Tell(new StateRecovered<TState>(_state!, LastSequenceNr, _replayedCount, _lastReplayedEvent), Self);
             _state = null;
         });
         Command<WriteEvents>(HandleWriteEvents);
         Command<WriteSnapshot>(request =>
         {
             _isRequiredSnapshotPending |= request.IsRequired;
+            _pendingSnapshotCount++;
             SaveSnapshot(request.State);
         });
         Command<SaveSnapshotSuccess>(saved =>
         {
-            if (_isRequiredSnapshotPending)
+            _pendingSnapshotCount--;
+            if (_isRequiredSnapshotPending && _pendingSnapshotCount == 0)
             {
                 _isRequiredSnapshotPending = false;
                 Context.Parent.Tell(new SnapshotWritten(), Self);
@@ -76,6 +82,7 @@ internal sealed class PersistentStateActor<TState> : ReceivePersistentActor
         });
         Command<SaveSnapshotFailure>(f =>
         {
+            _pendingSnapshotCount--;
             if (_isRequiredSnapshotPending)
             {
                 ReportFailure(f.Cause);

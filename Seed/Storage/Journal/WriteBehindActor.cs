@@ -11,6 +11,9 @@ internal sealed record PersistenceOptions
     /// </summary>
     public int MaxPendingEvents { get; init; } = 100_000;
 
+    /// <summary>Whether another seed can take over the journal while this one cannot reach the database.</summary>
+    public bool IsShared { get; init; }
+
     /// <summary>The initial delay before a failed journal is retried. The delay doubles after each failure.</summary>
     public TimeSpan InitialRetryDelay { get; init; } = TimeSpan.FromSeconds(0.5);
 
@@ -25,8 +28,8 @@ internal sealed record PersistenceOptions
 /// </summary>
 /// <remarks>
 /// Akka.Persistence normally stores an event before applying it, but node failures must remain visible when the disk is full. If the
-/// process exits during a journal outage, the unwritten events are lost, and the time since the last persisted state is recorded as
-/// unknown. Operator commands are confirmed only after they are persisted.
+/// process exits during a journal outage, the unwritten events are lost unless the derived actor saves its state elsewhere, and the time
+/// since the last persisted state is recorded as unknown. Operator commands are confirmed only after they are stored.
 /// <para>
 /// Sample blocks use a separate writer, <c>PersistentNodeActor</c>, because their requirements differ. Agents resend a block until it is
 /// committed, deletion depends on the archive, and corrupt snapshots are skipped. A shared writer would need an option for each of these
@@ -56,7 +59,7 @@ internal abstract class WriteBehindActor<TState>(
     private int _eventsSinceSnapshot;
     private bool _isRequiredSnapshotPending;
     private bool _isSnapshotRequested;
-    private bool _hasLostEvents;
+    private bool _isSnapshotRequired;
 
     private enum RetryJournal
     {
@@ -83,6 +86,16 @@ internal abstract class WriteBehindActor<TState>(
 
     /// <summary>Gets a value indicating whether the state was taken from the previous instance instead of the journal.</summary>
     protected bool IsStateInherited { get; private set; }
+
+    /// <summary>Gets a value indicating whether the journal has confirmed everything that the state contains.</summary>
+    protected bool IsStateWritten =>
+        _pendingEvents is { IsEmpty: true, HasOverflowed: false } && !_isSnapshotRequired && !_isRequiredSnapshotPending;
+
+    /// <inheritdoc cref="PendingEventBuffer.LastSequenceNr"/>
+    protected long LastSequenceNr => _pendingEvents.LastSequenceNr;
+
+    /// <summary>Gets a value indicating whether the state has been recovered or inherited.</summary>
+    protected bool IsStateLoaded => ReferenceEquals(_pendingEvents.LatestState, State);
 
     protected ClockReading Now => ClockReading.From(clock);
 
@@ -189,6 +202,7 @@ internal abstract class WriteBehindActor<TState>(
         }
 
         ResubmitPendingEvents();
+        SaveSnapshotIfDue();
         OnWriterRestarted();
     });
 
@@ -219,7 +233,7 @@ internal abstract class WriteBehindActor<TState>(
     protected void ReplaceState(TState state)
     {
         _pendingEvents.LatestState = State = state;
-        _isSnapshotRequested = _hasLostEvents = true;
+        _isSnapshotRequested = _isSnapshotRequired = true;
         SaveSnapshotIfDue();
     }
 
@@ -247,7 +261,7 @@ internal abstract class WriteBehindActor<TState>(
         IsStateInherited = true;
 
         // The state can include events that were applied but never submitted.
-        _isSnapshotRequested = true;
+        _isSnapshotRequested = _isSnapshotRequired = true;
         if (_pendingEvents.LatestError is { } error)
         {
             ReportJournalStatus(error);
@@ -297,6 +311,14 @@ internal abstract class WriteBehindActor<TState>(
     {
         Receive<StateRecovered<TState>>(r =>
         {
+            if (options.IsShared && IsStateLoaded && _pendingEvents.IsFromAnotherWriter(r.SequenceNr, r.LastEvent))
+            {
+                // Continuing would count the other seed's events as a confirmation of the pending ones.
+                Context.System.EventStream.Publish(new JournalWriteConflict(persistenceId));
+                Context.Stop(Sender);
+                return;
+            }
+
             _writer = Sender;
             _pendingEvents.ContinueAfter(r.SequenceNr);
             _eventsSinceSnapshot = r.EventsSinceSnapshot;
@@ -309,7 +331,11 @@ internal abstract class WriteBehindActor<TState>(
             ReportJournalStatus(null);
             SaveSnapshotIfDue();
         });
-        Receive<SnapshotWritten>(_ => _isRequiredSnapshotPending = false);
+        Receive<SnapshotWritten>(_ =>
+        {
+            _isRequiredSnapshotPending = false;
+            SaveSnapshotIfDue();
+        });
         Receive<JournalFailed>(failed => ReportJournalStatus(failed.Error));
         Receive<Terminated>(_ =>
         {
@@ -325,9 +351,9 @@ internal abstract class WriteBehindActor<TState>(
         Receive<JournalRolledBack>(_ =>
         {
             // Before the state is loaded, there is nothing to write again.
-            if (ReferenceEquals(_pendingEvents.LatestState, State))
+            if (IsStateLoaded)
             {
-                _isSnapshotRequested = _hasLostEvents = true;
+                _isSnapshotRequested = _isSnapshotRequired = true;
                 SaveSnapshotIfDue();
             }
         });
@@ -352,13 +378,14 @@ internal abstract class WriteBehindActor<TState>(
     private void SaveSnapshotIfDue()
     {
         // The state is ahead of the journal while events are pending, and a snapshot must not include uncommitted events.
-        if (_writer is { } writer && _pendingEvents.IsEmpty && (_isSnapshotRequested || _eventsSinceSnapshot >= options.EventsPerSnapshot))
+        var isDue = _isSnapshotRequested || _eventsSinceSnapshot >= options.EventsPerSnapshot;
+        if (isDue && _writer is { } writer && _pendingEvents.IsEmpty && !_isRequiredSnapshotPending)
         {
             _isSnapshotRequested = false;
             _eventsSinceSnapshot = 0;
-            _isRequiredSnapshotPending |= _hasLostEvents;
-            writer.Tell(new WriteSnapshot(State.ToSnapshot(Now), IsRequired: _hasLostEvents), Self);
-            _hasLostEvents = false;
+            _isRequiredSnapshotPending = _isSnapshotRequired;
+            writer.Tell(new WriteSnapshot(State.ToSnapshot(Now), IsRequired: _isSnapshotRequired), Self);
+            _isSnapshotRequired = false;
         }
     }
 }

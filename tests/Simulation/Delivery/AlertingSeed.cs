@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Common.Health;
 using ClusterMonitor.Seed.Common.Time;
@@ -17,6 +18,7 @@ internal sealed class AlertingSeed(string name, SimulatedTime time, Random rando
     private readonly SimulatedSystem _system = new(time, new SimulatedDisk(time, new Random(random.Next())), new Random(random.Next()));
     private SimulatedProcess? _process;
     private PendingEventBuffer _pendingEvents = null!;
+    private UnwrittenAlertStore _unwritten = null!;
     private SenderState _senderState = null!;
     private IActorRef _alerts = ActorRefs.Nobody;
     private IActorRef _sender = ActorRefs.Nobody;
@@ -28,6 +30,7 @@ internal sealed class AlertingSeed(string name, SimulatedTime time, Random rando
     {
         _process = new SimulatedProcess(time, new WallClock());
         _pendingEvents = new PendingEventBuffer(capacity: 100_000);
+        _unwritten = new UnwrittenAlertStore(new SimulatedStateFile(_system.Disk, _process), NullLogger<UnwrittenAlertStore>.Instance);
         _senderState = new SenderState();
         StartActors(_process);
     }
@@ -82,6 +85,7 @@ internal sealed class AlertingSeed(string name, SimulatedTime time, Random rando
         {
             WasJournalFailing = false,
             Changes = null,
+            Unwritten = _unwritten,
             Problems = new SeedProblemRegistry(clock, NullLogger.Instance),
             IsSeedHealthy = () => true,
             GetStoredProblems = () => [],

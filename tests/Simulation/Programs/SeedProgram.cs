@@ -18,6 +18,7 @@ using ClusterMonitor.Seed.Fleet.Retirement;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Host.Startup;
 using ClusterMonitor.Seed.Host.Supervision;
+using ClusterMonitor.Seed.Storage.Journal;
 using ClusterMonitor.Simulation.Partitions;
 using Hocon;
 using Microsoft.Extensions.DependencyInjection;
@@ -197,6 +198,7 @@ internal sealed class SeedProgram : ILinkEndpoint
             .AddMonitoring()
             .RemoveAll<OutputsService>()
             .AddSingleton(Health)
+            .AddSingleton<IUnwrittenStateFile>(new SimulatedStateFile(_fleet.Disk, Process))
             .AddSingleton(new RetiredNodeStore(null!))
             .AddSingleton<INodeHistory>(new NodeHistory(ActorRefs.Nobody, new UnsupportedNodeJournal(), _ => { }))
             .AddSingleton<IConfigSource>(StaticConfigSource.Empty)

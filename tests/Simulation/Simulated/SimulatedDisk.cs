@@ -50,6 +50,9 @@ internal sealed class SimulatedDisk(SimulatedTime time, Random random)
     /// <summary>The contents of the seed's clock.json.</summary>
     public Seed.Common.Time.ClockState? ClockState { get; set; }
 
+    /// <summary>The contents of the <see cref="SimulatedStateFile"/>.</summary>
+    public byte[] UnwrittenState { get; set; } = [];
+
     /// <summary>Returns all events for a persistence ID in ascending order, including deleted events.</summary>
     public List<DiskRow> GetAllEvents(string persistenceId) => GetOrAddRows(_events, persistenceId);
 

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.Unwritten;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage.Journal;
@@ -18,6 +19,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
         """;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly MetricSchema Schema = new(
         [MetricDescriptor.Of("system.filesystem.utilization", "1", MetricKind.Gauge, -4, ("mountpoint", "/"))]);
 
@@ -38,6 +40,8 @@ internal sealed class AlertsTestKit : AkkaTestKit
 
     public ICanTell Peers { get; init; } = ActorRefs.Nobody;
     public bool MayBeFollower { get; init; }
+    public bool SharesDatabase { get; init; }
+    public UnwrittenAlertStore Unwritten { get; init; } = new FakeStateFile().OpenStore();
 
     /// <summary>Gets the notification channel, or null to send notifications to <see cref="NotificationProbe"/>.</summary>
     public IChannel? Channel { get; init; }
@@ -108,12 +112,13 @@ internal sealed class AlertsTestKit : AkkaTestKit
     /// <summary>Waits until all deliveries are confirmed and all events are journaled. A restart repeats an unconfirmed delivery.</summary>
     public void AwaitWritten()
     {
-        AwaitCondition(() => Ask<ReceiverStatusList>(new ReceiverStatusQuery()).Items.All(receiver => receiver.Queued == 0), Timeout);
-        AwaitCondition(() => _pendingEvents.IsEmpty, Timeout);
+        AwaitCondition(
+            () => Ask<ReceiverStatusList>(new ReceiverStatusQuery()).Items.All(receiver => receiver.Queued == 0), Timeout, PollInterval);
+        AwaitCondition(() => _pendingEvents.IsEmpty, Timeout, PollInterval);
     }
 
     public void AwaitRecovery() =>
-        AwaitCondition(() => Ask<object>(new AlertsPull()) is AlertsFrame, Timeout, TimeSpan.FromMilliseconds(50));
+        AwaitCondition(() => Ask<object>(new AlertsPull()) is AlertsFrame, Timeout, PollInterval);
 
     public AlertsFrame GetFrame() => Ask<AlertsFrame>(new AlertsPull());
 
@@ -156,6 +161,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
             GetStoredProblems = () => [],
             Actions = nobody,
             Changes = null,
+            Unwritten = Unwritten,
             Checks = nobody,
         };
         var settings = new AlertSettings(7)
@@ -166,6 +172,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
             CommitTimeout = WriteTimeout,
             Persistence = new PersistenceOptions
             {
+                IsShared = SharesDatabase,
                 InitialRetryDelay = TimeSpan.FromMilliseconds(50),
                 MaxRetryDelay = TimeSpan.FromMilliseconds(100),
             },

@@ -23,6 +23,7 @@ public sealed class SeedProblemAlertTests
         {
             WasJournalFailing = false,
             Changes = null,
+            Unwritten = new FakeStateFile().OpenStore(),
             Problems = _problems,
             IsSeedHealthy = () => true,
             GetStoredProblems = () => [],
