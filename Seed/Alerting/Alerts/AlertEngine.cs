@@ -237,18 +237,8 @@ internal sealed class AlertEngine
     /// <summary>Prepares to send the notifications that an earlier process or another seed has planned.</summary>
     public void TakeOverDeliveries(ClockReading now) => _deliveries.TakeOver(Evaluator.Rules, now);
 
-    /// <summary>Records that the attempts in flight may succeed, because their results will not reach the current scheduler.</summary>
-    public void HandOverDeliveries(ClockReading now)
-    {
-        var status = _deliveries.GetStatus();
-        foreach (var recipient in State.Notifications.Pending.Values.Where(status.IsInFlight).Select(RecipientId.Of).ToList())
-        {
-            if (State.Notifications.Log.Failures.GetValueOrDefault(recipient) is { MayHaveArrived: false } failure)
-            {
-                _events.Emit(new RecipientFailed(new RecipientFailure(failure) { MayHaveArrived = true }), now);
-            }
-        }
-    }
+    /// <inheritdoc cref="DeliveryScheduler.HandOver"/>
+    public void HandOverDeliveries(ClockReading now) => _deliveries.HandOver(now);
 
     /// <inheritdoc cref="DeliveryScheduler.Add"/>
     public void AddNotification(QueuedNotification notification, bool isNew, ClockReading now)
@@ -282,17 +272,12 @@ internal sealed class AlertEngine
         _hasChanges = true;
     }
 
-    /// <summary>Ends the failures that an isolation has caused. No notification may be left whose delivery would end them.</summary>
     public void Apply(ReceiverReached reached, ClockReading now)
     {
-        var recipients = State.Notifications.Log.Failures
-            .Where(failure => failure.Key.Receiver == reached.Receiver && failure.Value.IsProbeFailure)
-            .Select(failure => failure.Key)
-            .ToList();
-        if (recipients.Count > 0)
+        if (_deliveries.Apply(reached, now))
         {
-            recipients.ForEach(recipient => _events.Emit(new RecipientFailureCleared(recipient), now));
-            Apply(new ReceiverTested { Receiver = reached.Receiver, Recipients = { recipients.Select(r => r.Address) } }, now);
+            _receiverFailures.Update(Evaluator.Rules, _deliveries.GetStatus(), now);
+            _hasChanges = true;
         }
     }
 

@@ -100,7 +100,8 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         }
         catch (SocketException e)
         {
-            return DeliveryResult.Retry(TextSanitizer.ToSingleLine(redactor.Scrub(e.Message), MaxReasonLength)) with { IsProbeFailure = true };
+            var reason = TextSanitizer.ToSingleLine(redactor.Scrub(e.Message), MaxReasonLength);
+            return DeliveryResult.Retry(reason) with { IsProbeFailure = true };
         }
         catch (Exception e) when (e is SecretException or IOException)
         {

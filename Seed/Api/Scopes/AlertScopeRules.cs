@@ -67,7 +67,8 @@ internal static class AlertScopeRules
     public static async Task<IMessage> WithAlertAsync(string id, ScopeContext context, Func<Task<IMessage>> handler) =>
         await context.SendAsync(new AlertsQuery { Id = id, Scope = context.Resolved }).ConfigureAwait(false) switch
         {
-            AlertsAnswer answer when answer.Alerts.Any(a => a.Id == id) => await handler().ConfigureAwait(false),
+            AlertsAnswer answer when answer.Alerts.Any(a => a.Id == id || a.MergedIds.Contains(id)) =>
+                await handler().ConfigureAwait(false),
             AlertsAnswer => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"alert \"{id}\" not found" },
             var error => error,
         };

@@ -13,7 +13,7 @@ internal sealed class PartitionChecker(PartitionWorld world)
     /// <summary>The time from a new connection until the node counts as up, plus an attempt that had already started.</summary>
     private static readonly TimeSpan RecognitionTime = TimeSpan.FromSeconds(4);
 
-    /// <summary>Covers an agent's reconnect backoff, the clear delay and a failover, during which a finished outage can be announced.</summary>
+    /// <summary>Covers the reconnect backoff, the clear delay and a failover, during which an outage is still announced.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(90);
 
     /// <summary>Covers the longest retry delay, the reconnect time after a long isolation and the wait after a lost response.</summary>
@@ -199,7 +199,8 @@ internal sealed class PartitionChecker(PartitionWorld world)
             Report($"{site.Name} still has the open alert {alert.Id}: {alert.Text}");
         }
 
-        var seen = world.Received.SelectMany(received => received.Notification.Alerts).Concat(_acknowledgments.Select(entry => entry.Alert));
+        var seen = world.Received.SelectMany(received => received.Notification.Alerts)
+            .Concat(_acknowledgments.Select(entry => entry.Alert));
         foreach (var alert in seen.DistinctBy(alert => alert.Id))
         {
             if (Find(alert.Id) is not { } known || (known.Rule, known.Node) != (alert.Rule, alert.Node))

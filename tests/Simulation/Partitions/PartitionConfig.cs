@@ -8,7 +8,7 @@ using Hocon;
 
 namespace ClusterMonitor.Simulation.Partitions;
 
-/// <summary>The rules and routes of a partition simulation. Every alert reaches the chat, and the routes differ in who else is told.</summary>
+/// <summary>The rules and routes of a partition simulation. Every alert reaches the chat, and some reach other receivers.</summary>
 internal sealed class PartitionConfig : IAlertingConfigSource
 {
     public const string Chat = "chat";

@@ -9,7 +9,7 @@ internal sealed partial class PartitionRun(int randomSeed)
 
     private static readonly TimeSpan StartupTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long nothing may be open or pending before the run ends. Exceeds the delays of the rules and the group interval.</summary>
+    /// <summary>The run ends after two quiet checks at this interval, which exceeds the delays of the rules and groups.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(15);
 
     /// <summary>Covers the longest retry delay.</summary>

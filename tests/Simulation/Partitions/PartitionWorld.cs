@@ -20,7 +20,8 @@ internal sealed class PartitionWorld
         foreach (var site in Sites)
         {
             site.Peer = Sites.Single(other => other != site);
-            site.Config = new PartitionConfig(groupBy, receiver => new PartitionedChannel(receiver, site, new Random(random.Next()), Receive));
+            site.Config = new PartitionConfig(
+                groupBy, receiver => new PartitionedChannel(receiver, site, new Random(random.Next()), Receive));
             site.Fleet = new Fleet(new SimulationOptions(random.Next()) { Site = site }, Time);
         }
 
@@ -50,44 +51,35 @@ internal sealed class PartitionWorld
     /// <summary>Returns whether a node or the target of the check has really failed.</summary>
     public bool IsFailing(string subject) => _faultCounts.GetValueOrDefault(subject) > 0;
 
-    public void CutOff(SeedSite site, Partition partition, TimeSpan duration) => Inject($"{site.Name} cut off from {partition}", duration, on =>
-    {
-        if (partition.HasFlag(Partition.Peer))
-        {
-            site.PartitionPeer(on);
-        }
-
-        if (partition.HasFlag(Partition.Agents))
-        {
-            site.PartitionAgents(on);
-        }
-
-        if (partition.HasFlag(Partition.Recipients))
-        {
-            site.PartitionRecipients(on);
-        }
-    });
+    public void CutOff(SeedSite site, Partition partition, TimeSpan duration) =>
+        Inject($"{site.Name} cut off from {partition}", duration, isActive => site.SetPartition(partition, isActive));
 
     public void KillSeed(SeedSite site, TimeSpan duration) =>
-        Inject($"{site.Name} killed", duration, on => (on ? site.Fleet.Kill : (Action<string>)site.Fleet.Start)(Fleet.SeedHost));
+        Inject($"{site.Name} killed", duration, isActive =>
+        {
+            Action<string> change = isActive ? site.Fleet.Kill : site.Fleet.Start;
+            change(Fleet.SeedHost);
+        });
 
-    public void FailDatabase(SeedSite site, DiskFailureMode mode, TimeSpan duration) =>
-        Inject($"database of {site.Name} failed", duration, on => site.Fleet.Disk.FailureMode = on ? mode : DiskFailureMode.None);
+    public void FailDatabase(SeedSite site, DiskFailureMode mode, TimeSpan duration) => Inject(
+        $"database of {site.Name} failed", duration, isActive => site.Fleet.Disk.FailureMode = isActive ? mode : DiskFailureMode.None);
 
     /// <summary>Suspends a node, which closes no connection and therefore looks like a partition.</summary>
-    public void FailNode(string node, TimeSpan duration) => Inject(node, duration, on =>
+    public void FailNode(string node, TimeSpan duration) => Inject(node, duration, isActive =>
     {
         foreach (var process in Sites.Select(site => site.Fleet.GetProcess(node)))
         {
-            (on ? process.Pause : (Action)process.Resume)();
+            Action change = isActive ? process.Pause : process.Resume;
+            change();
         }
     });
 
     public void FailCheck(TimeSpan duration) =>
-        Inject(PartitionConfig.Check, duration, on => Sites[0].Fleet.IsSiteUp = Sites[1].Fleet.IsSiteUp = !on);
+        Inject(PartitionConfig.Check, duration, isActive => Sites[0].Fleet.IsSiteUp = Sites[1].Fleet.IsSiteUp = !isActive);
 
     /// <summary>Sends a request to the alerts actor of a seed, and returns null if there is no response.</summary>
-    public object? Ask(SeedSite site, object request) => site.IsRunning ? site.Fleet.Seed.TryAsk(SeedPaths.Alerts, request, ResponseTimeout) : null;
+    public object? Ask(SeedSite site, object request) =>
+        site.IsRunning ? site.Fleet.Seed.TryAsk(SeedPaths.Alerts, request, ResponseTimeout) : null;
 
     public IReadOnlyList<AlertInfo> GetAlerts(SeedSite site) =>
         (Ask(site, new AlertsQuery { ToMs = long.MaxValue }) as AlertsAnswer)?.Alerts ?? [];

@@ -33,7 +33,8 @@ internal sealed class SeedSite(string name, PeerNetwork network)
     public IAlertingConfigSource Config { get; set; } = null!;
 
     /// <summary>Gets the saved list of seeds, which survives restarts.</summary>
-    public SeedRosterStore Roster => field ??= new SeedRosterStore(SeedRoster.Empty.Merge([(Peer.Name, new HostPort(Peer.Name, Port))], []));
+    public SeedRosterStore Roster =>
+        field ??= new SeedRosterStore(SeedRoster.Empty.Merge([(Peer.Name, new HostPort(Peer.Name, Port))], []));
 
     public IActorRef PeerActor { get; private set; } = ActorRefs.Nobody;
 
@@ -48,14 +49,14 @@ internal sealed class SeedSite(string name, PeerNetwork network)
 
     public bool IsConnectedTo(string agent) => IsRunning && Fleet.GetAgent(agent).System.Link is { IsOpen: true, IsReachable: true };
 
-    public void PartitionRecipients(bool isActive) => _recipientPartitionCount += isActive ? 1 : -1;
-
-    public void PartitionPeer(bool isActive) => network.PartitionCount += isActive ? 1 : -1;
-
-    public void PartitionAgents(bool isActive)
+    /// <summary>Starts or ends one of several overlapping partitions.</summary>
+    public void SetPartition(Partition partition, bool isActive)
     {
+        var delta = isActive ? 1 : -1;
+        network.PartitionCount += partition.HasFlag(Partition.Peer) ? delta : 0;
+        _recipientPartitionCount += partition.HasFlag(Partition.Recipients) ? delta : 0;
         Action<string, string> change = isActive ? Fleet.Network.Partition : Fleet.Network.Heal;
-        foreach (var agent in Fleet.AgentHosts)
+        foreach (var agent in partition.HasFlag(Partition.Agents) ? Fleet.AgentHosts : [])
         {
             change(Fleet.SeedHost, agent);
             change(agent, Fleet.SeedHost);
@@ -84,7 +85,8 @@ internal sealed class SeedSite(string name, PeerNetwork network)
         };
         var identity = context.Identity with { Address = $"{name}:{Port}" };
         var roster = Roster;
-        PeerActor = context.Supervisor.ActorOf(Props.Create(() => new SeedPeersActor(identity, roster, dependencies, clock)), SeedPaths.Peers);
+        PeerActor = context.Supervisor.ActorOf(
+            Props.Create(() => new SeedPeersActor(identity, roster, dependencies, clock)), SeedPaths.Peers);
     }
 
     private sealed class ElectionObserver(SeedSite site) : ICanTell

@@ -143,6 +143,32 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
         return CompleteFailure(recipient, schedule, result, now);
     }
 
+    /// <summary>Records that the attempts in flight may succeed, because their results will not reach this instance.</summary>
+    public void HandOver(ClockReading now)
+    {
+        foreach (var (recipient, failure) in Notifications.Log.Failures.ToList())
+        {
+            if (!failure.MayHaveArrived && _schedules.GetValueOrDefault(recipient) is { InFlight.Count: > 0 })
+            {
+                events.Emit(new RecipientFailed(new RecipientFailure(failure) { MayHaveArrived = true }), now);
+            }
+        }
+    }
+
+    /// <summary>Ends the failures that an isolation has caused. No notification may be left whose delivery would end them.</summary>
+    /// <returns>True if a failure has ended.</returns>
+    public bool Apply(ReceiverReached reached, ClockReading now)
+    {
+        var ended = Notifications.Log.Failures.Where(f => f.Key.Receiver == reached.Receiver && f.Value.IsProbeFailure).ToList();
+        foreach (var (recipient, _) in ended)
+        {
+            events.Emit(new RecipientFailureCleared(recipient), now);
+        }
+
+        Apply(new ReceiverTested { Receiver = reached.Receiver, Recipients = { ended.Select(failure => failure.Key.Address) } }, now);
+        return ended.Count > 0;
+    }
+
     public void Apply(ReceiverTested tested, ClockReading now)
     {
         foreach (var recipient in tested.Recipients.Select(address => new RecipientId(tested.Receiver, address)).Where(_rules.HasRecipient))

@@ -41,7 +41,10 @@ internal static class AlertsMerger
     private static void MergeSilences(AlertsSnapshot merged, AlertsSnapshot other)
     {
         var ended = merged.EndedSilences.Concat(other.EndedSilences).Select(IdReconciler.GetIdentity).ToHashSet();
-        var active = merged.Silences.UnionBy(other.Silences, IdReconciler.GetIdentity)
+
+        // Releases before 0.7.0 kept no ended silences, but the audit log shows that the leader has had them.
+        var additions = other.Silences.Where(silence => !merged.Deeds.Any(entry => AlertsState.IsCreationOf(entry, silence)));
+        var active = merged.Silences.UnionBy(additions, IdReconciler.GetIdentity)
             .Where(silence => !ended.Contains(IdReconciler.GetIdentity(silence)))
             .ToList();
         merged.Silences.Clear();
@@ -70,9 +73,9 @@ internal static class AlertsMerger
             other.Deeds.ExceptBy(previous.Select(GetIdentity), GetIdentity),
             entry => entry.Word?.TimeMs ?? 0,
             AlertsState.MaxAuditEntries);
-        var evicted = previous.ExceptBy(merged.Deeds.Select(GetIdentity), GetIdentity).Select(entry => entry.Action).OfType<MachineAction>();
+        var evicted = previous.ExceptBy(merged.Deeds.Select(GetIdentity), GetIdentity);
         var stops = new StopActionTracker();
-        foreach (var action in merged.Stops.Concat(evicted))
+        foreach (var action in merged.Stops.Concat(evicted.Select(entry => entry.Action).OfType<MachineAction>()))
         {
             stops.Apply(action);
         }

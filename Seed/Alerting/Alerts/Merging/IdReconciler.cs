@@ -45,7 +45,8 @@ internal static class IdReconciler
         var candidates = primary.Alerts.Where(alert => !matchedIds.Contains(alert.Id)).ToLookup(AlertsState.GetKey);
         foreach (var alert in unmatched)
         {
-            var twin = candidates[AlertsState.GetKey(alert)].FirstOrDefault(known => !matchedIds.Contains(known.Id) && IsTwin(known, alert));
+            var twin = candidates[AlertsState.GetKey(alert)]
+                .FirstOrDefault(known => !matchedIds.Contains(known.Id) && IsTwin(known, alert));
             if (twin is not null)
             {
                 matchedIds.Add(twin.Id);

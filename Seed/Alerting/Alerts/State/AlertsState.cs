@@ -182,6 +182,9 @@ internal sealed partial class AlertsState : IEventSourcedState
         return snapshot;
     }
 
+    public static bool IsCreationOf(AlertDeed entry, SilenceInfo silence) =>
+        Equals(entry.Word, silence.Set) && entry.What.EndsWith($"({silence.Id})", StringComparison.Ordinal);
+
     /// <summary>Returns the number of an ID such as a17, or 0 if it has none.</summary>
     public static long ParseIdNumber(string id) =>
         id.Length > 1

@@ -70,7 +70,7 @@ public sealed class AlertsMergerPropertyTests
             var merged = state.Find(alert.Id)!;
             Assert.Equal(AlertsState.GetKey(alert), AlertsState.GetKey(merged));
             Assert.True(alert.State != AlertState.Resolved || merged.State == AlertState.Resolved);
-            Assert.True(alert.Acknowledged is null || merged.Acknowledged is not null || merged.UnacknowledgedMs >= alert.Acknowledged.TimeMs);
+            Assert.False(merged.Acknowledged is null && merged.UnacknowledgedMs < alert.Acknowledged?.TimeMs);
         }
 
         foreach (var log in sides.SelectMany(side => side.Deliveries))

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Merging;
 using ClusterMonitor.Seed.Alerting.Alerts.State;
 
@@ -19,6 +20,8 @@ public sealed class AlertsMergerTests
         _seeds.Reconnect().Advance(2);
 
         Assert.Equal(["a2"], Assert.Single(Leader.EngineState.OpenAlerts.Values).MergedIds);
+        var answer = (AlertsAnswer)AlertHistoryQuery.Execute(new AlertsQuery { Id = "a2" }, Leader.GetSuppressions());
+        Assert.Equal("a1", Assert.Single(answer.Alerts).Id);
         Assert.IsType<OperatorDone>(Leader.Acknowledge("a2"));
         Assert.NotNull(Leader.GetAlert("a1").Acknowledged);
         Assert.IsType<OperatorDone>(Leader.Acknowledge("i2:a2-a2", undo: true));
@@ -101,6 +104,17 @@ public sealed class AlertsMergerTests
     }
 
     [Fact]
+    public void A_mute_that_an_earlier_release_has_removed_stays_removed()
+    {
+        _seeds.OnBoth(seed => seed.AddSilence(TimeSpan.FromHours(1), node: "n1")).Advance(1);
+        Leader.EndSilence("s1");
+        var upgraded = MergeScenario.Save(Leader);
+        upgraded.EndedSilences.Clear();
+
+        Assert.Empty(MergeScenario.Merge(upgraded, MergeScenario.Save(Standby)).Silences);
+    }
+
+    [Fact]
     public void IDs_that_both_seeds_have_used_are_changed_and_the_incident_keeps_its_key()
     {
         Standby.SetNodeState("n3", AvailabilityDown).AddSilence(TimeSpan.FromHours(1), node: "old");
@@ -112,7 +126,8 @@ public sealed class AlertsMergerTests
 
         Assert.Equal(("n2", "n3"), (Leader.GetAlert("a1").Node, Leader.GetAlert("a2").Node));
         Assert.Equal(["s1 new", "s2 old"], Leader.EngineState.Silences.Values.Select(mute => $"{mute.Info.Id} {mute.Info.Node}"));
-        Assert.Equal((NotificationKind.Resolved, Standby.Delivered[0].ThreadId), (Leader.Delivered[^1].Kind, Leader.Delivered[^1].ThreadId));
+        Assert.Equal(NotificationKind.Resolved, Leader.Delivered[^1].Kind);
+        Assert.Equal(Standby.Delivered[0].ThreadId, Leader.Delivered[^1].ThreadId);
     }
 
     [Fact]
