@@ -89,6 +89,11 @@ internal readonly struct AlertDto(AlertInfo alert)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DelayReason => Json.NullIfEmpty(DeliveryFormatter.FormatDelayReason(alert));
 
+    /// <summary>Gets why an open alert is not being sent. The reason that ends last is first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<AlertSuppressionDto>? Suppressions =>
+        alert.Suppressions.Count > 0 ? alert.Suppressions.Select(suppression => new AlertSuppressionDto(suppression)) : null;
+
     /// <summary>Gets why no notification was due for a resolved alert, if it was muted, inhibited or in maintenance.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SuppressionReason => Json.NullIfEmpty(alert.SuppressionReason);
@@ -102,6 +107,17 @@ internal readonly struct AlertDto(AlertInfo alert)
     public SortedList<string, string> Attributes => Json.ToSortedMap(alert.Attributes);
     public SortedList<string, string> Labels => Json.ToSortedMap(alert.Labels);
     public IEnumerable<ActionDto> Actions => alert.Actions.Select(a => new ActionDto(a));
+}
+
+internal readonly struct AlertSuppressionDto(AlertSuppression suppression)
+{
+    /// <inheritdoc cref="AlertSuppression.Kind"/>
+    public string Kind => suppression.Kind;
+
+    public string Reason => suppression.Reason;
+
+    /// <summary>Gets the end time, or null if there is none.</summary>
+    public DateTimeOffset? Until => Json.ToTimestamp(suppression.UntilMs);
 }
 
 internal readonly struct AlertDeliveryDto(AlertInfo alert, AlertDelivery delivery)

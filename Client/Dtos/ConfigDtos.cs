@@ -81,6 +81,13 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TestResult { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? TestTime { get; init; }
+
+    /// <summary>Gets the recipients that failed the test, with their errors. Only present for callers who can test the receiver.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TestError { get; init; }
+
     /// <summary>Gets the delivery status of an enabled receiver. Only present in the output of <c>receiver list</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ReceiverStatusDto? Delivery { get; init; }
@@ -105,6 +112,8 @@ internal sealed record ConfigItemDto(
         Topic = Json.NullIfEmpty(item.Topic),
         Destination = Json.NullIfEmpty(item.Destination),
         TestResult = Json.NullIfEmpty(item.TestResult),
+        TestTime = Json.ToTimestamp(item.TestTimeMs),
+        TestError = Json.NullIfEmpty(item.TestError),
     };
 
     public static ConfigItemDto FromRule(ConfigItem item) =>

@@ -6,6 +6,7 @@ internal static class MuteKinds
     public const string Silenced = "silenced";
     public const string Acknowledged = "acknowledged";
     public const string Inhibited = "inhibited";
+    public const string Unconfirmed = "unconfirmed";
     public const string Maintenance = "maintenance";
     public const string Paused = "paused";
     public const string Overridden = "overridden";

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Client.Fleet;
 
 namespace ClusterMonitor.Client.Formatting;
@@ -118,6 +119,23 @@ internal static class AlertFormatter
         { Held: true } => "maintenance",
         { Cause.Length: > 0, State: not AlertState.Resolved } => $"inhibited by {alert.Cause}",
         _ => "",
+    };
+
+    /// <summary>Lists why an open alert is not being sent, as in <c>muted by ann (s3) until 18:46, inhibited by a2</c>.</summary>
+    public static string FormatSuppressions(AlertInfo alert, Func<long, string> formatTime) => string.Join(
+        ", ", alert.Suppressions.Select(cause => cause.UntilMs > 0 ? $"{cause.Reason} until {formatTime(cause.UntilMs)}" : cause.Reason));
+
+    /// <inheritdoc cref="FormatSuppressions(AlertInfo, Func{long, string})"/>
+    public static string FormatSuppressions(AlertInfo alert, Clock clock) =>
+        FormatSuppressions(alert, timeMs => clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize]).ToString());
+
+    /// <summary>Returns the reason that lasts longest, in a form that fits in a column.</summary>
+    public static string SummarizeSuppressions(AlertInfo alert, Clock clock) => alert.Suppressions switch
+    {
+        [{ UntilMs: > 0 } first, ..] => $"{(first.Kind == MuteKinds.Silenced ? "muted" : first.Kind)} until "
+            + clock.FormatShortTime(first.UntilMs, stackalloc char[Quantity.BufferSize]).ToString(),
+        [var first, ..] => first.Reason,
+        _ => FormatMuteReason(alert),
     };
 
     /// <summary>Describes what a mute of the alert covers, for example <c>filesystem-full on web-1 (mountpoint=/var)</c>.</summary>

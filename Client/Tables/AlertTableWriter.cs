@@ -77,6 +77,11 @@ internal static class AlertTableWriter
             text += $"; acknowledged by {acknowledgment.Who}";
         }
 
+        if (alert.Suppressions.Count > 0)
+        {
+            text += $"; {AlertFormatter.FormatSuppressions(alert, clock)}";
+        }
+
         if (alert.DelayReasons.Count > 0)
         {
             text += $"; delayed while {DeliveryFormatter.FormatDelayReason(alert)}";

@@ -49,7 +49,8 @@ internal sealed class ConfigCommandHandler(
 
         var result = Create(RulesDocument.MaintenanceKey, request.Name, request.Maintenance, caller);
         var nowMs = channels.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        var window = RuleSetReader.ReadMaintenance(request.Name, HoconReader.Read(result.Item.Body, request.Name)).ToProto(nowMs);
+        var window = RuleSetReader.ReadMaintenance(request.Name, HoconReader.Read(result.Item.Body, request.Name))
+            .ToProto(nowMs, subjects: []);
         return CreateResponse(
             $"Added maintenance {request.Name}" + (window.FromMs == 0 ? ", but the schedule has no upcoming window"
                 : window.FromMs <= nowMs ? $"; the current window ends at {TimestampFormat.Format(window.ToMs)} UTC"
@@ -81,7 +82,8 @@ internal sealed class ConfigCommandHandler(
         var summary = await receiver.TrySendToAllAsync(notification, channels).ConfigureAwait(false);
         if (saved is not null)
         {
-            receivers.RecordTest(saved, summary.IsDelivered);
+            var error = summary.IsDelivered ? null : summary.FormatFailure(hideResponses: true);
+            receivers.RecordTest(saved, channels.Clock.GetUtcNow().ToUnixTimeMilliseconds(), error);
         }
 
         if (request.Receiver.Length == 0)

@@ -9,7 +9,7 @@ internal sealed class ReceiverRequestHandler(ConfigService config)
 {
     private const string Kind = RulesDocument.ReceiversKey;
 
-    private readonly ConcurrentDictionary<string, (string Revision, bool Succeeded)> _tests = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (string Revision, long TimeMs, string? Error)> _tests = new(StringComparer.Ordinal);
 
     public ConfigList List(bool disabledOnly, Caller caller)
     {
@@ -25,7 +25,9 @@ internal sealed class ReceiverRequestHandler(ConfigService config)
             item.Destination = ReceiverDestination.Describe(redacted, settings ?? redacted);
             if (_tests.TryGetValue(item.Name, out var test) && test.Revision == item.Revision)
             {
-                item.TestResult = test.Succeeded ? "delivered" : "failed";
+                item.TestResult = test.Error is null ? "delivered" : "failed";
+                item.TestTimeMs = test.TimeMs;
+                item.TestError = caller.Has(kind.WritePermission) ? test.Error ?? "" : "";
             }
         }
 
@@ -37,9 +39,10 @@ internal sealed class ReceiverRequestHandler(ConfigService config)
 
     /// <summary>Records the result of a test, and removes the results of deleted receivers.</summary>
     /// <param name="receiver">The entry as it was when the test started.</param>
-    public void RecordTest(ConfigItem receiver, bool succeeded)
+    /// <param name="error">The failed recipients and their errors, or null if the test succeeded.</param>
+    public void RecordTest(ConfigItem receiver, long timeMs, string? error)
     {
-        _tests[receiver.Name] = (receiver.Revision, succeeded);
+        _tests[receiver.Name] = (receiver.Revision, timeMs, error);
         foreach (var name in _tests.Keys.Except(config.List(Kind).Items.Select(item => item.Name)))
         {
             _tests.TryRemove(name, out _);

@@ -59,6 +59,9 @@ internal sealed record StateTimelines(IReadOnlyList<StateTimeline> Timelines)
 {
     /// <summary>Gets the names of the paused checks. A check that has never run has no timeline.</summary>
     public IReadOnlyCollection<string> PausedNames { get; init; } = [];
+
+    /// <summary>Gets the names of the enabled checks. The timeline of a resumed check shows it as paused until its first result.</summary>
+    public IReadOnlyCollection<string> EnabledNames { get; init; } = [];
 }
 
 /// <summary>The consecutive states of a node or check, starting from when it was first seen.</summary>

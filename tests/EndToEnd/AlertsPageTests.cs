@@ -102,6 +102,7 @@ public sealed class AlertsPageTests : WebUiTestBase
         await SaveAsync();
         await WaitForTextAsync("#silences", "moving <b>the</b> rack (ann)");
         await WaitForTextAsync("#alerts", "Muted until");
+        await WaitForTextAsync("#alerts", "Not sent: muted by ann");
         await AssertNoOverflowAsync(360, 640, 800, 1100);
         await ClickAsync("#silences [aria-label^='Edit mute'] + button");
         await WaitForExpressionAsync("!document.querySelector('#silences').innerText.includes('rack')");
@@ -117,7 +118,10 @@ public sealed class AlertsPageTests : WebUiTestBase
         await WaitForTextAsync("#alerts", "db is down");
 
         await ClickButtonAsync("Add schedule");
-        await FillAsync(("$name", "updates"), ("nodes", "web-*"), ("from", "02:00"), ("for", "2h"));
+        await FillAsync(("$name", "updates"), ("nodes", "web-*"));
+        await ClickAsync("dialog .primary");
+        await WaitForTextAsync("dialog", "Enter a start time");
+        await FillAsync(("from", "02:00"), ("for", "2h"));
         await SaveAsync();
 
         // Saving without edits must keep a selector in its short form.

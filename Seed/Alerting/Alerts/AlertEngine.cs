@@ -8,6 +8,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Alerting.Alerts.Status;
 using ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
@@ -229,7 +230,7 @@ internal sealed class AlertEngine
         {
             AckAlert ack => Acknowledge(ack, now),
             SetSilence set => CreateSilence(set, now),
-            EndSilence end => Lifecycle.ExpireSilence(end, now),
+            EndSilence end => ExpireSilence(end, now),
             _ => throw new ArgumentException($"unsupported command: {request.Descriptor.Name}", nameof(request)),
         };
     }
@@ -343,7 +344,7 @@ internal sealed class AlertEngine
         if (_appliedRenames != Evaluator.Rules.NodeNames.History)
         {
             _appliedRenames = Evaluator.Rules.NodeNames.History;
-            AlertRenamer.ApplyStoredRenames(State, _appliedRenames, Lifecycle, now);
+            AlertRenamer.ApplyStoredRenames(State, Evaluator, Lifecycle, now);
             _hasChanges = true;
         }
 
@@ -405,11 +406,12 @@ internal sealed class AlertEngine
         State,
         Evaluator.Rules,
         [.. Evaluator.PendingResults.Select(f => (f.ToAlert(AlertState.Pending, now.ToWallMs(f.SinceMonotonicMs)), f.Condition.DueMs))],
-        id => Evaluator.IsInMaintenance(id, now),
+        id => Evaluator.GetMaintenanceEndMs(id, now),
         _bootTimes,
         now,
         _inhibitions,
-        Isolation.IsHeld)
+        Isolation.IsHeld,
+        AlertRouter.FindPausedReceivers)
     {
         IsTargetRemoved = SilenceTargets.IsRemoved,
     };
@@ -436,6 +438,16 @@ internal sealed class AlertEngine
         }
 
         return response;
+    }
+
+    private IMessage ExpireSilence(EndSilence end, ClockReading now)
+    {
+        var silence = State.Silences.GetValueOrDefault(end.Id);
+        var alerts = State.OpenAlerts.Values.Where(alert => silence?.Matches(alert) ?? alert.Id == end.Id).ToList();
+        var response = Lifecycle.ExpireSilence(end, now);
+        var scope = new ScopeMatcher(end.Scope);
+        var view = new AlertView(RefreshSuppressions(now), scope);
+        return UnmuteResult.AddRemainingSuppressions(response, alerts.Where(scope.ContainsAlert).Select(view.ToView));
     }
 
     private IMessage Acknowledge(AckAlert ack, ClockReading now)

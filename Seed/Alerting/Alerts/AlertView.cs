@@ -67,6 +67,11 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
             SuppressionReason = DelayReasons.Redact(alert.SuppressionReason),
             SilenceId = hasVisibleSilence ? alert.SilenceId : "",
         };
+        foreach (var suppression in copy.Suppressions)
+        {
+            suppression.Reason = DelayReasons.Redact(suppression.Reason);
+        }
+
         copy.Actions.Clear();
         copy.Actions.Add(alert.Actions.Where(ContainsAction));
         copy.DelayReasons.Clear();

@@ -223,7 +223,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Receive<MaintenanceQuery>(_ =>
         {
             ApplyConfigChanges(); // The caller may have added a schedule since the last tick.
-            Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs));
+            Sender.Tell(_engine.Evaluator.ListMaintenance(Now.WallMs));
         });
         Receive<ReceiverStatusQuery>(_ => Sender.Tell(ReceiverStatusReader.Read(State, _engine.Evaluator.Rules)));
         Receive<AverageHistory>(_leader.Apply);

@@ -192,7 +192,8 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         Receive<ScopeMatchQuery>(query => Sender.Tell(new ScopeMatches(_engine.Services.Values
             .Where(s => query.Matches(s.Check.Name, s.Check.Labels))
             .ToDictionary(s => s.Check.Name, s => s.Check.Name, StringComparer.Ordinal))));
-        Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query) with { PausedNames = _config.PausedNames }));
+        Receive<StateTimelinesQuery>(query => Sender.Tell(
+            State.GetTimelines(query) with { PausedNames = _config.PausedNames, EnabledNames = [.. _engine.Services.Keys] }));
         Receive<CheckTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
         Receive<TryCheck>(request => WithService(

@@ -28,11 +28,10 @@ internal sealed record MaintenanceSchedule(
     public MaintenanceDue? GetUpcomingWindow(long nowMs) =>
         GetActiveWindow(nowMs + LookaheadMs) is { } due && due.FromMs > nowMs ? due with { IsUpcoming = true } : null;
 
-    public PlannedMaintenance ToProto(long nowMs)
+    /// <param name="subjects">The maintenance of the selected nodes and checks, as in <see cref="NodeStanding"/>.</param>
+    public PlannedMaintenance ToProto(long nowMs, IEnumerable<(long UntilMs, long OverriddenMs)> subjects)
     {
-        var (fromMs, toMs) = IsEnabled && (Hours.GetWindowAt(nowMs) ?? Hours.GetNextWindow(nowMs)) is { } window
-            ? Hours.Merge(window)
-            : default;
+        var (fromMs, toMs) = GetEffectiveWindow(nowMs, subjects) ?? default;
         return new PlannedMaintenance
         {
             Name = Name,
@@ -43,5 +42,28 @@ internal sealed record MaintenanceSchedule(
             ToMs = toMs,
             Announcement = Announcement,
         };
+    }
+
+    /// <summary>Pausing does not end the current window, but users can end it for every node and check.</summary>
+    private (long FromMs, long ToMs)? GetEffectiveWindow(long nowMs, IEnumerable<(long UntilMs, long OverriddenMs)> subjects)
+    {
+        if (Hours.GetWindowAt(nowMs) is { } current)
+        {
+            var states = subjects.ToList();
+            if (!IsEnabled)
+            {
+                return states.Exists(subject => subject.UntilMs == current.ToMs) ? current : null;
+            }
+
+            if (states.Count == 0 || states.Exists(subject => subject.OverriddenMs < current.FromMs))
+            {
+                return Hours.Merge(current);
+            }
+
+            // Merging must not extend the next window back into the one that was ended.
+            return Hours.GetNextWindow(nowMs) is { } following ? (following.FromMs, Hours.Merge(following).ToMs) : null;
+        }
+
+        return IsEnabled && Hours.GetNextWindow(nowMs) is { } next ? Hours.Merge(next) : null;
     }
 }

@@ -12,7 +12,8 @@ internal static class ComponentUptimeCalculator
         IReadOnlyList<StateTimeline> nodes,
         IReadOnlyList<StateTimeline> checks,
         IReadOnlyCollection<string> pausedChecks,
-        long nowMs)
+        long nowMs,
+        IReadOnlyCollection<string>? enabledChecks = null)
     {
         var rows = nodes.Select(n => (Row: FleetRow.From(new FleetNode { NodeId = n.Id, Identity = n.Identity }), n.Spans)).ToList();
         var history = new ServicesPast { Services = { query.Services.Select(s => BuildHistory(GetIntervals(s), s.Needs, nowMs)) } };
@@ -20,6 +21,7 @@ internal static class ComponentUptimeCalculator
         var currentChecks = checks
             .Where(c => c.Spans is not [.., { State: AvailabilityState.AvailabilityLeft }])
             .Select(c => c.Name)
+            .Union(enabledChecks ?? [])
             .ToList();
         foreach (var (index, component) in query.Services.Index())
         {

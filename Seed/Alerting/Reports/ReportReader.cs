@@ -77,7 +77,7 @@ internal sealed class ReportReader(ReportSources sources)
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(0, nowMs, UseHistoricalIdentity: true)).ConfigureAwait(false);
         var renamed = sources.GetNodeNames().WithCurrentNames(nodes.Timelines);
-        return ComponentUptimeCalculator.Calculate(query, renamed, checks.Timelines, checks.PausedNames, nowMs);
+        return ComponentUptimeCalculator.Calculate(query, renamed, checks.Timelines, checks.PausedNames, nowMs, checks.EnabledNames);
     }
 
     private async Task<(StateTimelines Nodes, StateTimelines Checks)> GetTimelinesAsync(StateTimelinesQuery query) => (

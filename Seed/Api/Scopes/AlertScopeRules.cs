@@ -58,7 +58,10 @@ internal static class AlertScopeRules
         await context.SendAsync(new AlertsPull { Scope = context.Resolved }).ConfigureAwait(false) switch
         {
             AlertsFrame frame when frame.Silences.FirstOrDefault(s => s.Id == end.Id || s.AlertId == end.Id) is { } silence
-                && end.Id.Length > 0 => await context.SendAsync(new EndSilence(end) { Id = silence.Id }).ConfigureAwait(false),
+                && end.Id.Length > 0 => await context.SendAsync(new EndSilence(end) { Id = silence.Id, Scope = context.Resolved })
+                    .ConfigureAwait(false),
+            AlertsFrame frame when end.Id.Length > 0 && frame.Alerts.Any(alert => alert.Id == end.Id) =>
+                await context.SendAsync(new EndSilence(end) { Scope = context.Resolved }).ConfigureAwait(false),
             AlertsFrame => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"mute \"{end.Id}\" not found" },
             var error => error,
         };

@@ -45,12 +45,22 @@ internal sealed class AvailabilityHistory
 
     public AvailabilityState State => _transitions.Count == 0 ? AvailabilityState.AvailabilityUnspecified : _transitions[^1].To;
 
+    /// <summary>
+    /// The last result of <see cref="StateStartFinder"/>, with the time of the transition that it was computed for. Appending a transition
+    /// keeps it valid, and any other change resets it.
+    /// </summary>
+    public (long TransitionMs, UptimeCategory Category, long StartMs)? KnownStateStart { get; set; }
+
     /// <summary>The announced maintenance windows, ordered from oldest to newest.</summary>
     public List<MaintenanceSet> MaintenanceWindows { get; } = [];
 
     /// <summary>Returns the active maintenance window, or null if there is none.</summary>
     public MaintenanceSet? GetMaintenanceAt(long nowMs) =>
         MaintenanceWindows is [.., var last] && nowMs >= last.FromMs && nowMs < last.ToMs ? last : null;
+
+    /// <summary>Returns <see cref="NodeStanding.MaintenanceOverriddenMs"/>.</summary>
+    public long GetMaintenanceOverriddenMs(long nowMs) =>
+        MaintenanceWindows is [.., var last] && last.ToMs <= nowMs && !MaintenanceDue.IsScheduled(last) ? last.FromMs : 0;
 
     /// <summary>
     /// Returns the time at which the node left, or null if it has not left or has since returned. Returns 0 if the node left before the
@@ -118,6 +128,7 @@ internal sealed class AvailabilityHistory
 
         if (_transitions is [.., { Corrections: [.., var open] } last] && open.ToMs > change.TimeMs)
         {
+            KnownStateStart = null;
             _transitions[^1] = last.WithCorrections(last.Corrections.Select(c => c.Clip(c.FromMs, change.TimeMs)));
         }
 
@@ -127,6 +138,7 @@ internal sealed class AvailabilityHistory
     /// <summary>Overrides the state of a period. Maintenance windows are excluded, as they are for observed outages.</summary>
     public void Add(AvailabilityCorrection correction)
     {
+        KnownStateStart = null;
         Overlay(correction);
         if (correction.State is not (AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft))
         {
@@ -150,6 +162,7 @@ internal sealed class AvailabilityHistory
     /// <summary>Excludes the current absence from the downtime, starting at a time. A value of 0 includes it again.</summary>
     public void SetScaleInTime(long timeMs)
     {
+        KnownStateStart = null;
         for (var i = _transitions.Count - 1; i >= 0 && _transitions[i].To != AvailabilityState.AvailabilityUp; i--)
         {
             if (_transitions[i].ScaledInMs != timeMs && _transitions[i].To is AvailabilityState.AvailabilitySuspect
@@ -163,6 +176,7 @@ internal sealed class AvailabilityHistory
     /// <summary>Corrects the entries in the future. They are cloned because other threads may still read the originals.</summary>
     public void Correct(ClockCorrection correction)
     {
+        KnownStateStart = null;
         for (var i = 0; i < _transitions.Count; i++)
         {
             if (Math.Max(_transitions[i].TimeMs, _transitions[i].ScaledInMs) <= correction.TimeMs && _transitions[i].Corrections.Count == 0)
@@ -207,6 +221,7 @@ internal sealed class AvailabilityHistory
         if (dropCount > 0)
         {
             _transitions.RemoveRange(0, dropCount);
+            KnownStateStart = null;
         }
 
         for (var i = 0; i < _transitions.Count - 1 && _transitions[i].TimeMs <= nowMs - EvidenceRetentionMs; i++)
@@ -305,9 +320,18 @@ internal sealed class AvailabilityHistory
             {
                 var isResuming = IsCheck && _transitions[i].To == AvailabilityState.AvailabilityJoining;
                 var state = isResuming ? AvailabilityState.AvailabilityLeft : _transitions[i].To;
-                foreach (var interval in _transitions[i].ApplyCorrections(new StateInterval(state, from, end, _transitions[i].Reason)))
+                var observed = new StateInterval(state, from, end, _transitions[i].Reason);
+                if (_transitions[i].Corrections.Count == 0)
                 {
-                    yield return interval;
+                    // Avoids an allocation for each of the up to 20,000 transitions of a flapping node.
+                    yield return observed;
+                }
+                else
+                {
+                    foreach (var interval in _transitions[i].ApplyCorrections(observed))
+                    {
+                        yield return interval;
+                    }
                 }
             }
 

@@ -259,6 +259,7 @@ internal sealed class NodeRecord
         Ephemeral = IsEphemeral,
         Pool = Pool,
         MaintenanceReason = History.GetMaintenanceAt(nowMs)?.Why ?? "",
+        MaintenanceOverriddenMs = History.GetMaintenanceOverriddenMs(nowMs),
         MaintenanceUntilMs = nowMs >= Observations.MaintenanceFromMs && nowMs < Observations.MaintenanceToMs
             ? Observations.MaintenanceToMs
             : 0,

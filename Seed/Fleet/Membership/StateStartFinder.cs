@@ -34,6 +34,17 @@ internal static class StateStartFinder
             }
 
             startMs = interval.FromMs;
+            if (history.KnownStateStart is { } known && known.Category == category && startMs == known.TransitionMs)
+            {
+                // Up and suspect are in the same category, so the search would otherwise visit every transition of a flapping node.
+                startMs = known.StartMs;
+                break;
+            }
+        }
+
+        if (timeMs == long.MaxValue && startMs <= current.TimeMs)
+        {
+            history.KnownStateStart = (current.TimeMs, currentCategory, startMs.Value);
         }
 
         return startMs ?? current.TimeMs;

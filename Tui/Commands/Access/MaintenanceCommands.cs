@@ -35,7 +35,7 @@ internal static class MaintenanceCommands
             [Value("NAME"), Text("NODES"), Status("STATE"), Value("FROM", 1), Value("UNTIL", 1), Text("SCHEDULE", 3), Text("REASON", 2)],
             (w, output) =>
             [
-                w.Name ?? "-", w.Nodes, w.Active ? "active" : "scheduled", FormatNearTime(w.From, output), FormatNearTime(w.To, output),
+                w.Name ?? "-", w.Nodes, FormatState(w), FormatNearTime(w.From, output), FormatNearTime(w.To, output),
                 w.Schedule ?? "-", w.Reason ?? "-",
             ]);
         AddWithArgument(
@@ -83,6 +83,14 @@ internal static class MaintenanceCommands
 
         return targets.Count > 0 ? ExitCodes.Success : await run.PrintAsync($"No active maintenance for {nodes}").ConfigureAwait(false);
     }
+
+    /// <summary>A schedule has no window if it is paused or all of its dates have passed.</summary>
+    private static string FormatState(MaintenanceWindowDto window) => window switch
+    {
+        { Active: true } => "active",
+        { From: null } => "inactive",
+        _ => "scheduled",
+    };
 
     private static async Task<int> ScheduleAsync(CommandInvocation run, string nodes, KeepMaintenance request)
     {

@@ -84,15 +84,17 @@ internal static class AlertDetailPanel
                     + $"{(acknowledgment.Why.Length > 0 ? $": {acknowledgment.Why}" : "")}");
         }
 
-        if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { } silence)
+        var suppressions = alert.Suppressions.Count > 0
+            ? AlertFormatter.FormatSuppressions(alert, state.Clock)
+            : AlertFormatter.FormatMuteReason(alert);
+        if (suppressions.Length > 0)
         {
-            parts.Add(
-                $"muted (ID {silence.Id}) until {state.Clock.FormatShortTime(silence.UntilMs, buffer)} by "
-                    + $"{silence.Set?.Who}{(silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "")}");
+            parts.Add(suppressions);
         }
-        else if (AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } suppression)
+
+        if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { Set.Why.Length: > 0 } silence)
         {
-            parts.Add(suppression);
+            parts.Add($"{silence.Id}: {silence.Set.Why}");
         }
 
         if (alert.DelayReasons.Count > 0)

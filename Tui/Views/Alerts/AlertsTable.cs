@@ -103,16 +103,14 @@ internal sealed class AlertsTable
 
     private static string FormatNote(AlertInfo alert, AlertCategory category, AppState state)
     {
-        Span<char> buffer = stackalloc char[Quantity.BufferSize];
         return category switch
         {
             AlertCategory.Acknowledged => alert.Acknowledged?.Who ?? "",
-            AlertCategory.Silenced when alert.SilencedUntilMs > 0 =>
-                $"muted until {state.Clock.FormatShortTime(alert.SilencedUntilMs, buffer)}",
-            AlertCategory.Silenced => AlertFormatter.FormatMuteReason(alert),
+            AlertCategory.Silenced => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
             AlertCategory.History when alert.ResolvedMs > 0 =>
                 $"after {Durations.Say(AlertFormatter.GetListedDurationMs(alert))}, {alert.Ended}",
             _ when alert.State != AlertState.Firing => AlertFormatter.FormatState(alert.State),
+            _ when alert.Suppressions.Count > 0 => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
             _ when alert.Flapping => "flapping",
             _ when alert.Deliveries.Count > 0 => DeliveryFormatter.Summarize(DeliveryFormatter.OrderByUrgency(alert)),
             _ => alert.Told.Count > 0 ? AlertFormatter.FormatReceivers(alert) : "",

@@ -90,7 +90,7 @@ internal static class NodeAlertLines
     private static string FormatNote(AlertInfo alert, AppState state) => AlertListState.GetCategory(alert) switch
     {
         AlertCategory.Acknowledged => "acknowledged",
-        AlertCategory.Silenced => AlertFormatter.FormatMuteReason(alert),
+        AlertCategory.Silenced => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
         _ => $"started {state.Clock.FormatShortTime(alert.SinceMs, stackalloc char[Quantity.BufferSize])}",
     };
 }

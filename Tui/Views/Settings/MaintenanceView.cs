@@ -85,11 +85,15 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
     protected override IEnumerable<(string Label, string Text)> GetDetails(LoadedEntry row, AppState state) =>
     [
         ("When", FormatWhen(row, state)),
-        ("Next window", GetPlan(row) is { FromMs: > 0 } plan ? $"{FormatTime(plan.FromMs, state)} to {FormatTime(plan.ToMs, state)}" : ""),
+        DescribeWindow(GetPlan(row), state),
         ("Reason", GetReason(row)),
         ("Public text", row.Format("public")),
         ("Applies to", row is ActiveWindow window ? window.Names : SettingText.FormatSelector(row.Settings.Find(["nodes"]))),
     ];
+
+    private static (string Label, string Text) DescribeWindow(PlannedMaintenance? plan, AppState state) => (
+        plan?.FromMs <= state.Clock.SeedNowMs ? "In progress" : "Next window",
+        plan is { FromMs: > 0 } ? $"{FormatTime(plan.FromMs, state)} to {FormatTime(plan.ToMs, state)}" : "");
 
     private static string FormatTime(long timeMs, AppState state) =>
         state.Clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize]).ToString();
@@ -134,7 +138,7 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
     }
 
     private PlannedMaintenance? GetPlan(LoadedEntry row) =>
-        row is ActiveWindow || !row.IsEnabled ? null : _plans.GetValueOrDefault(row.Name);
+        row is ActiveWindow ? null : _plans.GetValueOrDefault(row.Name);
 
     private string FormatWhen(LoadedEntry row, AppState state) => row is ActiveWindow window
         ? $"until {FormatTime(window.Subjects[0].UntilMs, state)}"

@@ -55,11 +55,23 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
         ("Owed", GetStatus(row) is { } status ? ReceiverStatusFormatter.FormatOwed(status) : ""),
         ("Failing", string.Join(", ", GetStatus(row)?.FailingRecipients ?? [])),
         ("Error", GetStatus(row)?.Error ?? ""),
+        ("Last test", FormatTest(row.Item, state)),
         ("Type", row.Format("type")),
         ("Destination", row.Destination),
         ("Quiet hours", string.Join(", ", SettingText.GetTerms(row.Settings.Find(["quiet"])))),
         ("Reports", row.Format("report")),
     ];
+
+    private static string FormatTest(ConfigItem receiver, AppState state)
+    {
+        if (receiver.TestTimeMs == 0)
+        {
+            return "";
+        }
+
+        var text = $"{receiver.TestResult} {state.Clock.FormatShortTime(receiver.TestTimeMs, stackalloc char[Quantity.BufferSize])}";
+        return receiver.TestError.Length > 0 ? $"{text}: {receiver.TestError}" : text;
+    }
 
     private ReceiverStatus? GetStatus(LoadedEntry row) => row.IsEnabled ? _statuses.GetValueOrDefault(row.Name) : null;
 
@@ -71,7 +83,8 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
             _ when row.Item.Problem.Length > 0 => ("invalid", cell.Theme.Error),
             _ when !row.IsEnabled => ("paused", cell.Theme.Warning),
             not null when ReceiverStatusFormatter.IsFailing(status) => (FormatStatus(), cell.Theme.Error),
-            _ when row.Item.TestResult == "failed" => ("test failed", cell.Theme.Error),
+            _ when row.Item.TestResult == "failed" && row.Item.TestTimeMs >= (status?.LastDeliveryMs ?? 0) =>
+                ("test failed", cell.Theme.Error),
             { LastDeliveryMs: > 0 } => (FormatStatus(), cell.Theme.Success),
             _ when row.Item.TestResult == "delivered" => ($"test {ReceiverStatusFormatter.FormatSuccess(status)}", cell.Theme.Success),
             _ => (FormatStatus(), cell.Theme.Muted),

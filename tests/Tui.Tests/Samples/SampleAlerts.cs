@@ -59,7 +59,11 @@ internal static class SampleAlerts
         frame.Alerts[5].Acknowledged = new AlertWord { Who = "ann@desk", TimeMs = NowMs - 600_000, Why = "restarting the job" };
         frame.Alerts[6].SilenceId = "s2";
         frame.Alerts[6].SilencedUntilMs = NowMs + 3_600_000;
+        frame.Alerts[6].Suppressions.Add(
+            new AlertSuppression { Kind = "silenced", Reason = "muted by ann (s2)", UntilMs = NowMs + 3_600_000 });
         frame.Alerts[7].Held = true;
+        frame.Alerts[7].Suppressions.Add(
+            new AlertSuppression { Kind = "maintenance", Reason = "in maintenance", UntilMs = NowMs + 7_200_000 });
         frame.Silences.Add(new SilenceInfo
         {
             Id = "s2",

@@ -21,6 +21,9 @@ internal sealed class AlertTextRenderer(
 
     private static readonly TextTemplate FallbackResolvedText = TextTemplate.Parse("{node}: {rule} {instance} recovered", out _);
 
+    private static readonly TextTemplate ThresholdChangedText =
+        TextTemplate.Parse("{node}: the threshold of {rule} was changed to {limit}; the value is {value}", out _);
+
     /// <summary>The check that the alert is about, either directly or through a metric of its probes.</summary>
     public CheckStatusChanged? Check
     {
@@ -72,7 +75,8 @@ internal sealed class AlertTextRenderer(
         return instance is { MissingNodes.Length: > 0 } ? $"{text}; missing: {instance.MissingNodes}" : text;
     }
 
-    public string RenderResolved() => Render(state.Rule.ResolvedText, FallbackResolvedText);
+    public string RenderResolved() =>
+        Render(state.IsClearedByNewThreshold ? ThresholdChangedText : state.Rule.ResolvedText, FallbackResolvedText);
 
     /// <summary>Renders the text of an open alert. Returns null if the data is missing or stale, or the text no longer applies.</summary>
     public string? RenderCurrent()

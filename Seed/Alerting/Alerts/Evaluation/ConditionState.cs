@@ -54,7 +54,9 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
         get;
         set
         {
-            _hasNewThreshold |= value.Comparison is not null && value.Condition.ThresholdValue != field.Condition.ThresholdValue;
+            var isNewThreshold = value.Comparison is not null && value.Condition.ThresholdValue != field.Condition.ThresholdValue;
+            _hasNewThreshold |= isNewThreshold;
+            IsClearedByNewThreshold |= isNewThreshold && Phase == ConditionPhase.Firing;
             field = value;
         }
     } = rule;
@@ -75,6 +77,9 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
 
     /// <summary>How long the condition had been false when its alert last resolved.</summary>
     public long ClearDelayMs { get; private set; }
+
+    /// <summary>Whether the condition was true until its threshold changed, and has not been true since.</summary>
+    public bool IsClearedByNewThreshold { get; private set; }
 
     /// <summary>Whether monitoring has been interrupted since the condition was last seen to be true.</summary>
     public bool IsEndUnobserved { get; private set; }
@@ -156,6 +161,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
         IsUnknown = false;
         IsEndUnobserved &= !result;
         _hasNewThreshold &= !result;
+        IsClearedByNewThreshold &= !result;
         switch (Phase)
         {
             case ConditionPhase.Clear when result:

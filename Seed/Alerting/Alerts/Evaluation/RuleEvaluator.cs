@@ -149,6 +149,28 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
 
     public bool IsInMaintenance(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId)?.IsInMaintenance(now) ?? false;
 
+    /// <summary>Returns the end of the maintenance, 0 if the subject is expected to be off without a window, or null otherwise.</summary>
+    public long? GetMaintenanceEndMs(string nodeId, ClockReading now)
+    {
+        if (_nodes.GetValueOrDefault(nodeId) is not { } node || !node.IsInMaintenance(now))
+        {
+            return null;
+        }
+
+        return node.MaintenanceUntilMs > now.WallMs ? node.MaintenanceUntilMs : 0;
+    }
+
+    /// <summary>Lists the schedules with the windows that their nodes and checks are in, or else with their next windows.</summary>
+    public PlannedMaintenances ListMaintenance(long nowMs)
+    {
+        var subjects = _nodes.Values.Where(node => node.HasIdentity && node.Subject.Id != AlertKey.SeedNode);
+        return new() { Plans = { Rules.MaintenanceSchedules.Select(schedule => schedule.ToProto(nowMs, GetStates(schedule.Nodes))) } };
+
+        IEnumerable<(long, long)> GetStates(NodeSelector selector) => subjects
+            .Where(node => selector.Matches(node.Subject.Name, node.Subject.Labels))
+            .Select(node => (node.MaintenanceUntilMs, node.MaintenanceOverriddenMs));
+    }
+
     public IReadOnlyList<ConditionResult> DrainResults() => Transitions.DrainResults();
 
     /// <summary>Replaces the rules. Rules that keep their name also keep their condition state.</summary>
@@ -215,6 +237,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         node.LeftBeforeUpgrade = leftBeforeUpgrade;
         node.FirstStatusAtMs ??= now.MonotonicMs;
         node.MaintenanceUntilMs = status.MaintenanceUntilMs;
+        node.MaintenanceOverriddenMs = status.MaintenanceOverriddenMs;
         HasActiveMaintenance |= status.MaintenanceUntilMs > 0;
         node.StateSinceMs = now.MonotonicMs - Math.Max(0, now.WallMs - status.SinceMs);
         node.ConnectedSinceMs = status.State is AvailabilityJoining or AvailabilityUp or AvailabilitySuspect

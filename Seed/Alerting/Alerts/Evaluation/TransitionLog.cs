@@ -41,6 +41,11 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
             }
         }
 
+        if (metric == "application.up" && attributes.FirstOrDefault(attribute => attribute.Key == "application").Value is { } application)
+        {
+            return $"application {application} is no longer monitored";
+        }
+
         if (metric == CollectorErrorSeries.Metric && attributes.ToList() is [var source])
         {
             return $"collector errors in {source.Value} are no longer reported";

@@ -56,11 +56,11 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
     public void RecordDelays(ClockReading now)
     {
         var suppressed = state.OpenAlerts.Values
-            .Where(alert => alert.DelayReasons.Count < DelayReasons.MaxCount && !GetSuppression(alert.Id).IsEmpty)
+            .Where(alert => alert.DelayReasons.Count < DelayReasons.MaxCount && GetSuppression(alert.Id).Explain().Count > 0)
             .Where(alert => !state.Notifications.Log.IsSentOrPending(alert.Id));
         foreach (var alert in suppressed.ToList())
         {
-            if (GetSuppression(alert.Id).Describe(state) is { Length: > 0 } reason && !alert.DelayReasons.Contains(reason))
+            if (GetSuppression(alert.Id).Describe() is { Length: > 0 } reason && !alert.DelayReasons.Contains(reason))
             {
                 var change = CreateChange(alert, now);
                 change.SuppressionReason = reason;
@@ -211,6 +211,11 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
             return Reject("a rule, node, label or alert ID is required");
         }
 
+        if (request.Labels.Any(label => string.IsNullOrWhiteSpace(label.Key) || string.IsNullOrWhiteSpace(label.Value)))
+        {
+            return Reject("each label needs a name and a value; an empty value would mute every alert that lacks the label");
+        }
+
         var alert = state.Find(request.AlertId);
         if (request.AlertId.Length > 0 && alert is null)
         {
@@ -219,7 +224,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
 
         var silence = new SilenceInfo
         {
-            Id = $"s{GetIds().Next(state.LastSilenceNumber)}",
+            Id = GetNextSilenceId(),
             Rule = request.Rule,
             Node = request.Node,
             AlertId = request.AlertId,
@@ -242,16 +247,26 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
         return CreateResult($"Muted {Silence.Describe(silence)} {period} ({silence.Id})", silence);
     }
 
+    public string GetNextSilenceId() => $"s{GetIds().Next(state.LastSilenceNumber)}";
+
+    /// <summary>Ends a silence, or all silences that were created for an alert. Those that match it by a pattern remain.</summary>
     public IMessage ExpireSilence(EndSilence request, ClockReading now)
     {
-        var silence = state.Silences.GetValueOrDefault(request.Id)?.Info ?? FindSilencesOf(state.Find(request.Id)).FirstOrDefault();
-        if (silence is null)
+        var alert = state.Find(request.Id);
+        List<SilenceInfo> silences = state.Silences.TryGetValue(request.Id, out var named) ? [named.Info] : [.. FindSilencesOf(alert)];
+        if (silences.Count == 0)
         {
-            return Reject($"mute \"{request.Id}\" not found", hint: "run `clustermonitor alert list` to see the IDs");
+            return alert is null
+                ? Reject($"mute \"{request.Id}\" not found", hint: "run `clustermonitor alert list` to see the IDs")
+                : Reject($"{alert.Id} has no mute of its own", hint: "to end a mute that matches several alerts, pass the ID of that mute");
         }
 
-        Emit(new SilenceChanged { Silence = silence, Ended = CreateAuditInfo(request.Who, "", now) }, now);
-        return CreateResult($"Unmuted {Silence.Describe(silence)}", silence);
+        foreach (var silence in silences)
+        {
+            Emit(new SilenceChanged { Silence = silence, Ended = CreateAuditInfo(request.Who, "", now) }, now);
+        }
+
+        return CreateResult($"Unmuted {Silence.Describe(silences[0])}", silences[0]);
     }
 
     private static bool HasSameMatchers(SilenceInfo first, SilenceInfo second) =>
@@ -342,7 +357,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
             Value = value,
             Ended = reason,
             Cause = state.Find(suppression.InhibitedBy)?.Id ?? "",
-            SuppressionReason = suppression.Describe(state),
+            SuppressionReason = suppression.Describe(),
             Flapping = alert.Flapping,
         };
     }

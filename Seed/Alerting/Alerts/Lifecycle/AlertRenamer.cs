@@ -9,8 +9,9 @@ internal static class AlertRenamer
     private const string NodeLabel = "node";
 
     /// <summary>Applies the stored renames that each silence has not seen, including those from before a crash or failover.</summary>
-    public static void ApplyStoredRenames(AlertsState state, RenameHistory history, AlertLifecycle lifecycle, ClockReading now)
+    public static void ApplyStoredRenames(AlertsState state, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
     {
+        var history = evaluator.Rules.NodeNames.History;
         foreach (var silence in state.Silences.Values.Select(silence => silence.Info).ToList())
         {
             var renamed = silence;
@@ -22,7 +23,7 @@ internal static class AlertRenamer
             if (!renamed.Equals(silence))
             {
                 renamed.RenamedMs = history.LatestTimeMs;
-                lifecycle.Emit(new SilenceChanged { Silence = renamed }, now);
+                Replace(silence, renamed, evaluator, lifecycle, now);
             }
         }
     }
@@ -67,11 +68,25 @@ internal static class AlertRenamer
         {
             if (WithNewNames(silence, namesByPrevious) is var renamed && !renamed.Equals(silence))
             {
-                lifecycle.Emit(new SilenceChanged { Silence = renamed }, now);
+                Replace(silence, renamed, evaluator, lifecycle, now);
             }
         }
 
         return namesById.Count > 0;
+    }
+
+    /// <summary>A name also selects a check that has the same name, so that check gets a copy of the original silence.</summary>
+    private static void Replace(
+        SilenceInfo original, SilenceInfo renamed, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
+    {
+        lifecycle.Emit(new SilenceChanged { Silence = renamed }, now);
+        string[] names = [original.Node, original.Labels.GetValueOrDefault(NodeLabel, "")];
+        if (original.AlertId.Length == 0
+            && evaluator.Subjects.Any(subject => subject.IsCheck && names.Contains(subject.Name, StringComparer.OrdinalIgnoreCase)))
+        {
+            var copy = new SilenceInfo(original) { Id = lifecycle.GetNextSilenceId(), RenamedMs = renamed.RenamedMs };
+            lifecycle.Emit(new SilenceChanged { Silence = copy }, now);
+        }
     }
 
     /// <summary>Finds the renames that happened while no seed evaluated alerts. Only an open alert records the previous name.</summary>
@@ -92,13 +107,18 @@ internal static class AlertRenamer
 
     private static SilenceInfo WithNewNames(SilenceInfo silence, Dictionary<string, string> namesByPrevious)
     {
+        if (silence.Subject?.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal) is true)
+        {
+            return silence;
+        }
+
         var renamed = new SilenceInfo(silence) { Node = namesByPrevious.GetValueOrDefault(silence.Node, silence.Node) };
         if (silence.Labels.TryGetValue(NodeLabel, out var node))
         {
             renamed.Labels[NodeLabel] = namesByPrevious.GetValueOrDefault(node, node);
         }
 
-        if (renamed.Subject is { } subject && !subject.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal))
+        if (renamed.Subject is { } subject)
         {
             subject.Node = namesByPrevious.GetValueOrDefault(subject.Node, subject.Node);
         }

@@ -39,17 +39,39 @@ internal static class AlertRouter
         return destinations;
     }
 
+    /// <summary>Returns the paused receivers of the alert's routes, or none if the first notification reaches somebody else.</summary>
+    public static IReadOnlyList<string> FindPausedReceivers(AlertInfo alert, RuleSet rules)
+    {
+        if (GetRouteDestinations(alert, rules).Any(destination => !destination.Steps[0].Receivers.IsEmpty))
+        {
+            return [];
+        }
+
+        // If all receivers are paused, there is no default route.
+        var names = rules.Routes.IsEmpty && rules.Receivers.IsEmpty
+            ? rules.PausedReceivers
+            : GetMatchingRoutes(alert, rules).SelectMany(route => route.Steps[0].Receivers).Where(rules.PausedReceivers.Contains);
+        return [.. names.Distinct().Order(StringComparer.Ordinal)];
+    }
+
+    private static IEnumerable<Route> GetMatchingRoutes(AlertInfo alert, RuleSet rules)
+    {
+        foreach (var route in rules.Routes.Where(route => Matches(route, alert)))
+        {
+            yield return route;
+            if (!route.Continue)
+            {
+                yield break;
+            }
+        }
+    }
+
     private static IEnumerable<Destination> GetRouteDestinations(AlertInfo alert, RuleSet rules)
     {
         var failedReceiver = ReceiverFailureAlerts.GetReceiver(alert);
         var hasDestination = false;
-        foreach (var route in rules.Routes)
+        foreach (var route in GetMatchingRoutes(alert, rules))
         {
-            if (!Matches(route, alert))
-            {
-                continue;
-            }
-
             var steps = route.Steps
                 .Select(s => new DestinationStep(s.AfterMs, ResolveReceivers(s, alert, rules, failedReceiver), route.RepeatIntervalMs))
                 .ToImmutableArray();
@@ -63,11 +85,6 @@ internal static class AlertRouter
                 // Keep escalating even if the initial receivers are paused. The group key includes paused receivers so that it stays
                 // stable.
                 yield return new Destination(GetGroupKey(alert, rules.Grouping, route.Steps[0].Receivers), steps);
-            }
-
-            if (!route.Continue)
-            {
-                break;
             }
         }
 

@@ -258,7 +258,7 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
         .ToDictionary(alert => alert.Id, alert => $"alert {alert.Cause}", StringComparer.Ordinal);
 
     private string DescribeOmission(AlertInfo alert) =>
-        alert.Acknowledged is null ? context.Suppressions.Get(alert.Id).Describe(State) : "acknowledged";
+        alert.Acknowledged is null ? context.Suppressions.Get(alert.Id).Describe() : "acknowledged";
 
     private PagePlanned CreateNotification(Draft draft, RecipientRecord? record, bool isOnCall)
     {

@@ -81,8 +81,6 @@ internal sealed record RuleSet(
         MaintenanceSchedules.Select(m => m.GetActiveWindow(nowMs)).Concat(MaintenanceSchedules.Select(m => m.GetUpcomingWindow(nowMs)))
             .OfType<MaintenanceDue>();
 
-    public PlannedMaintenances ListMaintenance(long nowMs) => new() { Plans = { MaintenanceSchedules.Select(m => m.ToProto(nowMs)) } };
-
     /// <summary>Returns the processes, units and logs that the rules require a node to monitor.</summary>
     public WatchProcesses GetWatchList(string name, IReadOnlyDictionary<string, string> labels)
     {

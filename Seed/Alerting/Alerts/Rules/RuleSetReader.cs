@@ -211,6 +211,8 @@ internal static class RuleSetReader
         var hours = ReadHours(fields, TimeZoneInfo.Utc);
         var days = fields.GetStrings("days");
         var endText = hours.Length is null ? $"to {hours.To:HH:mm}" : $"for {fields.GetString("for")}";
+        var isAllDay = hours is { Length: null, From.Ticks: 0, To.Ticks: 0 };
+        var hoursText = isAllDay ? "all day" : $"{hours.From:HH:mm} {endText}";
         var nodes = RuleReader.ReadNodes(fields);
         var labels = nodes.Labels.Keys.SelectMany(key => nodes.Labels.Find(key)!.All.Select(pattern => $"{key}={pattern}"));
         var schedule = new MaintenanceSchedule(
@@ -218,7 +220,7 @@ internal static class RuleSetReader
             nodes,
             string.Join(' ', nodes.Name.All.Concat(labels).DefaultIfEmpty("all")),
             hours,
-            $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} {endText}, {hours.Zone.Id}",
+            $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hoursText}, {hours.Zone.Id}",
             fields.GetOptionalString("reason") ?? "",
             fields.GetOptionalString("public") ?? "")
         {

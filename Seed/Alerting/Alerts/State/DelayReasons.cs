@@ -11,6 +11,9 @@ internal static class DelayReasons
 
     public static string FormatInhibition(string alertId) => $"inhibited by {alertId}";
 
+    public static string FormatPause(IReadOnlyList<string> receivers) =>
+        $"{(receivers.Count == 1 ? "receiver" : "receivers")} {string.Join(", ", receivers)} paused";
+
     public static string FormatQuietHours(string receiver) => $"in quiet hours for {receiver}";
 
     /// <summary>Removes the user, mute or alert that a reason names, because it may be outside the caller's scope.</summary>

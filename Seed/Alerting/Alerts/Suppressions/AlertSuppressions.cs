@@ -3,36 +3,6 @@ using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 
-/// <summary>The reasons why notifications for an alert are suppressed.</summary>
-/// <param name="InhibitedBy">
-/// The ID of the inhibiting alert, its rule name if that alert is pending, or an empty string if there is none.
-/// </param>
-/// <param name="RemediationWaitMs">The remaining time to wait for a remediation, in milliseconds.</param>
-/// <param name="IsAwaitingConfirmation">Whether the alert was raised in isolation and has not been confirmed since.</param>
-internal readonly record struct Suppression(
-    string SilenceId,
-    long SilencedUntilMs,
-    bool IsInMaintenance,
-    string InhibitedBy,
-    long RemediationWaitMs = 0,
-    bool IsAwaitingConfirmation = false)
-{
-    public static Suppression None { get; } = new("", 0, false, "");
-
-    public bool IsEmpty =>
-        SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0 && !IsAwaitingConfirmation;
-
-    /// <summary>Returns text such as <c>muted by ann (s3)</c>, or an empty string.</summary>
-    public string Describe(AlertsState state) => this switch
-    {
-        _ when state.Silences.TryGetValue(SilenceId, out var silence) => DelayReasons.FormatMute(silence.Info),
-        { IsInMaintenance: true } => DelayReasons.Maintenance,
-        { InhibitedBy.Length: > 0 } => DelayReasons.FormatInhibition(InhibitedBy),
-        { IsAwaitingConfirmation: true } => DelayReasons.AwaitingConfirmation,
-        _ => "",
-    };
-}
-
 /// <summary>A snapshot of the open and pending alerts and their suppressions. A new snapshot is built after every change.</summary>
 internal sealed class AlertSuppressions
 {
@@ -43,15 +13,17 @@ internal sealed class AlertSuppressions
     private readonly ClockReading _now;
 
     /// <param name="pending">The pending alerts, which have no IDs yet, and the monotonic times at which they will fire.</param>
+    /// <param name="getMaintenanceEndMs">Returns <see cref="Suppression.MaintenanceUntilMs"/> for the ID of a node or check.</param>
     public AlertSuppressions(
         AlertsState state,
         RuleSet rules,
         IReadOnlyList<(AlertInfo Alert, long DueMs)> pending,
-        Func<string, bool> isInMaintenance,
+        Func<string, long?> getMaintenanceEndMs,
         IReadOnlyDictionary<string, long> bootTimes,
         ClockReading now,
         InhibitionExtender? extender = null,
-        Predicate<string>? isAwaitingConfirmation = null)
+        Predicate<string>? isAwaitingConfirmation = null,
+        Func<AlertInfo, RuleSet, IReadOnlyList<string>>? findPausedReceivers = null)
     {
         _now = now;
         BootTimes = bootTimes;
@@ -61,20 +33,21 @@ internal sealed class AlertSuppressions
         PendingAlerts = pending;
         _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
         var inhibitor = new Inhibitor(rules, state.OpenAlerts.Values.Concat(pending.Select(p => p.Alert)));
-        List<Silence> silences = [.. ActiveSilences];
+        List<Silence> silences = [.. ActiveSilences.OrderByDescending(silence => silence.Info.UntilMs)];
         foreach (var alert in state.OpenAlerts.Values)
         {
-            var silence = silences.Find(s => s.Matches(alert));
             var inhibitedBy = inhibitor.FindInhibitingAlert(alert);
-            _suppressions.Add(
-                alert.Id,
-                new Suppression(
-                    silence?.Info.Id ?? "",
-                    silence?.Info.UntilMs ?? 0,
-                    isInMaintenance(alert.NodeId) || (alert.MachineId.Length > 0 && isInMaintenance(alert.MachineId)),
-                    extender?.Apply(alert, inhibitedBy) ?? inhibitedBy,
-                    AutoRemediation.GetRemainingWaitMs(alert, this, now),
-                    isAwaitingConfirmation?.Invoke(alert.Id) ?? false));
+            long?[] maintenanceEndsMs = [getMaintenanceEndMs(alert.NodeId), getMaintenanceEndMs(alert.MachineId)];
+            var mayBePaused = !rules.PausedReceivers.IsEmpty && !state.Notifications.Log.IsSentOrPending(alert.Id);
+            _suppressions.Add(alert.Id, new Suppression
+            {
+                Silences = [.. silences.Where(silence => silence.Matches(alert)).Select(silence => silence.Info)],
+                MaintenanceUntilMs = maintenanceEndsMs.Max(),
+                InhibitedBy = extender?.Apply(alert, inhibitedBy) ?? inhibitedBy,
+                RemediationWaitMs = AutoRemediation.GetRemainingWaitMs(alert, this, now),
+                IsAwaitingConfirmation = isAwaitingConfirmation?.Invoke(alert.Id) ?? false,
+                PausedReceivers = mayBePaused && findPausedReceivers is not null ? findPausedReceivers(alert, CurrentRules) : [],
+            });
         }
     }
 
@@ -129,8 +102,13 @@ internal sealed class AlertSuppressions
         {
             var suppression = Get(alert.Id);
             view.TextParts = null;
-            view.SilenceId = suppression.SilenceId;
-            view.SilencedUntilMs = suppression.SilencedUntilMs;
+            view.Suppressions.Add(suppression.Explain());
+            if (suppression.Silences is [var longest, ..])
+            {
+                view.SilenceId = longest.Id;
+                view.SilencedUntilMs = longest.UntilMs;
+            }
+
             view.Held = suppression.IsInMaintenance;
             view.Cause = suppression.InhibitedBy;
             view.Incident = alert.GroupIds.LastOrDefault("");
@@ -157,9 +135,7 @@ internal sealed class AlertSuppressions
         _ => true,
     };
 
-    private bool HasCurrentSuppression(AlertInfo view) =>
-        Get(view.Id) with { RemediationWaitMs = 0, IsAwaitingConfirmation = false }
-            == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause);
+    private bool HasCurrentSuppression(AlertInfo view) => view.Suppressions.SequenceEqual(Get(view.Id).Explain());
 
     private void AddDeliveries(AlertInfo view)
     {

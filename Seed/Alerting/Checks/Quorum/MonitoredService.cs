@@ -163,6 +163,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         Reason = Reason,
         MaintenanceUntilMs = history.GetMaintenanceAt(nowMs)?.ToMs ?? 0,
         MaintenanceReason = history.GetMaintenanceAt(nowMs)?.Why ?? "",
+        MaintenanceOverriddenMs = history.GetMaintenanceOverriddenMs(nowMs),
     };
 
     public CheckStatusChanged ToStatusChange(long nowMs) => new(Check.Name, Check.Labels, HostNode?.NodeId ?? "", ToStatus(nowMs))

@@ -316,7 +316,7 @@ internal sealed class AlertScenario
     }
 
     /// <summary>Returns an alert as clients see it.</summary>
-    public AlertInfo GetView(string id) => new AlertSuppressions(EngineState, Rules, [], _ => false, new Dictionary<string, long>(), Now)
+    public AlertInfo GetView(string id) => new AlertSuppressions(EngineState, Rules, [], _ => null, new Dictionary<string, long>(), Now)
         .ToView(GetAlert(id));
 
     /// <summary>Completes the most recently started remediation.</summary>

@@ -29,7 +29,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         }
 
         var table = new AlertTable(1);
-        table.Update(new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now),
+        table.Update(new AlertSuppressions(state, RuleSet.Empty, [], _ => null, new Dictionary<string, long>(), Now),
             "", Now.WallMs);
         var frame = table.GetFrameSince(0, Now.WallMs);
         output.WriteLine($"{frame.Alerts.Count} alerts in {frame.CalculateSize()} bytes");
@@ -190,7 +190,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
             state.Apply(new AlertFired { Alert = alert }, Now);
         }
 
-        var suppressions = new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now);
+        var suppressions = new AlertSuppressions(state, RuleSet.Empty, [], _ => null, new Dictionary<string, long>(), Now);
         var scope = new ResolvedScope { Nodes = { ["n0"] = "web-0" } };
 
         var frame = new AlertTable(1).CreateFilteredFrame(suppressions, new AlertsPull { Scope = scope }, Now.WallMs);
@@ -235,6 +235,6 @@ public sealed class AlertTableTests(ITestOutputHelper output)
             }
         }
 
-        return new AlertSuppressions(state, RuleSet.Empty, pending, _ => false, new Dictionary<string, long>(), Now);
+        return new AlertSuppressions(state, RuleSet.Empty, pending, _ => null, new Dictionary<string, long>(), Now);
     }
 }

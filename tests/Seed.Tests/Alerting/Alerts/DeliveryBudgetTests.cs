@@ -43,7 +43,7 @@ public sealed class DeliveryBudgetTests
     {
         var state = new AlertsState();
         state.Load(new AlertsSnapshot { Alerts = { CreateAlerts(1_000, AlertState.Resolved, receiverCount) } }, Now);
-        var suppressions = new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now);
+        var suppressions = new AlertSuppressions(state, RuleSet.Empty, [], _ => null, new Dictionary<string, long>(), Now);
 
         var history = (AlertsAnswer)AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs }, suppressions);
 

@@ -57,6 +57,18 @@ public sealed class RenamedNodeAlertTests
     }
 
     [Fact]
+    public void A_check_with_the_same_name_as_the_node_stays_muted()
+    {
+        _scenario.SetCheckState("web-1", AvailabilityUp).AddSilence(TimeSpan.FromHours(1), node: "web-1");
+        Rename("web-1", "shop");
+
+        var silences = _scenario.Advance(10).EngineState.Silences.Values.Select(silence => silence.Info).ToList();
+
+        Assert.Equal([("s1", "shop"), ("s2", "web-1")], silences.Select(silence => (silence.Id, silence.Node)).Order());
+        Assert.Equal(silences[0].UntilMs, silences[1].UntilMs);
+    }
+
+    [Fact]
     public void A_replaced_node_leaves_its_silence_to_its_successor()
     {
         _scenario.AddSilence(TimeSpan.FromHours(1), node: "web-1");

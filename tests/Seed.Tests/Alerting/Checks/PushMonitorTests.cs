@@ -335,7 +335,8 @@ public sealed class PushMonitorTests : DataFolderTestBase
         _receiver.Accept(IPAddress.Loopback, token, signal, "", 0);
 
     private AlertScenario StartAlerts(string settings = "") => _alerts = new AlertScenario(
-        AlertScenario.ParseRules($"{settings}\n{AlertScenario.Receivers}{AlertScenario.Routes}") with { Rules = DefaultRules.RuleSet.Rules });
+        AlertScenario.ParseRules($"{settings}\n{AlertScenario.Receivers}{AlertScenario.Routes}")
+            with { Rules = DefaultRules.RuleSet.Rules });
 
     private void Restart(TimeSpan downtime)
     {

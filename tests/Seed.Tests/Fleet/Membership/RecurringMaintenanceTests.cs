@@ -39,7 +39,7 @@ public sealed class RecurringMaintenanceTests
         var command = new Client.Fleet.MaintenanceDraft(nodes, "sunday", "18:00", "2h", "UTC", "").ToCommand("a", "ann", out _)!;
         var schedule = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").MaintenanceSchedules.Single();
         Assert.Equal(matches, schedule.Nodes.Matches(name, new Dictionary<string, string> { ["role"] = role }));
-        Assert.Equal(nodes, schedule.ToProto(_now.WallMs).Nodes);
+        Assert.Equal(nodes, schedule.ToProto(_now.WallMs, []).Nodes);
     }
 
     [Theory]
@@ -51,7 +51,7 @@ public sealed class RecurringMaintenanceTests
         var during = ParseClockReading("2026-12-06T03:00:00Z").WallMs;
         Assert.Equal(hasWindows, schedule.GetActiveWindow(during) is not null);
         Assert.Equal(hasWindows, schedule.GetUpcomingWindow(_now.WallMs) is not null);
-        Assert.Equal(hasWindows, schedule.ToProto(_now.WallMs).FromMs > 0);
+        Assert.Equal(hasWindows, schedule.ToProto(_now.WallMs, []).FromMs > 0);
     }
 
     [Fact]
@@ -140,8 +140,31 @@ public sealed class RecurringMaintenanceTests
     public void Lists_adjacent_windows_as_one(string schedule, string now, string from, string to)
     {
         var listed = AlertScenario.ParseRules($"maintenance.a {{ {schedule} }}").MaintenanceSchedules.Single()
-            .ToProto(ParseClockReading(now).WallMs);
+            .ToProto(ParseClockReading(now).WallMs, []);
         Assert.Equal((ParseClockReading(from).WallMs, ParseClockReading(to).WallMs), (listed.FromMs, listed.ToMs));
+    }
+
+    [Theory]
+    [InlineData("on", "in the window", "2026-12-07T00:00Z")]
+    [InlineData("on", "not applied yet", "2026-12-07T00:00Z")]
+    [InlineData("on", "ended", "2026-12-14T00:00Z")]
+    [InlineData("off", "in the window", "2026-12-07T00:00Z")]
+    [InlineData("off", "ended", null)]
+    public void Lists_the_window_that_the_nodes_are_in(string enabled, string node, string? expectedStart)
+    {
+        var schedule = AlertScenario.ParseRules($"maintenance.a {{ days = monday, enabled = {enabled} }}").MaintenanceSchedules.Single();
+        var nowMs = ParseClockReading("2026-12-07T12:00Z").WallMs;
+        (long, long) subject = node switch
+        {
+            "in the window" => (ParseClockReading("2026-12-08T00:00Z").WallMs, 0),
+            "ended" => (0, nowMs - 1_000),
+            _ => (0, 0),
+        };
+
+        var listed = schedule.ToProto(nowMs, [subject]);
+
+        Assert.Equal(expectedStart is null ? 0 : ParseClockReading(expectedStart).WallMs, listed.FromMs);
+        Assert.Equal("monday all day, UTC", listed.When);
     }
 
     [Fact]
@@ -149,7 +172,7 @@ public sealed class RecurringMaintenanceTests
     {
         var command = new Client.Fleet.MaintenanceDraft("web-*", "friday", "18:00", "48h", "UTC", "").ToCommand("a", "ann", out _)!;
         var listed = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").MaintenanceSchedules.Single()
-            .ToProto(_now.WallMs);
+            .ToProto(_now.WallMs, []);
         Assert.Equal(
             (ParseClockReading("2026-12-04T18:00Z").WallMs, ParseClockReading("2026-12-06T18:00Z").WallMs), (listed.FromMs, listed.ToMs));
         Assert.Equal("friday 18:00 for 48h, UTC", listed.When);

@@ -60,11 +60,18 @@ export function renderRule({ rule, node, node_id: nodeId }) {
   return link;
 }
 
+/** @param {import('./model.js').Suppression} suppression */
+const describeSuppression = ({ reason, until }) => until ? `${reason} until ${formatDateTime(until)}` : reason;
+
 /**
  * Returns the text that explains why the first notification was delayed or has no deliveries.
  * @param {Alert} alert
  */
-function getDeliveryNote({ deliveries, told, told_unknown: isUnknown, suppression_reason: suppressionReason, delay_reason: delayReason }) {
+function getDeliveryNote(alert) {
+  const { deliveries, told, told_unknown: isUnknown, suppression_reason: suppressionReason, delay_reason: delayReason } = alert;
+  if (alert.suppressions && deliveries.length === 0) {
+    return `Not sent: ${alert.suppressions.map(describeSuppression).join(', ')}`;
+  }
   if (suppressionReason) {
     return `Not sent: ${suppressionReason}`;
   }
@@ -106,11 +113,12 @@ function renderChangesButton(alert) {
 export function renderSummary(alert) {
   const { acknowledged, silenced_until: silencedUntil } = alert;
   const acknowledgment = acknowledged && `Acknowledged by ${acknowledged.who}`;
+  const maintenanceEnd = alert.suppressions?.find(({ kind }) => kind === 'maintenance')?.until;
   const period = alert.resolved && `Started ${formatDateTime(alert.since)}, resolved ${formatDateTime(alert.resolved)}`;
   const badges = alert.resolved ? ['Resolved', acknowledgment] : [
     acknowledgment,
     silencedUntil && `Muted until ${formatDateTime(silencedUntil)}`,
-    alert.maintenance && 'Maintenance',
+    alert.maintenance && (maintenanceEnd ? `Maintenance until ${formatDateTime(maintenanceEnd)}` : 'Maintenance'),
     alert.cause && `Inhibited by ${alert.cause}`,
     alert.state === 'unknown' && 'No data',
     alert.flapping && 'Flapping',

@@ -23,6 +23,7 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {string} silence
  * @property {boolean} maintenance
  * @property {string} cause The alert that inhibits this one.
+ * @property {Suppression[]} [suppressions] Why an open alert is not being sent. The reason that ends last is first.
  * @property {string} incident The ID of the alert group.
  * @property {boolean} flapping
  * @property {string[]} told The receivers that accepted a notification.
@@ -40,6 +41,7 @@ import { matchesPattern } from '../lib/patterns.js';
  */
 
 /** @typedef {{ state: string, label: string, time: string | null, error: string | null }} Delivery */
+/** @typedef {{ kind: string, reason: string, until: string | null }} Suppression */
 /** @typedef {{ rule?: string, node?: string, labels?: Record<string, string> }} Matchers */
 /** @typedef {Matchers & { id: string, alert: string, description: string, until: string, why: string | null }} Silence */
 /** @typedef {'firing' | 'pending' | 'silenced' | 'resolved'} Category */

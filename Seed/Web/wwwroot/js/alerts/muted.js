@@ -3,9 +3,9 @@ import { get, post, withQuery } from '../lib/api.js';
 import { deleteEntry, isEnabled, listEntries, toggleEnabled } from '../lib/config.js';
 import { find, h, setText } from '../lib/dom.js';
 import { createList } from '../lib/list.js';
-import { showErrorToast } from '../lib/notices.js';
+import { showErrorToast, showToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
-import { SECOND, formatDateTime } from '../lib/time.js';
+import { SECOND, formatDateTime, localizeTimestamps } from '../lib/time.js';
 
 /**
  * An item of /api/v1/muted.
@@ -27,9 +27,18 @@ async function resume({ target_type: type, target }) {
   }
 }
 
+/**
+ * Shows the seed's response, which names anything that still suppresses the alerts.
+ * @param {Mute} mute
+ */
+async function endSilence({ target }) {
+  const { done } = await post(`silences/${encodeURIComponent(target)}/end`);
+  showToast(localizeTimestamps(done));
+}
+
 /** @type {Record<string, (mute: Mute) => Promise<unknown>>} */
 const UNMUTE = {
-  silenced: ({ target }) => post(`silences/${encodeURIComponent(target)}/end`),
+  silenced: endSilence,
   acknowledged: ({ target }) => post(`alerts/${encodeURIComponent(target)}/unacknowledge`),
   maintenance: ({ target_type: type, target }) => post(`${type}s/${encodeURIComponent(target)}/maintenance`, { for: '0s' }),
   paused: resume,

@@ -3,18 +3,29 @@ import { get } from '../lib/api.js';
 import { getNodeTerms, isEnabled, listEntries, toggleEnabled } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete, openEditor, renderSource } from '../lib/editor.js';
-import { renderField } from '../lib/fields.js';
+import { FieldError, renderField } from '../lib/fields.js';
 import { createList } from '../lib/list.js';
 import { showErrorToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
-import { MINUTE, SECOND, formatDateTime, now } from '../lib/time.js';
+import { SECOND, formatDateTime, now } from '../lib/time.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {{ name: string, nodes: string, when: string, why: string, from: string | null, to: string | null }} Schedule */
 
 const KIND = 'maintenance';
 const NOUN = 'schedule';
-const POLL_INTERVAL_MS = 5 * MINUTE;
+const POLL_INTERVAL_MS = 10 * SECOND;
+
+/** @param {import('../lib/config.js').ConfigBody} body */
+function requireWindow(body) {
+  if (!body.from && !body.for && (body.to || !body.days)) {
+    throw new FieldError('from', 'Enter a start time, such as 02:00');
+  }
+  if (body.from && !body.for && !body.to) {
+    throw new FieldError('for', 'Enter a duration, such as 2h');
+  }
+  return body;
+}
 
 /** @param {ConfigEntry} [entry] */
 function openScheduleEditor(entry) {
@@ -25,6 +36,7 @@ function openScheduleEditor(entry) {
     noun: NOUN,
     entry,
     wide: true,
+    transform: requireWindow,
     content: [
       renderField({
         path: 'nodes', label: 'Nodes or checks', type: 'list', placeholder: 'All', hint: 'Names or labels, such as "web-*, role=db"',
@@ -52,7 +64,8 @@ function openScheduleEditor(entry) {
  */
 function describeNextWindow(entry, schedule) {
   if (!isEnabled(entry)) {
-    return h('span', { class: 'status off' }, 'Paused');
+    return schedule?.to ? h('span', { class: 'status maint' }, `Paused; this window lasts until ${formatDateTime(schedule.to)}`)
+      : h('span', { class: 'status off' }, 'Paused');
   }
   return !schedule?.from || !schedule.to ? '–' : Date.parse(schedule.from) > now() ? formatDateTime(schedule.from)
     : h('span', { class: 'status maint' }, `Until ${formatDateTime(schedule.to)}`);
@@ -79,7 +92,6 @@ export function initSchedules(card) {
   }
 
   const updateRows = createList(find('tbody', card), row => row.entry.name, renderRow);
-  let transitionTimer = 0;
   const reload = poll(POLL_INTERVAL_MS, async () => {
     /** @type {[ConfigEntry[], Schedule[]]} */
     const [entries, schedules] = await Promise.all([listEntries(KIND), get('maintenance')]);
@@ -87,14 +99,6 @@ export function initSchedules(card) {
     updateRows(entries.map(entry => ({ entry, schedule: schedulesByName.get(entry.name) })));
     find('table', card).hidden = entries.length === 0;
     find('.empty', card).hidden = entries.length > 0;
-
-    // Reload early if a window starts or ends before the next poll.
-    const delays = schedules.flatMap(({ from, to }) => [from, to]).map(time => Date.parse(time ?? '') + SECOND - now())
-      .filter(delay => delay > 0 && delay < POLL_INTERVAL_MS);
-    clearTimeout(transitionTimer);
-    if (delays.length) {
-      transitionTimer = window.setTimeout(reload, Math.min(...delays));
-    }
   });
   addEventListener('focus', reload);
   find('header button', card).addEventListener('click', () => reloadAfter(openScheduleEditor()));

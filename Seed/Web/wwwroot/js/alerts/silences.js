@@ -4,7 +4,7 @@ import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog, showFormNotice } from '../lib/form.js';
 import { pluralize } from '../lib/format.js';
 import { showErrorToast, showToast } from '../lib/notices.js';
-import { MINUTE, now } from '../lib/time.js';
+import { MINUTE, localizeTimestamps, now } from '../lib/time.js';
 import { currentUser } from '../lib/user.js';
 import { describeAlerts, sendCommand } from './commands.js';
 import { renderDurationField } from './duration-field.js';
@@ -14,12 +14,21 @@ import { getCommonMatchers, matchesSilence } from './model.js';
 /** @typedef {import('./model.js').Silence} Silence */
 
 const MAX_PREVIEW_TARGETS = 5;
+const MIN_ROUNDED_MINUTES = 6 * 60;
 
 /** @param {Silence} silence */
 const expire = silence => post(`silences/${encodeURIComponent(silence.id)}/end`);
 
 /** @param {Silence} silence */
-const formatRemainingTime = silence => `${Math.max(1, Math.ceil((Date.parse(silence.until) - now()) / MINUTE))}m`;
+function formatRemainingTime(silence) {
+  const minutes = Math.max(1, Math.ceil((Date.parse(silence.until) - now()) / MINUTE));
+  if (minutes < MIN_ROUNDED_MINUTES && minutes % 60 !== 0) {
+    return `${minutes}m`;
+  }
+  // Round up, so that editing the reason never shortens the mute.
+  const hours = Math.ceil(minutes / 60);
+  return hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`;
+}
 
 /**
  * Edits the silence of one alert, which may have resolved since. The seed replaces the existing silence.
@@ -118,7 +127,7 @@ export async function openSilenceDialog({ active, isTruncated, silence, selected
       return false;
     } else {
       const { done } = await post('silences', { ...readMatchers(), for: duration, why });
-      showToast(done, { tone: done.includes('Warning:') ? 'warn' : 'ok' });
+      showToast(localizeTimestamps(done), { tone: done.includes('Warning:') ? 'warn' : 'ok' });
     }
     if (silence) {
       await expire(silence).catch(showErrorToast);

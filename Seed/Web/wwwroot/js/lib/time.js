@@ -85,6 +85,14 @@ export function formatDuration(milliseconds) {
 }
 
 /**
+ * Converts the UTC timestamps in a message of the seed to the browser's time zone.
+ * @param {string} message
+ */
+export function localizeTimestamps(message) {
+  return message.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC/g, (_, date, time) => formatDateTime(`${date}T${time}Z`));
+}
+
+/**
  * Returns the value for a `datetime-local` input.
  * @param {number} time
  */

@@ -132,6 +132,16 @@ function renderTargets({ rule }) {
   ].flatMap(part => [part, ' ']);
 }
 
+/**
+ * Lists the overrides, because an alert of an overridden node would otherwise contradict the rule's sentence.
+ * @param {import('../rules/model.js').Rule} rule
+ */
+function renderOverrides(rule) {
+  const texts = Object.entries(rule.overrides ?? {}).map(([nodes, settings]) =>
+    `${nodes}: ${Object.entries(settings).map(([key, value]) => `${key} = ${value}`).join(', ')}`);
+  return texts.length > 0 && h('span', { class: 'sub clamped', title: texts.join('\n') }, `Overridden for ${texts.join('; ')}`);
+}
+
 /** @param {string} heading */
 function renderHeading(heading) {
   return h('tr', { class: 'group' }, h('th', { scope: 'rowgroup', colspan: findAll('thead th').length }, heading));
@@ -152,7 +162,7 @@ function renderRow(row) {
     h('td', { class: 'fit' }, toggle),
     h('td', { class: 'wrap rule-name' }, h('a', { class: 'name', href }, entry.name),
       h('span', { class: 'sub only-narrow' }, renderCondition())),
-    h('td', { class: 'wrap sentence p2' }, renderCondition(),
+    h('td', { class: 'wrap sentence p2' }, renderCondition(), renderOverrides(rule),
       entry.status?.warning && h('span', { class: 'sub' }, entry.status.warning_detail ?? entry.status.warning)),
     h('td', { class: 'quiet p2' }, SEVERITIES[rule.severity ?? 'warning']?.label),
     h('td', { class: 'wrap targets p3' }, renderTargets(row)),

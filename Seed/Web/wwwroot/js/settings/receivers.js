@@ -3,7 +3,7 @@ import { isEnabled, listEntries } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete, renderSource } from '../lib/editor.js';
 import { showToast } from '../lib/notices.js';
-import { formatDateTime } from '../lib/time.js';
+import { formatDateTime, now } from '../lib/time.js';
 import { openReceiverEditor, testReceiver } from '../receivers/editor.js';
 import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } from './table.js';
 
@@ -20,8 +20,9 @@ import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu } fr
  * @property {boolean} only_queues
  */
 
-/** @typedef {{ tone: string, label: string, detail?: string }} TestResult */
-/** @typedef {import('../lib/config.js').ConfigEntry & { destination?: string, test_result?: string }} Receiver */
+/** @typedef {{ tone: string, label: string, time?: string | number, detail?: string }} TestResult */
+/** @typedef {{ test_result?: string, test_time?: string, test_error?: string }} StoredTest */
+/** @typedef {import('../lib/config.js').ConfigEntry & StoredTest & { destination?: string }} Receiver */
 /** @typedef {Receiver & { status?: Status, test?: TestResult }} Row */
 
 /** @type {Record<string, TestResult>} */
@@ -40,13 +41,30 @@ function renderStatus(status) {
 }
 
 /** @param {Row} row */
+function getStoredTest({ test_result: result, test_time: time, test_error: detail }) {
+  return result ? { ...TEST_RESULTS[result], time, detail } : undefined;
+}
+
+/**
+ * Returns whether an alert notification has since had the opposite outcome.
+ * @param {TestResult} test
+ * @param {Status} [status]
+ */
+function isOutdated({ tone, time }, status) {
+  const opposite = tone === 'ok' ? status?.failing_since : status?.last_delivery;
+  return Boolean(time && opposite && new Date(opposite) > new Date(time));
+}
+
+/** @param {Row} row */
 function renderDelivery(row) {
-  const { status, test } = row;
+  const { status } = row;
+  const test = row.test && !isOutdated(row.test, status) ? row.test : undefined;
   const testLabel = test?.tone === 'ok' && status?.only_queues ? 'Test accepted' : test?.label;
   return [
     isEnabled(row) && status ? renderStatus(status)
       : h('div', {}, h('span', { class: 'status off' }, isEnabled(row) ? 'Unknown' : 'Paused')),
-    test && h('div', {}, h('span', { class: `status ${test.tone}` }, testLabel), test.detail && ` ${test.detail}`),
+    test && h('div', {}, h('span', { class: `status ${test.tone}` }, testLabel, test.time && ` ${formatDateTime(test.time)}`),
+      test.detail && ` ${test.detail}`),
   ];
 }
 
@@ -65,7 +83,7 @@ export function initTab(user) {
   let rows = [];
   const updateTable = createTable(card, renderRow);
   const getTestKey = (/** @type {Row} */ row) => `${row.name}/${row.revision}`;
-  const render = () => updateTable(rows.map(row => ({ ...row, test: tests.get(getTestKey(row)) ?? TEST_RESULTS[row.test_result ?? ''] })));
+  const render = () => updateTable(rows.map(row => ({ ...row, test: tests.get(getTestKey(row)) ?? getStoredTest(row) })));
 
   /** @param {Row} row */
   async function test(row) {
@@ -76,10 +94,10 @@ export function initTab(user) {
     render();
     try {
       showToast(await testReceiver(row.name));
-      tests.set(getTestKey(row), TEST_RESULTS.delivered);
+      tests.set(getTestKey(row), { ...TEST_RESULTS.delivered, time: now() });
     } catch (error) {
       const detail = (error instanceof ApiError && error.detail) || getErrorMessage(error);
-      tests.set(getTestKey(row), { ...TEST_RESULTS.failed, detail });
+      tests.set(getTestKey(row), { ...TEST_RESULTS.failed, time: now(), detail });
     }
     render();
   }
