@@ -19,6 +19,9 @@ public sealed class ChecksPageTests : WebUiTestBase
             "document.querySelector('.bars .crit') && !document.querySelector('#buttons').innerText.includes('Edit')");
         await AssertAccessibleAsync();
 
+        await NavigateAsync("checks?filter=status:down");
+        await WaitForTextAsync("#checks .empty", "Invalid filter: unknown field");
+
         await NavigateAsync("checks");
         await ClickButtonAsync("Add check");
         await FillAsync(("$name", "blog"), ("http", $"{website.Url}/"), ("every", "often"));

@@ -120,6 +120,9 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await Page.Keyboard.PressAsync("ArrowDown");
         await WaitForExpressionAsync("document.activeElement.getAttribute('href') === 'node?name=b'");
 
+        await NavigateAsync("./?filter=security>0");
+        await WaitForExpressionAsync("document.querySelector('#empty').innerText.startsWith('Invalid filter: unknown field')");
+
         await NavigateAsync("./?group=role#map");
         await WaitForExpressionAsync("document.querySelector('#map h2')?.textContent === 'role=db · 1'");
         await NavigateAsync("./");
