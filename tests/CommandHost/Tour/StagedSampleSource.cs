@@ -19,6 +19,7 @@ internal sealed class StagedSampleSource : ISampleSource
         {
             TourNodes.Database => (62, 78, 41),
             TourNodes.Cache => (11, 64, 18),
+            TourNodes.Failing => (87, 55, 23),
             _ => (34, 46, 37),
         };
         AddRatio("system.cpu.utilization", cpu, ("state", "user"));
