@@ -143,14 +143,19 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
         return CompleteFailure(recipient, schedule, result, now);
     }
 
-    /// <summary>Records that the attempts in flight may succeed, because their results will not reach this instance.</summary>
+    /// <summary>
+    /// Records that attempts may have arrived until now. Repeated failures are not journaled, and the results of the attempts in flight
+    /// will not reach this instance.
+    /// </summary>
     public void HandOver(ClockReading now)
     {
         foreach (var (recipient, failure) in Notifications.Log.Failures.ToList())
         {
-            if (!failure.MayHaveArrived && _schedules.GetValueOrDefault(recipient) is { InFlight.Count: > 0 })
+            if (failure.MayHaveArrived || _schedules.GetValueOrDefault(recipient) is { InFlight.Count: > 0 })
             {
-                events.Emit(new RecipientFailed(new RecipientFailure(failure) { MayHaveArrived = true }), now);
+                var retryAfterMs = Math.Clamp(failure.TimeMs + failure.RetryAfterMs - now.WallMs, 0, failure.RetryAfterMs);
+                var latest = new RecipientFailure(failure) { MayHaveArrived = true, TimeMs = now.WallMs, RetryAfterMs = retryAfterMs };
+                events.Emit(new RecipientFailed(latest), now);
             }
         }
     }

@@ -124,13 +124,16 @@ internal sealed class GroupMerger(
         var failure = own.Side.FindFailure(record);
         foreach (var page in own.GetAnnouncements(record))
         {
-            if (tracksIncidents(record.Receiver) || failure is { MayHaveArrived: true })
+            if (tracksIncidents(record.Receiver))
             {
-                // The time of the last attempt is not recorded.
+                // A crash can hide the last attempt, which would have reopened the incident.
                 return false;
             }
 
-            announcedMs = failure is null ? Math.Max(announcedMs, page.TimeMs) : announcedMs;
+            if (failure is not { MayHaveArrived: false })
+            {
+                announcedMs = Math.Max(announcedMs, Math.Max(page.TimeMs, failure?.TimeMs ?? 0));
+            }
         }
 
         // A partial recovery leaves the time of the record unchanged.

@@ -86,6 +86,18 @@ public sealed class AlertsMergerTests
     }
 
     [Fact]
+    public void A_seed_that_stopped_while_a_recipient_was_hanging_causes_no_second_recovery()
+    {
+        Leader.Respond = _ => DeliveryResult.Retry("timed out") with { MayHaveArrived = true };
+        var stopped = MergeScenario.Save(Leader.SetNodeState("n2", AvailabilityDown).Advance(2));
+        Leader.Respond = _ => DeliveryResult.Delivered();
+
+        var current = MergeScenario.Save(Leader.Advance(10).SetNodeState("n2", AvailabilityUp).Advance(10));
+
+        Assert.Equal(current, MergeScenario.Merge(current, stopped));
+    }
+
+    [Fact]
     public void The_later_of_an_acknowledgment_and_its_removal_applies()
     {
         _seeds.OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown).SetNodeState("n3", AvailabilityDown)).Advance(2);
