@@ -122,7 +122,9 @@ internal sealed class GroupMerger(
 
         var announcedMs = record.TimeMs;
         var failure = own.Side.FindFailure(record);
-        foreach (var page in own.GetAnnouncements(record))
+
+        // An announcement of other alerts matters only to an on-call service, where it reopens the incident of the whole group.
+        foreach (var page in own.GetAnnouncements(record).Where(page => tracksIncidents(record.Receiver) || page.Alerts.Contains(alertId)))
         {
             if (tracksIncidents(record.Receiver))
             {
