@@ -8,6 +8,9 @@ public sealed class PartitionTests
     [Fact]
     public void Seeds_agree_with_the_logs_of_recipients_and_operators() => AssertInvariantsHold(firstSeed: 1, count: 8);
 
+    [Fact]
+    public void A_second_network_outage_during_an_isolation_pages_nobody() => AssertInvariantsHold(firstSeed: 1383, count: 1);
+
     [Slow]
     [Fact]
     public void Seeds_agree_with_the_logs_in_many_runs() => AssertInvariantsHold(firstSeed: 9, count: 100);

@@ -45,16 +45,17 @@ internal sealed class IsolationGate
 
         var previous = _receivers.GetValueOrDefault(receiver);
         var opensAtMs = previous?.OpensAtMs;
+        var isSlow = nowMs - startedMs > MaxConnectMs;
         if (failure is not null)
         {
             opensAtMs = long.MaxValue;
         }
-        else if (previous?.Failure is not null || (opensAtMs is null && nowMs - startedMs > MaxConnectMs))
+        else if (previous?.Failure is not null || (isSlow && previous is not { IsSlow: true }))
         {
             opensAtMs = nowMs + (_agentsLostMs is { } lostMs ? SeedCondition.GetReconnectMs(nowMs - lostMs) : SeedCondition.MinReconnectMs);
         }
 
-        _receivers[receiver] = new Reachability(failure, nowMs, opensAtMs);
+        _receivers[receiver] = new Reachability(failure, nowMs, opensAtMs, isSlow);
     }
 
     /// <summary>Returns whether the receiver is reachable again, but peers and agents still have time to reconnect.</summary>
@@ -75,5 +76,6 @@ internal sealed class IsolationGate
         _receivers.GetValueOrDefault(receiver) is { } state && nowMs - state.ProbedMs <= ProbeLifetimeMs ? state : null;
 
     /// <param name="OpensAtMs">The earliest time for an attempt, or null if the receiver has always been reachable.</param>
-    private sealed record Reachability(DeliveryResult? Failure, long ProbedMs, long? OpensAtMs);
+    /// <param name="IsSlow">Whether the probe was slow. Only the first in a row delays attempts, because a link can be slow.</param>
+    private sealed record Reachability(DeliveryResult? Failure, long ProbedMs, long? OpensAtMs, bool IsSlow);
 }
