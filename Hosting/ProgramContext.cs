@@ -80,13 +80,14 @@ public sealed record ProgramContext(
     public void WriteError(string text) => Error.WriteLine(string.Join(Error.NewLine, FormatError(text)));
 
     /// <summary>Redacts credentials and escapes control characters. Only a terminal gets more than one line.</summary>
-    internal List<string> FormatError(string text)
-    {
-        var message = $"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}";
-        return Terminals is { IsOutputTerminal: true, IsErrorTerminal: true }
-            ? LineFitter.Wrap(message, GetTerminalSize().Columns)
-            : [message];
-    }
+    internal List<string> FormatError(string text) => WrapForError($"{Name}: {ControlCharEscaper.Escape(HiddenLogin.In(text))}");
+
+    /// <summary>Writes a sentence to stderr, so that scripts can capture a link, token or command from stdout.</summary>
+    public void WriteRemark(string text) => Error.WriteLine(string.Join(Error.NewLine, WrapForError(ControlCharEscaper.Escape(text))));
+
+    private List<string> WrapForError(string message) => Terminals is { IsOutputTerminal: true, IsErrorTerminal: true }
+        ? LineFitter.Wrap(message, GetTerminalSize().Columns)
+        : [message];
 
     /// <summary>
     /// Writes UTF-16 to a console and UTF-8 to a file or pipe, instead of using the console's code page. Unlike UTF-8, selecting UTF-16

@@ -88,10 +88,12 @@ internal sealed partial class FilterTerms<T>
         {
             // Excluding a label is useful even while no item has it.
             var keys = items.SelectMany(_fields.GetLabelKeys).Distinct().Order(StringComparer.Ordinal).ToList();
-            var hint = keys.Count > 0 ? $"the labels are {string.Join(", ", keys.Take(MaxListedLabels))}" : _fields.Usage;
+            var labels = string.Join(", ", keys.Take(MaxListedLabels)) + (keys.Count > MaxListedLabels ? " and more" : "");
+            var isField = field is "state" or "status" or "version" || _fields.IsComparable(field);
+            var hint = keys.Count == 0 || isField ? _fields.Usage : $"the labels are {labels}";
             return term.IsNegated || items.Count == 0 || keys.Contains(field)
                 ? null
-                : $"no {_fields.Noun} has the label \"{field}\"; {hint}{(keys.Count > MaxListedLabels ? " and more" : "")}";
+                : $"no {_fields.Noun} has the label \"{field}\"; {hint}";
         }
 
         return separator != ":" && _fields.IsComparable(field)

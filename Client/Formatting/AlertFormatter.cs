@@ -74,6 +74,12 @@ internal static class AlertFormatter
     /// <summary>Returns the current message of an open alert, or the firing message of a resolved alert if available.</summary>
     public static string GetProblemText(AlertInfo alert) => HasRecoveryText(alert) ? alert.FiredText : alert.Text;
 
+    /// <summary>Makes room for the cause in a row that already names the node.</summary>
+    public static string RemoveSubject(string summary, string node) =>
+        new[] { $"{node}: ", $"{node} is " }.FirstOrDefault(prefix => summary.StartsWith(prefix, StringComparison.Ordinal)) is { } subject
+            ? summary[subject.Length..]
+            : summary;
+
     /// <summary>Returns the time from the start of the condition until it cleared, or null for an open alert or a notice.</summary>
     public static long? GetDurationMs(AlertInfo alert) =>
         alert.ResolvedMs > 0 && !IsNotice(alert) ? Math.Max(0, alert.ResolvedMs - alert.ClearDelayMs - alert.SinceMs) : null;

@@ -11,8 +11,8 @@ internal static class AlertTableWriter
     /// <summary>Gets the columns that <see cref="FormatRow"/> fills.</summary>
     public static IReadOnlyList<OutputColumn> Columns { get; } =
     [
-        Value("ID"), Status("SEVERITY"), Text("STATE") with { MinTextWidth = 14 }, Value("SINCE", 2), Value("NODE"), Value("RULE", 3),
-        Text("SUMMARY", 1) with { MinTextWidth = 24 },
+        Value("ID"), Status("SEVERITY"), Value("STATE"), Value("SINCE", 1), Value("NODE"), Value("RULE", 2),
+        Text("SUMMARY") with { MinTextWidth = 36 },
     ];
 
     public static void WriteTable(
@@ -39,16 +39,21 @@ internal static class AlertTableWriter
         }
     }
 
-    public static string[] FormatRow(CommandOutput output, AlertInfo alert, Clock clock) =>
-    [
-        alert.Id,
-        alert.Severity.Word(),
-        FormatStatus(alert),
-        clock.FormatLongTime(alert.SinceMs, new char[Quantity.BufferSize]).ToString(),
-        alert.Node,
-        alert.Rule,
-        output.Width is null ? FormatSummary(alert, clock) : RemoveSubject(FormatSummary(alert, clock), alert.Node),
-    ];
+    /// <summary>A terminal gets a state of one word, and a summary that starts with the cause.</summary>
+    public static string[] FormatRow(CommandOutput output, AlertInfo alert, Clock clock)
+    {
+        var (status, summary) = (FormatStatus(alert), FormatSummary(alert, clock));
+        if (output.Width is not null)
+        {
+            var isDetailInStatus = alert is { State: AlertState.Resolved, Ended.Length: > 0 }
+                or { State: not AlertState.Resolved, Acknowledged: not null };
+            summary = AlertFormatter.RemoveSubject(summary, alert.Node) + (isDetailInStatus ? $"; {status}" : "");
+            status = status.Split(' ', ':')[0];
+        }
+
+        var since = clock.FormatLongTime(alert.SinceMs, new char[Quantity.BufferSize]).ToString();
+        return [alert.Id, alert.Severity.Word(), status, since, alert.Node, alert.Rule, summary];
+    }
 
     public static void WriteWarnings(CommandOutput output, IEnumerable<NotificationWarning> warnings)
     {
@@ -57,12 +62,6 @@ internal static class AlertTableWriter
             output.WriteWarning(warning.Text);
         }
     }
-
-    /// <summary>Makes room for the cause in a row that already names the node.</summary>
-    private static string RemoveSubject(string summary, string node) =>
-        new[] { $"{node}: ", $"{node} is " }.FirstOrDefault(prefix => summary.StartsWith(prefix, StringComparison.Ordinal)) is { } subject
-            ? summary[subject.Length..]
-            : summary;
 
     private static string FormatSummary(AlertInfo alert, Clock clock)
     {

@@ -44,7 +44,7 @@ internal static class CheckTableWriter
                     Value("CHECK"), Status("STATE"), Value("SINCE", 1),
                     NodeTableWriter.CreateAvailabilityColumn(frame.Services.Select(s => s.Standing), 4), Number("RESPONSE TIME", 3),
                     .. IncludeIf(hasTitles, Text("TITLE", 7)), .. IncludeIf(hasGroups, Value("GROUP", 6)), Text("TARGET", 5),
-                    Text("REASON", 2),
+                    Text("REASON"),
                 ],
                 rows);
         }
@@ -150,7 +150,7 @@ internal static class CheckTableWriter
         output.WriteTable(
             [
                 Value("LOCATION"), Status("RESULT"), Number("DNS", 3), Number("CONNECT", 3), Number("TLS", 3), Number("TTFB", 3),
-                Number("TOTAL", 2), Text("REASON", 1),
+                Number("TOTAL", 2), Text("REASON") with { MinTextWidth = 60 },
             ],
             rows);
         foreach (var coverage in locations.Select(p => p.Last?.Coverage ?? "").Where(text => text.Length > 0).Distinct())

@@ -9,4 +9,12 @@ internal static class CommandInvocationExtensions
         await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         return ExitCodes.Success;
     }
+
+    /// <summary>Writes the sentence that reports the outcome of a command. It is wrapped on a terminal.</summary>
+    /// <returns>The success exit code.</returns>
+    public static int Report(this CommandInvocation run, string sentence)
+    {
+        run.Output.WriteLine(sentence);
+        return ExitCodes.Success;
+    }
 }

@@ -11,6 +11,7 @@ internal static class CommandSuggester
     {
         ["ack"] = ["alert ack"],
         ["action"] = ["node action"],
+        ["alert show"] = ["alert list --wide"],
         ["app"] = ["application"],
         ["apps"] = ["application"],
         ["changes"] = ["node changes"],

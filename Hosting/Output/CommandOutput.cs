@@ -35,24 +35,22 @@ public sealed class CommandOutput(ProgramContext context, bool isWide = false)
 
     public void WriteTable(IReadOnlyList<OutputColumn> columns, IEnumerable<string[]> rows) => WriteTable(new OutputTable(columns, rows));
 
-    public void WriteTable(OutputTable table)
-    {
-        var formatted = table.Format(new OutputFormat(Width, IsTerminal && TextStyles.AreSupported(context.Environment), Ellipsis));
-        _isIncomplete |= !formatted.IsComplete;
-        WriteLines(formatted.Lines);
-        foreach (var footnote in formatted.Columns.SelectMany(column => column.Footnotes))
-        {
-            WriteNote(footnote);
-        }
-    }
+    public void WriteTable(OutputTable table) => Write(Format(table));
 
-    /// <summary>Writes the first rows of a table, followed by the number of the others.</summary>
+    /// <summary>Writes the first rows of a table, followed by the number of all rows.</summary>
     /// <param name="maxLines">The number of lines that the table may use. At least one row is shown.</param>
     /// <param name="noun">The plural noun for the rows.</param>
     public void WriteTopRows(IReadOnlyList<OutputColumn> columns, IReadOnlyList<string[]> rows, int maxLines, string noun)
     {
-        var count = rows.Count < maxLines ? rows.Count : Math.Max(1, maxLines - 2);
-        WriteTable(columns, rows.Take(count));
+        // A row can take more than one line.
+        var count = Math.Min(rows.Count, Math.Max(1, maxLines));
+        var table = Format(new OutputTable(columns, rows.Take(count)));
+        while (count > 1 && table.Lines.Count + (count < rows.Count ? 1 : 0) > maxLines)
+        {
+            table = Format(new OutputTable(columns, rows.Take(--count)));
+        }
+
+        Write(table);
         if (count < rows.Count)
         {
             WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} of {rows.Count} {noun}"));
@@ -103,6 +101,19 @@ public sealed class CommandOutput(ProgramContext context, bool isWide = false)
         }
 
         FlushWarnings();
+    }
+
+    private FormattedTable Format(OutputTable table) =>
+        table.Format(new OutputFormat(Width, IsTerminal && TextStyles.AreSupported(context.Environment), Ellipsis));
+
+    private void Write(FormattedTable table)
+    {
+        _isIncomplete |= !table.IsComplete;
+        WriteLines(table.Lines);
+        foreach (var footnote in table.Columns.SelectMany(column => column.Footnotes))
+        {
+            WriteNote(footnote);
+        }
     }
 
     private void FlushWarnings()

@@ -7,7 +7,7 @@ public static partial class LineFitter
 {
     private const int ContinuationIndent = 2;
 
-    /// <summary>Ends the text with an ellipsis if it is too wide. Cuts after a word, unless that would lose half of the width.</summary>
+    /// <summary>Ends the text with an ellipsis if it is too wide. A number is never cut, because the rest would be a wrong value.</summary>
     public static string Shorten(string text, int width, string ellipsis)
     {
         if (DisplayWidth.GetTextWidth(text) <= width)
@@ -28,8 +28,12 @@ public static partial class LineFitter
             length += graphemeLength;
         }
 
-        var space = text.LastIndexOf(' ', length);
-        return text[..(space > length / 2 ? space : length)].TrimEnd(' ', ',', ';', ':') + ellipsis;
+        while (length > 0 && IsPartOfNumber(text, length) && IsPartOfNumber(text, length - 1))
+        {
+            length--;
+        }
+
+        return text[..length].TrimEnd(' ', ',', ';', ':') + ellipsis;
     }
 
     /// <summary>
@@ -74,6 +78,9 @@ public static partial class LineFitter
                 .SelectMany(line => width is null ? [line] : Wrap(line, width.Value, indent)),
         ];
     }
+
+    private static bool IsPartOfNumber(string text, int index) => char.IsAsciiDigit(text[index])
+        || (text[index] is '.' or ',' or ':' && index + 1 < text.Length && char.IsAsciiDigit(text[index + 1]));
 
     /// <summary>Matches a word with the spaces before it.</summary>
     [GeneratedRegex(@" *(?:`[^`]*`|(?:[A-Z][a-z]{2} \d\d|\d{4}-\d\d-\d\d) \d\d:\d\d(?::\d\d)?(?: UTC)?|[^ ])+")]

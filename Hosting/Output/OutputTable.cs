@@ -10,8 +10,8 @@ public sealed record OutputFormat(int? Width = null, bool IsStyled = false, stri
 public sealed record FormattedTable(IReadOnlyList<string> Lines, IReadOnlyList<OutputColumn> Columns, bool IsComplete);
 
 /// <summary>
-/// Lays out the tables of all commands. To fit a width, it drops columns by priority and shortens free text. If even the required columns
-/// do not fit, it prints each row as a list of fields.
+/// Lays out the tables of all commands. To fit a width, it drops columns by priority and shortens free text. If the required columns do not
+/// fit, the free text at their end moves to a second line. If that is not enough, each row is printed as a list of fields.
 /// </summary>
 public sealed class OutputTable(IReadOnlyList<OutputColumn> columns, IEnumerable<string[]> rows)
 {
@@ -32,18 +32,29 @@ public sealed class OutputTable(IReadOnlyList<OutputColumn> columns, IEnumerable
         }
 
         var candidates = Enumerable.Range(0, columns.Count).Where(IsWorthShowing).ToList();
-        if (Fit(candidates, fullWidths, width - Indent) is not { } widths)
+        if (Fit(candidates, fullWidths, width - Indent) is { } widths)
         {
-            return new FormattedTable(FormatRecords(candidates, width), [.. candidates.Select(index => columns[index])], IsComplete: true);
+            return CreateResult(FormatRows(widths, format), widths, candidates, fullWidths);
         }
 
-        return new FormattedTable(
-            FormatRows(widths, format),
-            [.. columns.Where((_, index) => widths[index] > 0)],
-            IsComplete: candidates.All(index => widths[index] == fullWidths[index]));
+        var last = candidates.FindLast(index => columns[index].Priority == OutputColumn.Required);
+        if (columns[last].Kind == OutputColumnKind.Text && Fit([.. candidates.Except([last])], fullWidths, width - Indent) is { } rowWidths)
+        {
+            var textWidth = Math.Min(fullWidths[last], width - Indent - Gap);
+            var lines = FormatRows(rowWidths, format, row => LineFitter.Shorten(row[last], textWidth, format.Ellipsis));
+            rowWidths[last] = textWidth;
+            return CreateResult(lines, rowWidths, candidates, fullWidths);
+        }
+
+        return new FormattedTable(FormatRecords(candidates, width), [.. candidates.Select(index => columns[index])], IsComplete: true);
     }
 
     private static int GetTotalWidth(int[] widths) => widths.Where(width => width > 0).Sum(width => width + Gap) - Gap;
+
+    private FormattedTable CreateResult(List<string> lines, int[] widths, List<int> candidates, int[] fullWidths) => new(
+        lines,
+        [.. columns.Where((_, index) => widths[index] > 0)],
+        IsComplete: candidates.All(index => widths[index] == fullWidths[index]));
 
     private string GetHeading(int column) => HasHeadings ? ControlCharEscaper.Escape(columns[column].Heading) : "";
 
@@ -91,7 +102,7 @@ public sealed class OutputTable(IReadOnlyList<OutputColumn> columns, IEnumerable
         return widths;
     }
 
-    private List<string> FormatRows(int[] widths, OutputFormat format)
+    private List<string> FormatRows(int[] widths, OutputFormat format, Func<string[], string>? getSecondLine = null)
     {
         var lines = new List<string>(_rows.Count + 1);
         if (HasHeadings)
@@ -100,7 +111,15 @@ public sealed class OutputTable(IReadOnlyList<OutputColumn> columns, IEnumerable
             lines.Add(format.IsStyled ? TextStyles.Bold(headings) : headings);
         }
 
-        lines.AddRange(_rows.Select(row => FormatRow(row, widths, format)));
+        foreach (var row in _rows)
+        {
+            lines.Add(FormatRow(row, widths, format));
+            if (getSecondLine?.Invoke(row) is { Length: > 0 } text)
+            {
+                lines.Add(new string(' ', Indent + Gap) + text);
+            }
+        }
+
         return lines;
     }
 

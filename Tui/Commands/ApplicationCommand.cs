@@ -47,7 +47,10 @@ internal static class ApplicationCommand
             if (applications.Count > 0)
             {
                 run.Output.WriteTable(
-                    [Value("NODE"), Value("NAME"), Value("TYPE", 2), Status("STATE"), Value("ADDRESS", 3), Text("MESSAGE", 1)],
+                    [
+                        Value("NODE"), Value("NAME"), Value("TYPE", 2), Status("STATE"), Value("ADDRESS", 3),
+                        Text("MESSAGE") with { MinTextWidth = 36 },
+                    ],
                     [.. applications.Select(a => new[] { a.Node, a.Name, a.Type, a.State, a.Address ?? "", a.Message ?? "" })]);
             }
 

@@ -62,7 +62,7 @@ internal static class BoardCommands
     {
         foreach (var warning in BoardSelections.FindUnknownValues(frame))
         {
-            AccessCommands.PrintNote(run, warning);
+            run.Context.WriteRemark(warning);
         }
     }
 

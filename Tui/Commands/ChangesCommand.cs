@@ -25,7 +25,7 @@ internal static class ChangesCommand
                 WindowMs = ChangesQueries.ParseWindowMs(run.Arguments.GetValue(window)),
             };
             await using var link = SeedLink.Open(run);
-            var changes = await link.AskAsync<NodeChanges>(query, ChangesQueries.Timeout).ConfigureAwait(false);
+            var changes = await link.AskAboutNodeAsync<NodeChanges>(query.Node, query, ChangesQueries.Timeout).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
                 run.Context.Out.WriteLine(Json.Serialize(new ChangesDto(changes)));

@@ -36,7 +36,8 @@ internal static class DiskUsageCommand
     private static async Task<DiskUsage> ScanAsync(CommandInvocation run, DiskUsageQuery query)
     {
         await using var link = SeedLink.Open(run);
-        var usage = await link.AskAsync<DiskUsage>(new DiskUsageQuery(query) { Start = true }, RequestTimeout).ConfigureAwait(false);
+        var usage = await link.AskAboutNodeAsync<DiskUsage>(query.Node, new DiskUsageQuery(query) { Start = true }, RequestTimeout)
+            .ConfigureAwait(false);
         while (usage.State == DiskScanStates.Running)
         {
             await Task.Delay(PollInterval, run.Context.Time).ConfigureAwait(false);

@@ -59,6 +59,6 @@ internal static class KubernetesCommand
             line.Output,
         }).ToList();
         output.WriteTable(
-            [Value("READER", 4), Value("NAME"), Value("KIND", 3), Status("STATE"), Number("PODS", 1), Text("REASON", 2)], rows);
+            [Value("READER", 4), Value("NAME"), Value("KIND", 3), Status("STATE"), Number("PODS", 1), Text("REASON")], rows);
     }
 }

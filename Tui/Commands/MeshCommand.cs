@@ -47,7 +47,7 @@ internal static class MeshCommand
         }).ToList();
         output.WriteTable(
             [
-                Value("FROM"), Value("TO"), Value("METHOD", 4), Number("ROUND TRIP", 1), Value("SINCE", 3), Value("PREVIOUS", 3),
+                Value("FROM"), Value("TO"), Value("METHOD", 4), Number("ROUND TRIP"), Value("SINCE", 3), Value("PREVIOUS", 3),
                 Text("REASON", 2),
             ],
             rows);

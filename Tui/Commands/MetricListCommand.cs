@@ -25,7 +25,7 @@ internal static class MetricListCommand
             await using var link = SeedLink.Open(run);
             if (run.Arguments.GetValue(node) is { } nodeName)
             {
-                var detail = await link.AskAsync<NodeDetail>(new NodeQuery { Node = nodeName }).ConfigureAwait(false);
+                var detail = await link.AskAboutNodeAsync<NodeDetail>(nodeName, new NodeQuery { Node = nodeName }).ConfigureAwait(false);
                 WriteSeries(run, detail, search, run.Arguments.GetValue(json));
             }
             else

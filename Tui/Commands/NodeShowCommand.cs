@@ -18,8 +18,8 @@ internal static class NodeShowCommand
         command.SetHandler(async run =>
         {
             await using var link = SeedLink.Open(run);
-            var detail = await link.AskAsync<NodeDetail>(new NodeQuery { Node = run.Arguments.GetRequiredValue(name) })
-                .ConfigureAwait(false);
+            var query = new NodeQuery { Node = run.Arguments.GetRequiredValue(name) };
+            var detail = await link.AskAboutNodeAsync<NodeDetail>(query.Node, query).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
                 run.Context.Out.WriteLine(Json.Serialize(new NodeDetailDto(detail)));

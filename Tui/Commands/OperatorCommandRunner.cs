@@ -7,7 +7,6 @@ internal static class OperatorCommandRunner
         var userName = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
         await using var link = SeedLink.OpenAsOperator(run);
         var result = await link.AskAsync<OperatorDone>(createRequest(userName)).ConfigureAwait(false);
-        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(result.Text)).ConfigureAwait(false);
-        return ExitCodes.Success;
+        return run.Report(result.Text);
     }
 }

@@ -35,8 +35,8 @@ internal static class ProcessListCommand
             }
 
             await using var link = SeedLink.Open(run);
-            var list = await link.AskAsync<ProcessList>(query, mapRejection: refusal => SuggestPastTime(query, refusal))
-                .ConfigureAwait(false);
+            var list = await link.AskAboutNodeAsync<ProcessList>(
+                query.Node, query, mapRejection: refusal => SuggestPastTime(query, refusal)).ConfigureAwait(false);
             var sortKey = run.Arguments.GetValue(sort) ?? SortKeys[0];
             var processes = Sort(list.Processes.Select(process => new ListedProcessDto(process, list.BusiestOnly)), sortKey);
             if (run.Arguments.GetValue(json))

@@ -83,7 +83,7 @@ internal sealed class RolloutRunner
         start.Id = plan.Id;
         var rollout = await FollowAsync(run, link, await AskAsync(link, start).ConfigureAwait(false)).ConfigureAwait(false);
         return rollout.State == RolloutStates.Succeeded
-            ? await run.PrintAsync(ControlCharEscaper.Escape(rollout.Summary)).ConfigureAwait(false)
+            ? run.Report(rollout.Summary)
             : throw new UserError(rollout.Summary);
     }
 

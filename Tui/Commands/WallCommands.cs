@@ -54,7 +54,7 @@ internal static class WallCommands
             request.Who = GetUserName(run);
             var url = (await ChangeAsync(run, request).ConfigureAwait(false)).GeneratedSecret;
             await run.PrintAsync(url).ConfigureAwait(false);
-            PrintNote(run, WallLinkDto.DescribeUrl(url));
+            run.Context.WriteRemark(WallLinkDto.DescribeUrl(url));
             if (terms.Length > 0)
             {
                 await VerifyValuesAsync(run, boardName, terms).ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal static class WallCommands
         }
         catch (UserError e)
         {
-            PrintNote(run, $"warning: cannot verify the values of the variables: {e.Message}");
+            run.Context.WriteRemark($"warning: cannot verify the values of the variables: {e.Message}");
         }
     }
 }

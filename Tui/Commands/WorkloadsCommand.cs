@@ -132,7 +132,7 @@ internal static class WorkloadsCommand
         output.WriteTable(
             [
                 Value("NODE"), Value("NAME"), Status("STATE"), Value("LAST RUN", 1), Number("DURATION", 4), Value("NEXT", 3),
-                Text("OUTPUT", 2),
+                Text("OUTPUT"),
             ],
             rows);
     }

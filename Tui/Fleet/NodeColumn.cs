@@ -95,7 +95,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
     {
         public override Column Layout => new(Heading, 10, 16, 30, 0);
 
-        public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness) => cell.DrawText(row.Name, cell.NameStyle);
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness) => cell.DrawName(row.Name, cell.NameStyle);
     }
 
     private sealed class VersionColumn() : NodeColumn("version", "VERSION")

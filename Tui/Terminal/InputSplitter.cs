@@ -36,6 +36,7 @@ internal sealed class InputSplitter(TimeProvider time)
     private string _pending = "";
     private StringBuilder? _paste;
     private long _lastInputTimestamp;
+    private bool _hasEscapeExpired;
 
     /// <summary>Gets or sets the round-trip time of the connection, which extends the timeouts by up to one second.</summary>
     public TimeSpan RoundTripTime { get; set => field = value < MaxRoundTripTime ? value : MaxRoundTripTime; }
@@ -53,6 +54,13 @@ internal sealed class InputSplitter(TimeProvider time)
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
+        // Nobody types two keys in one write, so these bytes are the rest of a sequence that was delayed beyond the timeout.
+        if (_hasEscapeExpired && bytes is [(byte)'[' or (byte)'O', _, ..] && time.GetElapsedTime(_lastInputTimestamp) < SequenceTimeout)
+        {
+            _pending = "\e";
+        }
+
+        _hasEscapeExpired = false;
         _lastInputTimestamp = time.GetTimestamp();
 
         // A terminal sends Alt and a letter in one write, so a letter that arrives later was typed after the Esc key.
@@ -75,6 +83,7 @@ internal sealed class InputSplitter(TimeProvider time)
     {
         if (TimeUntilExpiration <= TimeSpan.Zero)
         {
+            _hasEscapeExpired = _pending is [Escape];
             Abort();
             EndPaste();
         }

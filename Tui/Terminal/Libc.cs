@@ -18,8 +18,15 @@ internal static unsafe partial class Libc
     public const int PollHangUp = 16;
 
     public const int SetAttributesNow = 0;
+    public const uint GetWindowSize = 0x5413;
+    public const uint SetWindowSize = 0x5414;
 
     public const int SignalTerminalStop = 20;
+    public const int BlockSignals = 0;
+    public const int UnblockSignals = 1;
+
+    /// <summary>The number of 64-bit words in sigset_t.</summary>
+    public const int SignalSetLength = 16;
 
     public const int ErrorInterrupted = 4;
     public const int ErrorTryAgain = 11;
@@ -32,6 +39,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", EntryPoint = "tcsetattr", SetLastError = true)]
     public static partial int SetAttributes(int descriptor, int when, byte* termios);
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    public static partial int ControlDevice(int descriptor, nuint request, void* argument);
 
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     public static partial nint Read(int descriptor, byte* buffer, nint count);
@@ -59,6 +69,13 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     public static partial int Kill(int process, int signal);
+
+    [LibraryImport("libc", EntryPoint = "raise")]
+    public static partial int Raise(int signal);
+
+    /// <summary>On Linux, this function changes the mask of the calling thread only.</summary>
+    [LibraryImport("libc", EntryPoint = "sigprocmask")]
+    public static partial int SetSignalMask(int how, ulong* signals, ulong* previous);
 
     [LibraryImport("libc", EntryPoint = "getpgid")]
     public static partial int GetProcessGroupId(int process);

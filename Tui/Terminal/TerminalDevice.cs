@@ -126,6 +126,21 @@ internal sealed unsafe class TerminalDevice : IDisposable
     /// <summary>Writes as many bytes as the terminal accepts within 500 ms.</summary>
     public void WriteWithTimeout(ReadOnlySpan<byte> bytes) => WriteCore(bytes, MaxShutdownPolls);
 
+    /// <summary>
+    /// Sets a size of 80x24 if the terminal reports none, as with <c>ssh -tt</c> without a local terminal or on a serial line. Terminal.Gui
+    /// would assume 24 columns and 80 rows.
+    /// </summary>
+    public void EnsureSize()
+    {
+        // struct winsize: rows, columns, and the width and height in pixels.
+        var size = stackalloc ushort[4];
+        if (Libc.ControlDevice(_terminalDescriptor, Libc.GetWindowSize, size) == 0 && (size[0] == 0 || size[1] == 0))
+        {
+            (size[0], size[1]) = (24, 80);
+            _ = Libc.ControlDevice(_terminalDescriptor, Libc.SetWindowSize, size);
+        }
+    }
+
     /// <summary>Suspends the whole process group, as Ctrl-Z does in cooked mode, and returns when the shell resumes the job.</summary>
     /// <remarks>
     /// The Terminal.Gui implementation is not used because it starts <c>stty</c>. When that process exits, the runtime reapplies the
@@ -140,7 +155,15 @@ internal sealed unsafe class TerminalDevice : IDisposable
             _ = Libc.SetAttributes(_terminalDescriptor, Libc.SetAttributesNow, original);
         }
 
+        // Another thread can receive the signal for the group, so this one could run on and restore raw mode before the process stops. It
+        // therefore gets a signal of its own, which stops it when it is unblocked, unless resuming the job has already discarded it.
+        var signals = stackalloc ulong[Libc.SignalSetLength];
+        new Span<ulong>(signals, Libc.SignalSetLength).Clear();
+        signals[0] = 1UL << (Libc.SignalTerminalStop - 1);
+        _ = Libc.SetSignalMask(Libc.BlockSignals, signals, null);
+        _ = Libc.Raise(Libc.SignalTerminalStop);
         _ = Libc.Kill(0, Libc.SignalTerminalStop);
+        _ = Libc.SetSignalMask(Libc.UnblockSignals, signals, null);
         _ = Libc.SetAttributes(_terminalDescriptor, Libc.SetAttributesNow, rawTermios);
     }
 

@@ -49,6 +49,7 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         _suspend = suspend;
 
         // Get the size from the OS instead of querying the terminal, to avoid a round trip over a slow connection.
+        port.EnsureSize();
         Driver.SizeDetection = SizeDetectionMode.Polling;
         Application.MaximumIterationsPerSecond = ushort.MaxValue;
         _input = new TerminalKeyInput();
@@ -98,11 +99,6 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
 
     private void ConfigureDriver(IDriver driver)
     {
-        if (driver.Cols == 0 || driver.Rows == 0)
-        {
-            driver.SetScreenSize(80, 24); // `ssh -tt` without a local terminal reports 0x0.
-        }
-
         _frameSender = new FrameSender(driver.GetOutputBuffer(), writer, port.Write, _time);
         SetTerminalModes();
         _window.DrawComplete += (_, _) =>

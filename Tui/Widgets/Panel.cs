@@ -36,12 +36,11 @@ internal static class Panel
     /// <summary>Draws a centered message in an otherwise empty panel.</summary>
     public static void DrawMessage(Screen screen, Rect inner, string text, Theme theme)
     {
-        var lines = TextWrapper.Wrap(text, inner.Width - 2);
+        var lines = TextWrapper.Wrap(text, inner.Width - 2, inner.Height);
         var count = Math.Min(lines.Count, inner.Height);
         for (var i = 0; i < count; i++)
         {
-            // Put the remaining text on the last line so that it is truncated with an ellipsis.
-            var line = i == count - 1 ? string.Join(' ', lines.Skip(i)) : lines[i];
+            var line = lines[i];
             var width = Math.Min(inner.Width - 2, DisplayWidth.GetTextWidth(line));
             var y = inner.Y + ((inner.Height - count + 1) / 2) + i;
             screen.DrawField(inner.X + Math.Max(1, (inner.Width - width) / 2), y, line, width, new Style(theme.Muted));

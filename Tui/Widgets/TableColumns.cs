@@ -123,6 +123,9 @@ internal readonly record struct TableCell(
     /// <summary>Draws left-aligned text, truncating it with an ellipsis if necessary.</summary>
     public void DrawText(ReadOnlySpan<char> text, Style style) => Screen.DrawField(Position.X, Y, text, Position.Width, style);
 
+    /// <summary>Draws a name, keeping the part that distinguishes it from similar names.</summary>
+    public void DrawName(string name, Style style) => DrawText(NameShortener.Shorten(name, Position.Width, Theme), style);
+
     public void DrawNumber(ReadOnlySpan<char> text, Style style)
     {
         if (Position.IsVisible)

@@ -39,6 +39,36 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
                 + $"XDG_STATE_HOME={_fleet.Folder} LANG=C.UTF-8 {DashboardCommand.Replace("'", "")}");
     }
 
+    [FactRequires("tmux")]
+    public async Task A_terminal_without_a_size_gets_80_columns()
+    {
+        await using var terminal = await TmuxTerminal.StartAsync(_fleet.Folder, 100, 30, $"XDG_STATE_HOME={_fleet.Folder}");
+        await terminal.SendLineAsync($"stty rows 0 cols 0; {DashboardCommand}");
+
+        var lines = (await terminal.WaitForTextAsync("1/1")).Split('\n');
+
+        Assert.Equal(80, lines.First(line => line.Contains("1/1", StringComparison.Ordinal)).TrimEnd().Length);
+    }
+
+    /// <summary>The stop signal races with the UI thread, so one attempt proves little.</summary>
+    [FactRequires("tmux")]
+    public async Task Suspending_restores_the_terminal_and_resuming_restores_the_keys()
+    {
+        await using var terminal = await TmuxTerminal.StartAsync(_fleet.Folder, 80, 24, $"XDG_STATE_HOME={_fleet.Folder}");
+        await terminal.SendLineAsync(DashboardCommand);
+        for (var attempt = 0; attempt < 15; attempt++)
+        {
+            await terminal.WaitForTextAsync("1/1");
+            await terminal.SendKeysAsync("C-z");
+            Assert.DoesNotContain("1/1", await terminal.WaitForTextAsync("Stopped"), StringComparison.Ordinal);
+            await terminal.SendLineAsync("clear; fg; echo left $?");
+        }
+
+        await terminal.WaitForTextAsync("1/1");
+        await terminal.SendKeysAsync("q");
+        await terminal.WaitForTextAsync("left 0");
+    }
+
     private static async Task VerifyDashboardAsync(TmuxTerminal terminal, string command)
     {
         await terminal.SendLineAsync($"clear; {command}; stty | grep -c -- -icanon; echo left $?");

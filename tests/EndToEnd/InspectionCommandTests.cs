@@ -24,6 +24,9 @@ public sealed class InspectionCommandTests : IAsyncLifetime
         Assert.Equal(("seed", "up"), (node.GetProperty("name").GetString(), node.GetProperty("state").GetString()));
         Assert.Contains(node.GetProperty("kernel").GetString()!, await RunAsync("node", "show", "seed"), StringComparison.Ordinal);
 
+        var misspelled = await _fleet.RunCommandAsync("node", "show", "see");
+        Assert.EndsWith("not found; did you mean seed?\n", misspelled.Error, StringComparison.Ordinal);
+
         var processes = await ReadJsonAsync("process", "list", "seed", "--sort", "memory");
         var sizes = processes.ConvertAll(process => process.GetProperty("memory_bytes").GetInt64());
         Assert.Equal(sizes.OrderDescending(), sizes);

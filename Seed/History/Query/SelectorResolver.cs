@@ -149,7 +149,8 @@ internal static class SelectorResolver
             names.UnionWith(schema.Descriptors.Where((_, column) => !schema.IsHidden(column)).Select(d => d.Name));
         }
 
-        var shorthandMetric = SummaryColumn.Find(selector.Metric)?.Metric;
+        var shorthands = SummaryColumn.All.SelectMany(column => new[] { column.FilterWord, column.Title });
+        var shorthandMetric = SummaryColumn.Find(SpellingSuggester.FindClosest(selector.Metric, shorthands) ?? selector.Metric)?.Metric;
         var suggestions = names.Where(n => n == shorthandMetric || IsSimilar(n, selector.Metric))
             .OrderBy(n => n != shorthandMetric).ThenBy(n => n, StringComparer.Ordinal).Take(5).ToList();
         var hint = suggestions.Count > 0 ? $"; similar metrics: {string.Join(", ", suggestions)}" : "";

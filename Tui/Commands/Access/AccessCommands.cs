@@ -40,9 +40,6 @@ internal static class AccessCommands
         return result;
     }
 
-    /// <summary>Writes to stderr, so that scripts can capture a link, token or command from stdout.</summary>
-    public static void PrintNote(CommandInvocation run, string text) => run.Context.Error.WriteLine(ControlCharEscaper.Escape(text));
-
     /// <summary>Adds a <c>list</c> command that prints a table or, with <c>--json</c>, one object per line.</summary>
     public static void AddList<T>(
         ProgramCommand group,

@@ -63,16 +63,16 @@ internal static class AccountCommands
             await UnmatchedNameReporter.ReportAsync(run, seed, invitation).ConfigureAwait(false);
             await run.PrintAsync(link.Url).ConfigureAwait(false);
             var effect = AccountEntry.DescribeEffect(link);
-            PrintNote(run, $"This link {effect}. It works once and expires at {FormatTime(Json.ToTimestamp(link.ExpiresMs))}.");
+            run.Context.WriteRemark($"This link {effect}. It works once and expires at {FormatTime(Json.ToTimestamp(link.ExpiresMs))}.");
             if (link.UserExpiresMs > 0)
             {
-                PrintNote(run, $"Access for {link.Name} expires at {FormatTime(Json.ToTimestamp(link.UserExpiresMs))}.");
+                run.Context.WriteRemark($"Access for {link.Name} expires at {FormatTime(Json.ToTimestamp(link.UserExpiresMs))}.");
             }
 
             if (!link.IsExistingUser && options.GetRole(run) is null)
             {
                 var edit = $"clustermonitor user edit {ShellQuoting.QuoteIfNeeded(link.Name)} --role operator";
-                PrintNote(run, $"A viewer has read-only access. To change the role, run `{edit}`.");
+                run.Context.WriteRemark($"A viewer has read-only access. To change the role, run `{edit}`.");
             }
 
             return ExitCodes.Success;
@@ -143,7 +143,7 @@ internal static class AccountCommands
                 if (user.TwoFactor is false && TwoFactorPolicy.Applies(role, user.Role))
                 {
                     var method = user.SignIn == "password" ? "sign in again" : "open a sign-in link";
-                    PrintNote(run, $"{user.Name} must {method} and set up a second factor.");
+                    run.Context.WriteRemark($"{user.Name} must {method} and set up a second factor.");
                 }
             }
 
@@ -176,7 +176,8 @@ internal static class AccountCommands
                 .ConfigureAwait(false);
             await run.PrintAsync(result.GeneratedSecret).ConfigureAwait(false);
             var token = AccountEntry.Read(result.Item, isToken: true);
-            PrintNote(run, $"The token has the {token.Role} role and expires at {FormatTime(token.Expires)}. It cannot be shown again.");
+            run.Context.WriteRemark(
+                $"The token has the {token.Role} role and expires at {FormatTime(token.Expires)}. It cannot be shown again.");
             return ExitCodes.Success;
         });
     }
@@ -212,7 +213,7 @@ internal static class AccountCommands
     private static async Task<int> DeleteAsync(CommandInvocation run, string kind, string name, string message)
     {
         await ChangeAsync(run, new DeleteConfig { Kind = kind, Name = name, Who = GetUserName(run) }).ConfigureAwait(false);
-        return await run.PrintAsync(message).ConfigureAwait(false);
+        return run.Report(message);
     }
 
     private static async Task<IEnumerable<AccountDto>> ReadAsync(CommandInvocation run, string kind) =>

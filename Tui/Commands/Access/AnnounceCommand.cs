@@ -37,22 +37,23 @@ internal static class AnnounceCommand
         }
 
         var agents = Quantity.FormatCount(announcement.ConfirmedCount + announcement.Unconfirmed.Count, "agent");
-        await run.PrintAsync($"{announcement.ConfirmedCount} of {agents} received {announcement.Address}").ConfigureAwait(false);
+        run.Report($"{announcement.ConfirmedCount} of {agents} received {announcement.Address}");
         if (address.Length > 0)
         {
-            PrintNote(run, "Agents do not test the address now. They try it first when they reconnect, and then their previous one.");
+            run.Context.WriteRemark(
+                "Agents do not test the address now. They try it first when they reconnect, and then their previous one.");
         }
 
         foreach (var note in announcement.Notes)
         {
-            PrintNote(run, note);
+            run.Context.WriteRemark(note);
         }
 
         if (announcement.Unconfirmed.Count > 0)
         {
             run.Output.WriteTable(
                 [Value("NODE"), Text("REASON")], announcement.Unconfirmed.Select(node => new[] { node.Name, node.Reason }));
-            PrintNote(run, $"These nodes still need the old address. To check again, run `{UnifiedCli.Name} seed announce`.");
+            run.Context.WriteRemark($"These nodes still need the old address. To check again, run `{UnifiedCli.Name} seed announce`.");
         }
 
         return ExitCodes.Success;

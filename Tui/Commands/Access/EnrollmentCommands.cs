@@ -101,7 +101,7 @@ internal static class EnrollmentCommands
             await AllowRemoteAgentsAsync(run, address, request.Who).ConfigureAwait(false);
             if (listener.Source != ConfigItemSource.Default && GetAddress(listener) is { } previous && previous != address)
             {
-                PrintNote(run, $"The address for new nodes has changed from {previous} to {address}. Joined nodes keep theirs.");
+                run.Context.WriteRemark($"The address for new nodes has changed from {previous} to {address}. Joined nodes keep theirs.");
             }
         }
 
@@ -130,10 +130,11 @@ internal static class EnrollmentCommands
         else if (installCommand is not null)
         {
             // Scripts expect only the join command on stdout.
-            foreach (var line in new[] { InstallCommand.Instruction, "", installCommand, "", InstallCommand.JoinIntroduction })
-            {
-                PrintNote(run, line);
-            }
+            run.Context.WriteRemark(InstallCommand.Instruction);
+            run.Context.Error.WriteLine();
+            run.Context.Error.WriteLine(ControlCharEscaper.Escape(installCommand));
+            run.Context.Error.WriteLine();
+            run.Context.WriteRemark(InstallCommand.JoinIntroduction);
         }
 
         foreach (var command in commands)
@@ -145,17 +146,17 @@ internal static class EnrollmentCommands
         {
             var uses = request.Uses > 1 ? $"{request.Uses} times" : "once";
             var lifetime = ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(request.ForMs));
-            PrintNote(run, $"The token can be used {uses} and expires in {lifetime}.");
+            run.Context.WriteRemark($"The token can be used {uses} and expires in {lifetime}.");
         }
 
         foreach (var note in notes)
         {
-            PrintNote(run, note);
+            run.Context.WriteRemark(note);
         }
 
         if (request.Role == PeerRoles.Seed || (isTunnel && await HasJoinedSeedsAsync(run).ConfigureAwait(false)))
         {
-            PrintNote(run, "An agent that connects through an https:// URL needs the URL of each seed in monitor.agent.seeds.");
+            run.Context.WriteRemark("An agent that connects through an https:// URL needs the URL of each seed in monitor.agent.seeds.");
         }
 
         if (isLoopback)
@@ -165,26 +166,27 @@ internal static class EnrollmentCommands
                 : address is null ? "To allow remote agents, run this command again with --address HOST, the seed's name or IP address"
                 : "The seed failed to listen on all interfaces; see its log";
             var cause = request.Role == PeerRoles.Seed ? $"advertises {seed.Host} to other seeds" : $"listens only on {seed.Host}";
-            PrintNote(run, $"This command works only on the seed host, because the seed {cause}. {remedy}.");
+            run.Context.WriteRemark($"This command works only on the seed host, because the seed {cause}. {remedy}.");
             if (UnifiedCli.IsRunFromClone)
             {
-                PrintNote(run, $"To run it from this clone, replace {UnifiedCli.Name} with {UnifiedCli.Invocation}.");
+                run.Context.WriteRemark($"To run it from this clone, replace {UnifiedCli.Name} with {UnifiedCli.Invocation}.");
             }
         }
         else if (isTunnel)
         {
-            PrintNote(run, $"Agents connect to {url}, which must forward WebSockets to the web UI. No other port needs to be reachable.");
+            run.Context.WriteRemark(
+                $"Agents connect to {url}, which must forward WebSockets to the web UI. No other port needs to be reachable.");
             if (url.TunnelPath is { Length: > 0 })
             {
-                PrintNote(run, "Unless the proxy removes the path, set monitor.seed.web.address to this URL.");
+                run.Context.WriteRemark("Unless the proxy removes the path, set monitor.seed.web.address to this URL.");
             }
         }
         else if (address is not null)
         {
-            PrintNote(run, $"The seed accepts remote connections. Allow TCP port {seed.Port} in the firewall.");
+            run.Context.WriteRemark($"The seed accepts remote connections. Allow TCP port {seed.Port} in the firewall.");
             if (HostPort.TryParse(address, null, out _, out _))
             {
-                PrintNote(run, "That port must lead to the seed's port for agents (4053 by default), not to the web UI.");
+                run.Context.WriteRemark("That port must lead to the seed's port for agents (4053 by default), not to the web UI.");
             }
         }
 

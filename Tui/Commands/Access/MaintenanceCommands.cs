@@ -78,10 +78,10 @@ internal static class MaintenanceCommands
         foreach (var (name, _, isCheck, _) in targets)
         {
             var request = new SetMaintenance { Node = name, IsCheck = isCheck, ForMs = durationMs, Why = reason, Who = GetUserName(run) };
-            await run.PrintAsync((await link.AskAsync<OperatorDone>(request).ConfigureAwait(false)).Text).ConfigureAwait(false);
+            run.Report((await link.AskAsync<OperatorDone>(request).ConfigureAwait(false)).Text);
         }
 
-        return targets.Count > 0 ? ExitCodes.Success : await run.PrintAsync($"No active maintenance for {nodes}").ConfigureAwait(false);
+        return targets.Count > 0 ? ExitCodes.Success : run.Report($"No active maintenance for {nodes}");
     }
 
     /// <summary>A schedule has no window if it is paused or all of its dates have passed.</summary>
@@ -104,7 +104,7 @@ internal static class MaintenanceCommands
             run.Context.WriteError($"warning: {problem}");
         }
 
-        return await run.PrintAsync(result.Text).ConfigureAwait(false);
+        return run.Report(result.Text);
     }
 
     private static async Task<IEnumerable<MaintenanceWindowDto>> ReadAsync(CommandInvocation run)

@@ -47,7 +47,7 @@ internal static class NodeCommands
                 Who = GetUserName(run),
             };
             var done = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
-            await run.PrintAsync(done.Text).ConfigureAwait(false);
+            run.Report(done.Text);
             foreach (var warning in done.Warnings)
             {
                 run.Context.WriteError($"warning: {warning}");
@@ -101,7 +101,7 @@ internal static class NodeCommands
         }
 
         var summary = labels.Count == 0 ? "none" : string.Join(", ", labels.Select(label => $"{label.Key}={label.Value}"));
-        return await run.PrintAsync($"Labels assigned to {name}: {summary}").ConfigureAwait(false);
+        return run.Report($"Labels assigned to {name}: {summary}");
     }
 
     /// <summary>An unknown node is not an error, because labels can be assigned before the node joins.</summary>

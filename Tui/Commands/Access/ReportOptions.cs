@@ -47,7 +47,7 @@ internal sealed class ReportOptions
             await options.WriteHtmlAsync(run, output).ConfigureAwait(false);
             if (output.DeliveredTo.Length > 0)
             {
-                AccessCommands.PrintNote(run, $"Report sent: {output.DeliveredTo}");
+                run.Context.WriteRemark($"Report sent: {output.DeliveredTo}");
             }
 
             await options.PrintAsync(run, output).ConfigureAwait(false);

@@ -116,7 +116,7 @@ internal static class CheckCommands
 
         return !session.IsDryRun && type is null && !body.TryGet("from", out _)
             && target.GetHint($"run `{UnifiedCli.Name} check edit {name} from=NODE`") is { } hint
-            ? session.Print(hint)
+            ? session.Run.Report(hint)
             : ExitCodes.Success;
     }
 
@@ -147,7 +147,7 @@ internal static class CheckCommands
 
         var url = await GetPushUrlAsync(session, name).ConfigureAwait(false);
         session.Print($"After each run, call: curl -fsS --retry 3 {ShellQuoting.QuoteIfNeeded(url)}");
-        return PushUrlForm.GetHint(url) is { } hint ? session.Print(hint) : ExitCodes.Success;
+        return PushUrlForm.GetHint(url) is { } hint ? session.Run.Report(hint) : ExitCodes.Success;
     }
 
     private static async Task<string> GetPushUrlAsync(EntrySession session, string name, bool replace = false) =>
@@ -162,7 +162,7 @@ internal static class CheckCommands
         }
         catch (UserError e)
         {
-            session.Print($"The device has not been polled yet: {e.Message}");
+            session.Run.Report($"The device has not been polled yet: {e.Message}");
         }
     }
 

@@ -150,8 +150,7 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
     private async Task<int> DeleteAsync(CommandInvocation run, DeleteConfig request)
     {
         var result = await ChangeAsync(run, request).ConfigureAwait(false);
-        return await run.PrintAsync(EntrySession.DescribeDeletion($"{request.Kind}/{request.Name}", result, request.DryRun, "Deleted"))
-            .ConfigureAwait(false);
+        return run.Report(EntrySession.DescribeDeletion($"{request.Kind}/{request.Name}", result, request.DryRun, "Deleted"));
     }
 
     private async Task<int> ExportAsync(CommandInvocation run, IReadOnlyList<string> kinds)

@@ -104,7 +104,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
 
         var request = new DeleteConfig { Kind = kind.Name, Name = name, DryRun = isDryRun, Who = UserName };
         var result = await ChangeAsync(run, Link, request).ConfigureAwait(false);
-        return Print(DescribeDeletion($"{kind.Noun} {name}", result, isDryRun, "Removed"));
+        return run.Report(DescribeDeletion($"{kind.Noun} {name}", result, isDryRun, "Removed"));
     }
 
     /// <summary>Prints the effective settings as HOCON, with their origin in a comment.</summary>
@@ -179,5 +179,5 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
             + $"run `{UnifiedCli.Name} {kind.Command} edit {ShellQuoting.QuoteIfNeeded(name)} KEY=VALUE` to change it, "
             + "or choose a different name";
 
-    private int PrintOutcome(string text) => Print(isDryRun ? "The change is valid (dry run)" : text);
+    private int PrintOutcome(string text) => run.Report(isDryRun ? "The change is valid (dry run)" : text);
 }

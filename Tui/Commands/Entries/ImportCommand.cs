@@ -129,7 +129,7 @@ internal static class ImportCommand
                 : $"{(HasDifferences(entry) ? "differs" : entry.Status.Replace('-', ' ')),-12} {entry.Name}").ConfigureAwait(false);
             foreach (var detail in GetDetails(entry))
             {
-                await run.PrintAsync($"{"",-14} {detail}").ConfigureAwait(false);
+                run.Output.WriteLine($"{"",-14} {detail}");
             }
         }
 

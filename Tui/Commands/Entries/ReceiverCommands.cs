@@ -87,6 +87,6 @@ internal static class ReceiverCommands
             ? null
             : new UserError($"{rejection.Text.TrimEnd('.')}. The receiver was not saved; use --no-test to save it anyway"))
             .ConfigureAwait(false);
-        return session.Print(response.Text);
+        return session.Run.Report(response.Text);
     }
 }

@@ -47,7 +47,7 @@ internal sealed class ScrapeTargetCommands
         }
         else if (list.Items.Count == 0)
         {
-            run.Context.Out.WriteLine($"no scrape targets; run `{UnifiedCli.Name} application add NAME URL --node NODES` to add one");
+            run.Output.WriteLine($"no scrape targets; run `{UnifiedCli.Name} application add NAME URL --node NODES` to add one");
         }
         else
         {

@@ -39,7 +39,7 @@ internal static class LoginCommand
 
         // The failover addresses may belong to the cluster of an earlier login.
         File.Delete(folder.DashboardSeedListFile);
-        run.Context.Out.WriteLine($"Logged in to {seed} as {name} ({PeerRoles.GetDisplayName(role)})");
+        run.Output.WriteLine($"Logged in to {seed} as {name} ({PeerRoles.GetDisplayName(role)})");
         if (previous is not null)
         {
             run.Context.WriteError($"replaced the previous login. {FormatRevocationHint(previous)}");
@@ -72,7 +72,7 @@ internal static class LoginCommand
             throw DataFolder.CreateIOError(folder.DashboardDirectory, "delete", e);
         }
 
-        run.Context.Out.WriteLine($"Logged out. {FormatRevocationHint(certificate)}");
+        run.Output.WriteLine($"Logged out. {FormatRevocationHint(certificate)}");
         return ExitCodes.Success;
     }
 

@@ -46,7 +46,7 @@ internal sealed class AlertsTable
         }
         else
         {
-            cell.DrawText(alert.Node, cell.NameStyle);
+            cell.DrawName(alert.Node, cell.NameStyle);
         }
     }
 
@@ -86,6 +86,7 @@ internal sealed class AlertsTable
         var summary = alert.State == AlertState.Resolved
             ? AlertText.GetSummary(alert)
             : KubernetesObjects.GetSummary(alert) ?? AlertText.GetSummary(alert);
+        summary = AlertFormatter.RemoveSubject(summary, alert.Node);
         var isStateInNote = _table[NoteColumn].IsVisible && AlertListState.GetCategory(alert) == AlertCategory.Firing;
         var isResolutionInNote = _table[NoteColumn].IsVisible && alert.State == AlertState.Resolved;
         return isStateInNote || isResolutionInNote || alert.State == AlertState.Firing

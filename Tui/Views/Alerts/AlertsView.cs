@@ -325,6 +325,8 @@ internal sealed class AlertsView : IView
             : _list.Filter.Length > 0 ? AlertFilter.FindError(_list.Filter) ?? "no alerts match the filter"
             : _list.Category switch
             {
+                AlertCategory.Firing when state.Alerts.Counts is { Acknowledged: > 0 } or { Silenced: > 0 } =>
+                    "all active alerts are acknowledged or muted; press the right arrow key to see them",
                 AlertCategory.Firing => "no active alerts; an alert appears here when one of the :rules fires",
                 AlertCategory.Acknowledged => "no acknowledged alerts; press a on a firing alert to stop its reminders",
                 AlertCategory.Silenced => "no muted alerts; press m on a firing alert to stop its notifications for a while",

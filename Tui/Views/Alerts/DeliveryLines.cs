@@ -36,12 +36,7 @@ internal static class DeliveryLines
     private static List<string> Wrap(string text, int width, int maxLines)
     {
         const string Indent = "  ";
-        var lines = TextWrapper.Wrap(text, Math.Max(1, width - Indent.Length));
-        if (lines.Count > maxLines)
-        {
-            lines = [.. lines.Take(maxLines - 1), string.Join(' ', lines.Skip(maxLines - 1))];
-        }
-
+        var lines = TextWrapper.Wrap(text, Math.Max(1, width - Indent.Length), maxLines);
         return [.. lines.Select((line, i) => i == 0 ? line : Indent + line)];
     }
 }

@@ -318,7 +318,7 @@ internal sealed class ChecksView : IView, IEntryList
 
     private static string GetDisplayName(ServiceInfo check) => check.Title.Length > 0 ? check.Title : check.Name;
 
-    private static void DrawName(TableCell cell, ServiceInfo check) => cell.DrawText(GetDisplayName(check), cell.DefaultStyle.Bold);
+    private static void DrawName(TableCell cell, ServiceInfo check) => cell.DrawName(GetDisplayName(check), cell.DefaultStyle.Bold);
 
     private string? GetSelectedName(bool isPush) =>
         _list.Selected is { } check && (check.Kind == CheckKind.Push) == isPush ? check.Name : null;

@@ -4,7 +4,7 @@ internal sealed class LocationsTable
 {
     private readonly ViewTable<PlaceSeen> _table = new()
     {
-        { new("LOCATION", 8, 16, 26, 0), (cell, location, _) => cell.DrawText(location.Node, cell.DefaultStyle.Bold) },
+        { new("LOCATION", 14, 16, 26, 0), (cell, location, _) => cell.DrawName(location.Node, cell.DefaultStyle.Bold) },
         {
             new("RESULT", 8, 8, 8, 0),
             (cell, location, _) =>

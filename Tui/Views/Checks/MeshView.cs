@@ -7,8 +7,8 @@ internal sealed class MeshView : IView
 
     private readonly ViewTable<MeshPair> _table = new()
     {
-        { new("FROM", 6, 20, 40, 0), (cell, pair, _) => cell.DrawText(pair.From, cell.DefaultStyle.Bold) },
-        { new("TO", 6, 20, 40, 0), (cell, pair, _) => cell.DrawText(pair.To, cell.DefaultStyle.Bold) },
+        { new("FROM", 6, 20, 40, 0), (cell, pair, _) => cell.DrawName(pair.From, cell.DefaultStyle.Bold), pair => pair.From },
+        { new("TO", 6, 20, 40, 0), (cell, pair, _) => cell.DrawName(pair.To, cell.DefaultStyle.Bold), pair => pair.To },
         { new("METHOD", 6, 6, 6, 0), (cell, pair, _) => cell.DrawText(new LatencyDto(pair).By, cell.MutedStyle) },
         { new("ROUND TRIP", 10, 10, 10, 0, RightAligned: true), (cell, pair, _) => DrawRoundTrip(cell, pair) },
         {

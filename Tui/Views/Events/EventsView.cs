@@ -133,7 +133,7 @@ internal sealed class EventsView : IView
             new("AGO", 7, 7, 8, 4, MinTableWidth: 96),
             (cell, line, state) => cell.DrawText(Durations.WriteAgo(state.Clock.GetAge(line.TimeMs), cell.Buffer), cell.MutedStyle)
         },
-        { new("SUBJECT", 8, 16, 30, 0), (cell, line, _) => cell.DrawText(line.Name, cell.DefaultStyle.Bold), line => line.Name },
+        { new("SUBJECT", 8, 16, 30, 0), (cell, line, _) => cell.DrawName(line.Name, cell.DefaultStyle.Bold), line => line.Name },
         { new("PREVIOUS", 14, 14, 14, 3, MinTableWidth: 116), (cell, line, _) => DrawPreviousState(cell, line) },
         { new("STATE", 14, 14, 14, 1), (cell, line, _) => DrawNewState(cell, line) },
         {

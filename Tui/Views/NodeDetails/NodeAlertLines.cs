@@ -76,12 +76,11 @@ internal static class NodeAlertLines
             summary = $"{AlertFormatter.NoData}: {summary}";
         }
 
-        var parts = line.Height > 1 ? TextWrapper.Wrap(summary, Math.Max(1, textWidth)) : [summary];
+        var parts = line.Height > 1 ? TextWrapper.Wrap(summary, Math.Max(1, textWidth), line.Height) : [summary];
         var count = Math.Clamp(parts.Count, 1, line.Height);
         for (var i = 0; i < count; i++)
         {
-            // The last line gets the remaining text, so that it ends with an ellipsis if it is cut.
-            screen.DrawField(x, line.Y + i, i < count - 1 ? parts[i] : string.Join(' ', parts.Skip(i)), Math.Max(0, textWidth), style);
+            screen.DrawField(x, line.Y + i, parts.ElementAtOrDefault(i), Math.Max(0, textWidth), style);
         }
 
         return count;

@@ -99,7 +99,7 @@ internal sealed class NodeTables
 
     private readonly ViewTable<WorkloadUsage> _workloads = new()
     {
-        { new("", 10, 20, 40, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.DefaultStyle) },
+        { new("", 10, 20, 40, 0), (cell, workload, _) => cell.DrawName(workload.Name, cell.DefaultStyle) },
         { new("", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.CpuCores) },
         { new("", 19, 19, 19, 1), (cell, workload, _) => DrawUsage(cell, workload.MemoryBytes, workload.MemoryLimitBytes) },
     };

@@ -191,9 +191,7 @@ internal sealed class ProblemsPanel
             var text = row.GetText(textWidth);
             var lines = TextWrapper.Wrap(text, textWidth);
             var extraLines = Math.Clamp(Math.Min(lines.Count, MaxLinesPerProblem) - 1, 0, freeLines - _wrappedLineCount);
-
-            // The last line gets the remaining text, so that it ends with an ellipsis if it is cut.
-            row.Lines = extraLines == 0 ? [text] : [.. lines.Take(extraLines), string.Join(' ', lines.Skip(extraLines))];
+            row.Lines = extraLines == 0 ? [text] : [.. TextWrapper.Wrap(text, textWidth, extraLines + 1)];
             _wrappedLineCount += extraLines;
         }
     }
@@ -219,7 +217,9 @@ internal sealed class ProblemsPanel
         var style = line.GetStyle(isMuted ? theme.Muted : AlertColors.GetColor(problem.Severity, theme));
         screen.Put(_table[0].X, line.Y, AlertColors.GetGlyph(problem.Severity), style.Bold);
         var namesWidth = Math.Min(DisplayWidth.GetTextWidth(row.Names), _table[0].Width - 2 - row.Omitted.Length);
-        var names = row.IsKubernetes ? KubernetesView.TruncateName(row.Names, namesWidth, theme) : row.Names;
+        var names = row.IsKubernetes
+            ? KubernetesView.TruncateName(row.Names, namesWidth, theme)
+            : NameShortener.Shorten(row.Names, namesWidth, theme);
         var x = screen.DrawField(_table[0].X + 2, line.Y, names, namesWidth, line.NameStyle);
         screen.DrawText(x, line.Y, row.Omitted, line.MutedStyle);
         (line with { Position = _table[1] }).DrawText(row.GetCause(_table[1].Width), style);

@@ -9,7 +9,7 @@ internal sealed class RetiredNodesView : IView
     private readonly RowList<Row> _list = new(static (a, b) => a.Node.NodeId == b.Node.NodeId);
     private readonly ViewTable<Row> _table = new()
     {
-        { new("NODE", 8, 24, 60, 0), (cell, row, _) => cell.DrawText(row.Node.Name, cell.NameStyle) },
+        { new("NODE", 8, 24, 60, 0), (cell, row, _) => cell.DrawName(row.Node.Name, cell.NameStyle) },
         { new("FIRST SEEN", 19, 20, 24, 2), (cell, row, _) => cell.DrawText(row.FirstSeen, cell.DefaultStyle) },
         { new("LAST SEEN", 19, 20, 24, 1), (cell, row, _) => cell.DrawText(row.LastSeen, cell.DefaultStyle) },
         { new("RETIRED BY", 10, 12, 24, 3), (cell, row, _) => cell.DrawText(row.RetiredBy, cell.MutedStyle) },

@@ -133,7 +133,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
     }
 
     protected static void DrawName(TableCell cell, TRow row, AppState state) =>
-        cell.DrawText(row.Name, row.IsEnabled ? cell.NameStyle : cell.MutedStyle);
+        cell.DrawName(row.Name, row.IsEnabled ? cell.NameStyle : cell.MutedStyle);
 
     protected abstract TRow CreateRow(ConfigItem item);
 

@@ -5,7 +5,7 @@ internal sealed class MembersPanel
 {
     private readonly ViewTable<ClusterMemberDto> _table = new()
     {
-        { new("NODE", 8, 16, 40, 0), (cell, member, _) => cell.DrawText(member.Node ?? "", cell.NameStyle) },
+        { new("NODE", 8, 16, 40, 0), (cell, member, _) => cell.DrawName(member.Node ?? "", cell.NameStyle) },
         { new("ADDRESS", 21, 21, 48, 2), (cell, member, _) => cell.DrawText(member.Address, cell.MutedStyle) },
         { new("ROLE", 5, 5, 8, 4), (cell, member, _) => cell.DrawText(member.Role, cell.DefaultStyle) },
         { new("STATE", 11, 11, 12, 1), DrawStatus },

@@ -12,7 +12,7 @@ internal sealed class TopView : IView
         },
         {
             new("NAME", 10, 18, 32, 0),
-            (cell, entry, _) => cell.DrawText(TopAggregations.GetDisplayName(entry), cell.NameStyle),
+            (cell, entry, _) => cell.DrawName(TopAggregations.GetDisplayName(entry), cell.NameStyle),
             TopAggregations.GetDisplayName
         },
         { new("", 4, 20, 60, 3), (cell, entry, state) => DrawBar(cell, entry, state.Top) },

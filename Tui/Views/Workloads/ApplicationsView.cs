@@ -78,8 +78,8 @@ internal sealed class ApplicationsView : WorkloadsView
 
     private static ViewTable<WorkloadLine> CreateTable() => new()
     {
-        { new("NAME", 10, 10, 24, 0), (cell, line, _) => cell.DrawText(line.Name, cell.NameStyle) },
-        { new("NODE", 8, 10, 24, 1), (cell, line, _) => cell.DrawText(line.Node, cell.DefaultStyle), line => line.Node },
+        { new("NAME", 10, 10, 24, 0), (cell, line, _) => cell.DrawName(line.Name, cell.NameStyle) },
+        { new("NODE", 8, 10, 24, 1), (cell, line, _) => cell.DrawName(line.Node, cell.DefaultStyle), line => line.Node },
         { new("STATE", 13, 13, 16, 0), (cell, line, _) => cell.DrawText(line.State, cell.GetStyle(GetStateColor(line, cell.Theme))) },
         { new("TYPE", 10, 10, 10, 3, MinTableWidth: 110), (cell, line, _) => cell.DrawText(line.Application?.Type, cell.DefaultStyle) },
         {

@@ -64,8 +64,8 @@ internal static class WorkloadColumns
     /// <param name="diskMinWidth">The table width from which the disk rates are shown.</param>
     private static ViewTable<WorkloadLine> CreateUsageTable(int limitMinWidth, int diskMinWidth) => new()
     {
-        { new("NAME", 10, 36, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle), workload => workload.Name },
-        { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawText(workload.Node, cell.DefaultStyle) },
+        { new("NAME", 10, 36, 48, 0), (cell, workload, _) => cell.DrawName(workload.Name, cell.NameStyle), workload => workload.Name },
+        { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawName(workload.Node, cell.DefaultStyle) },
         { new("STATE", 12, 12, 14, 2), (cell, workload, _) => DrawState(cell, workload) },
         { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload) },
         { new("MEM", 8, 8, 9, 0, RightAligned: true), (cell, workload, _) => DrawSize(cell, workload.MemoryBytes) },

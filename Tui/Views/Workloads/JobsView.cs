@@ -25,7 +25,7 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
 
     private static ViewTable<WorkloadLine> CreateTable() => new()
     {
-        { new("NAME", 10, 24, 48, 0), (cell, job, _) => cell.DrawText(job.Name, cell.NameStyle) },
+        { new("NAME", 10, 24, 48, 0), (cell, job, _) => cell.DrawName(job.Name, cell.NameStyle) },
         { new("NODE", 8, 14, 24, 1), (cell, job, _) => cell.DrawText(job.Node.Length > 0 ? job.Node : "(push)", cell.DefaultStyle) },
         {
             new("STATE", 12, 12, 14, 0),

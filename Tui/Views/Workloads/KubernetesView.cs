@@ -100,7 +100,7 @@ internal sealed class KubernetesView : WorkloadsView
     {
         { new("NAME", 16, 32, 56, 0), (cell, line, _) => DrawName(cell, KubernetesObjects.GetName(line)) },
         { new("KIND", 11, 11, 11, 3, MinTableWidth: 100), (cell, line, _) => cell.DrawText(line.Kubernetes.Kind, cell.MutedStyle) },
-        { new("READER", 8, 12, 20, 4, MinTableWidth: 120), (cell, line, _) => cell.DrawText(line.Node, cell.MutedStyle) },
+        { new("READER", 8, 12, 20, 4, MinTableWidth: 120), (cell, line, _) => cell.DrawName(line.Node, cell.MutedStyle) },
         { new("STATE", 14, 14, 16, 0), (cell, line, _) => cell.DrawText(line.State, cell.GetStyle(GetStateColor(line, cell.Theme))) },
         {
             new("PODS", 7, 7, 9, 2, RightAligned: true),

@@ -23,7 +23,7 @@ public sealed class OutputTableTests
     [Theory]
     [InlineData(100, "db-primary.example  down   12 MB/s  3 MB/s  no heartbeat since the power supply failed", true)]
     [InlineData(70, "db-primary.example  down   12 MB/s  3 MB/s  no heartbeat since the...", false)]
-    [InlineData(60, "db-primary.example  down   no heartbeat since the power...", false)]
+    [InlineData(60, "db-primary.example  down   no heartbeat since the power s...", false)]
     [InlineData(30, "db-primary.example  down", false)]
     public void Text_is_shortened_and_columns_are_dropped_by_priority(int width, string expected, bool isComplete)
     {
@@ -31,6 +31,25 @@ public sealed class OutputTableTests
 
         Assert.Equal((expected, isComplete), (table.Lines[1], table.IsComplete));
     }
+
+    [Fact]
+    public void Required_text_moves_to_a_second_line_if_the_names_leave_no_room()
+    {
+        var table = new OutputTable(
+            [Value("NODE"), Value("SINCE", 1), Text("REASON")],
+            [["db-primary.example", "18:02", "the disk is 100% full"], ["web-1", "", ""]]);
+
+        Assert.Equal(
+            ["NODE                SINCE", "db-primary.example  18:02", "  the disk is 100% full", "web-1"],
+            table.Format(new OutputFormat(30)).Lines);
+    }
+
+    [Theory]
+    [InlineData("the disk is 100% full", "the disk is…")]
+    [InlineData("down at 18:02:07 today", "down at…")]
+    [InlineData("load is 12.345678", "load is…")]
+    [InlineData("connect failed: refused", "connect faile…")]
+    public void A_number_is_never_cut(string text, string expected) => Assert.Equal(expected, LineFitter.Shorten(text, 14, "…"));
 
     [Fact]
     public void Rows_become_lists_of_fields_if_the_required_columns_do_not_fit()

@@ -77,7 +77,7 @@ public sealed class FilterScriptTests : IDisposable
     [InlineData("rx>fast", "invalid comparison \"rx>fast\"")]
     [InlineData("state:dwn", "unknown state \"dwn\"; the states are up,")]
     [InlineData("rol=db", "no node has the label \"rol\"; the labels are Rack, place, rack, role")]
-    [InlineData("state=down", "no node has the label \"state\"")]
+    [InlineData("state=down", "no node has the label \"state\"; use state:")]
     public void An_unknown_field_is_an_error(string filter, string expected)
     {
         Assert.StartsWith(expected, NodeFilter.Parse(filter).FindError(_fleet.Rows), StringComparison.Ordinal);

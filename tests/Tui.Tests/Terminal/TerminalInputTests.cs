@@ -117,6 +117,15 @@ public sealed class TerminalInputTests : WindowTestBase
     }
 
     [Fact]
+    public void The_rest_of_a_key_that_arrives_after_the_timeout_is_not_run_as_commands()
+    {
+        Send("\e");
+        Wait(TimeSpan.FromSeconds(1));
+        Send("[A");
+        Assert.Equal([Key.Esc, Key.CursorUp], _keys);
+    }
+
+    [Fact]
     public void A_slow_connection_extends_the_escape_timeout()
     {
         _splitter.RoundTripTime = TimeSpan.FromMilliseconds(900);

@@ -172,10 +172,10 @@ export function describeTermError({ term, isNegated }, fields, labelKeys) {
   if (separator === '=') {
     // Excluding a label is useful even while no item has it.
     const keys = [...new Set(labelKeys.flat())].sort();
-    const hint = keys.length > 0 ? `the labels are ${keys.slice(0, MAX_LISTED_LABELS).join(', ')}` : fields.usage;
-    return isNegated || labelKeys.length === 0 || keys.includes(field)
-      ? null
-      : `no ${fields.noun} has the label "${field}"; ${hint}${keys.length > MAX_LISTED_LABELS ? ' and more' : ''}`;
+    const labels = keys.slice(0, MAX_LISTED_LABELS).join(', ') + (keys.length > MAX_LISTED_LABELS ? ' and more' : '');
+    const isField = ['state', 'status', 'version'].includes(field) || fields.isComparable(field);
+    const hint = keys.length === 0 || isField ? fields.usage : `the labels are ${labels}`;
+    return isNegated || labelKeys.length === 0 || keys.includes(field) ? null : `no ${fields.noun} has the label "${field}"; ${hint}`;
   }
   return separator !== ':' && fields.isComparable(field)
     ? `invalid comparison "${term}"; write it like cpu>80 or rx<10MB`
