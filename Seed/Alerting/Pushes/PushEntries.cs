@@ -47,16 +47,16 @@ internal sealed record SeedOutage(long FromMs, long ToMs);
 /// </summary>
 internal static class PushEntries
 {
-    public const string Registrations = "push-urls";
-    public const string Starts = "push-starts";
-    public const string Results = "push-results";
-    public const string Outages = "push-outages";
+    public const string Registrations = ConfigEntry.PushKindPrefix + "urls";
+    public const string Starts = ConfigEntry.PushKindPrefix + "starts";
+    public const string Results = ConfigEntry.PushKindPrefix + "results";
+    public const string Outages = ConfigEntry.PushKindPrefix + "outages";
 
     /// <summary>The latest failure of each check. Unlike the result, it is not replaced by a success.</summary>
-    public const string Failures = "push-failures";
+    public const string Failures = ConfigEntry.PushKindPrefix + "failures";
 
     /// <summary>The latest failure of each check that the leader has passed on to the alert rules.</summary>
-    public const string HandledFailures = "push-handled-failures";
+    public const string HandledFailures = ConfigEntry.PushKindPrefix + "handled-failures";
 
     private static readonly ConditionalWeakTable<ConfigEntry, object?> Parsed = [];
     private static readonly ConditionalWeakTable<ImmutableSortedDictionary<string, ConfigEntry>, ILookup<string, string>> NamesByToken = [];

@@ -14,6 +14,9 @@ namespace ClusterMonitor.Seed.ControlPlane.Store;
 /// </param>
 internal sealed record ConfigEntry(string Kind, string Name, long Revision, string Author, long UpdatedMs, string? Body, long ExpiresMs)
 {
+    /// <summary>The prefix of the kinds that hold the state of push checks.</summary>
+    public const string PushKindPrefix = "push-";
+
     /// <summary>Parses the body without includes or substitutions from the environment.</summary>
     /// <exception cref="HoconException">The body is not valid HOCON.</exception>
     public HoconObject ParseBody() => HoconReader.Read(Body ?? "", $"{Kind}/{Name}");

@@ -23,19 +23,27 @@ internal sealed class ConfigRefreshService(
     private static readonly TimeSpan ClockSaveInterval = TimeSpan.FromSeconds(20);
 
     private readonly AlertingConfigCache _cache = new(folder);
-    private readonly PendingDeletionFile _deletions = new(folder);
+    private readonly PendingEntryFile[] _pendingFiles =
+    [
+        new(folder, "pending-deletions.json", "sign-outs", entry => entry.Body is null),
+        new(folder, "pending-pushes.json", "pushes", entry => entry.Kind.StartsWith(ConfigEntry.PushKindPrefix, StringComparison.Ordinal)),
+    ];
+
     private bool _wasDeleted;
     private long _clockSavedTimestamp;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        try
+        foreach (var file in _pendingFiles)
         {
-            store.Merge(_deletions.Load(), completesSync: false);
-        }
-        catch (UserError e)
-        {
-            logger.LogWarning("Failed to restore the sign-outs from the last database outage: {Error}", e.Message);
+            try
+            {
+                store.Merge(file.Load(), completesSync: false);
+            }
+            catch (UserError e)
+            {
+                logger.LogWarning("Failed to restore the {Entries} from the last database outage: {Error}", file.Description, e.Message);
+            }
         }
 
         SaveClock();
@@ -55,9 +63,12 @@ internal sealed class ConfigRefreshService(
             logger.LogWarning("Failed to save pending settings before shutdown: {Error}", e.Message);
         }
 
-        if (SaveDeletions() is { } problem)
+        foreach (var file in _pendingFiles)
         {
-            logger.LogWarning("{Text}", problem.Text);
+            if (SavePendingFile(file) is { } problem)
+            {
+                logger.LogWarning("{Text}", problem.Text);
+            }
         }
     }
 
@@ -68,8 +79,7 @@ internal sealed class ConfigRefreshService(
         using var timer = PollTimer.Create(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
-            // Database calls cannot be canceled, so shutdown stops waiting for them instead.
-            var problem = await Task.Run(Poll, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
+            var problem = await PollAsync(stoppingToken).ConfigureAwait(false);
             if (problem != lastProblem && problem is not null)
             {
                 logger.LogWarning("Using the last known settings: {Error}", problem.Text);
@@ -89,7 +99,6 @@ internal sealed class ConfigRefreshService(
 
             lastProblem = problem;
             lastClockWarning = clockWarning;
-            problems.SetAndLog("pending deletions", SaveDeletions());
             problems.SetAndLog(SeedProblemKind.Notice, "clock", clockWarning);
             problems.SetAndLog(SeedProblemKind.Notice, "database encoding", store.EncodingWarning);
             while (store.TakeRollback() is { } rollback)
@@ -100,6 +109,27 @@ internal sealed class ConfigRefreshService(
                 auditRollback(rollback);
             }
         }
+    }
+
+    /// <summary>Also saves the pending entries locally while it waits, because an unresponsive database blocks for seconds.</summary>
+    /// <returns>The problem, or null on success.</returns>
+    private async Task<SeedProblem?> PollAsync(CancellationToken stoppingToken)
+    {
+        var poll = Task.Run(Poll, stoppingToken);
+        do
+        {
+            // Database calls cannot be canceled, so shutdown stops waiting for them instead.
+            Task wait = poll.WaitAsync(PollInterval, time, stoppingToken);
+            await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stoppingToken.ThrowIfCancellationRequested();
+            foreach (var file in _pendingFiles)
+            {
+                problems.SetAndLog($"pending {file.Description}", SavePendingFile(file));
+            }
+        }
+        while (!poll.IsCompleted);
+
+        return await poll.ConfigureAwait(false);
     }
 
     /// <returns>The problem, or null on success.</returns>
@@ -140,16 +170,16 @@ internal sealed class ConfigRefreshService(
     }
 
     /// <returns>The problem, or null on success.</returns>
-    private SeedProblem? SaveDeletions()
+    private SeedProblem? SavePendingFile(PendingEntryFile file)
     {
         try
         {
-            _deletions.Save(store);
+            file.Save(store);
             return null;
         }
         catch (UserError e)
         {
-            return new SeedProblem(SeedProblemKind.Persistence, "a restart would undo recent sign-outs", e.Message);
+            return new SeedProblem(SeedProblemKind.Persistence, $"a restart would undo recent {file.Description}", e.Message);
         }
     }
 

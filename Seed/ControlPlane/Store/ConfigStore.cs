@@ -131,7 +131,7 @@ internal sealed class ConfigStore(ControlDatabase database, ClockMonitor time) :
         Commit(_ => [], usesDiskReserve: true);
     });
 
-    public ConfigEntry[] GetPendingTombstones() => [.. _cache.GetPending().Entries.Where(entry => entry.Body is null)];
+    public IReadOnlyList<ConfigEntry> GetPendingEntries() => _cache.GetPending().Entries;
 
     /// <summary>Returns the next rollback that has not been reported, or null if there is none.</summary>
     public ConfigRollback? TakeRollback() => _cache.TakeRollback();

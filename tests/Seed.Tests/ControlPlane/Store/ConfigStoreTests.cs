@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Pushes;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
@@ -139,7 +140,7 @@ public sealed class ConfigStoreTests
 
     [Theory]
     [AllDatabases]
-    public async Task Deletion_during_an_outage_survives_a_restart(DatabaseKind kind)
+    public async Task Deletions_and_pushes_during_an_outage_survive_a_restart(DatabaseKind kind)
     {
         using var database = new TestControlDatabase(kind);
         using var directory = new TemporaryFolder();
@@ -149,6 +150,7 @@ public sealed class ConfigStoreTests
         store.Update("ann", _ => [new("sessions", "s", "user = ann")]);
         database.Execute("ALTER TABLE config_commit RENAME COLUMN id TO unavailable");
         store.UpdateEventually("ann", [new("sessions", "s", null)]);
+        store.UpdateEventually("push", [PushEntries.CreateChange(PushEntries.Results, "shop", new PushReport(1_000, Failures: 1))]);
         await RunServiceAsync(store);
         database.Execute("ALTER TABLE config_commit RENAME COLUMN unavailable TO id");
 
@@ -156,6 +158,7 @@ public sealed class ConfigStoreTests
         Assert.NotNull(restarted.Current.Find("sessions", "s"));
         await RunServiceAsync(restarted);
         Assert.Null(restarted.Current.Find("sessions", "s"));
+        Assert.Equal(new PushReport(1_000, Failures: 1), restarted.Current.Find<PushReport>(PushEntries.Results, "shop"));
 
         restarted.Flush();
         await RunServiceAsync(database.OpenStore());
@@ -168,6 +171,31 @@ public sealed class ConfigStoreTests
             await service.StartAsync(CancellationToken.None);
             await service.StopAsync(CancellationToken.None);
         }
+    }
+
+    [Fact]
+    public async Task Pushes_are_saved_locally_while_a_poll_waits_for_the_database()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        var database = ControlDatabase.CreatePostgres($"Host=127.0.0.1;Port={((IPEndPoint)server.LocalEndpoint).Port};Username=test");
+        var store = new ConfigStore(database, new ClockMonitor(TimeProvider.System));
+        var log = new List<string>();
+        using var directory = new TemporaryFolder();
+        var folder = new DataFolder(directory.Path);
+        Directory.CreateDirectory(folder.SeedDirectory);
+        using var service = new ConfigRefreshService(
+            store, folder, TestProblems.Create(), _ => { }, TimeProvider.System, new TestLogger<ConfigRefreshService>(log.Add));
+        await service.StartAsync(CancellationToken.None);
+        using var pollConnection = await server.AcceptTcpClientAsync().WaitAsync(Timeout);
+
+        store.UpdateEventually("push", [PushEntries.CreateChange(PushEntries.Results, "shop", new PushReport(1_000))]);
+
+        Assert.True(SpinWait.SpinUntil(() => File.Exists(Path.Combine(folder.SeedDirectory, "pending-pushes.json")), Timeout));
+        Assert.Empty(log);
+        server.Stop();
+        pollConnection.Close();
+        await service.StopAsync(CancellationToken.None).WaitAsync(Timeout);
     }
 
     [Fact]
