@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Logging;
+using Npgsql;
 
 namespace ClusterMonitor.Seed.Host.Startup;
 
@@ -22,20 +23,15 @@ internal static class OutageMonitor
         {
             var config = options.CreateAlertingConfig(LoadCachedConfig(options.Folder, logger));
             config.Poll();
-            await new OutageNotifier(OutageKind.Database, options, config, logger).ReportAsync().ConfigureAwait(false);
+            await CreateNotifier(options, config, logger).ReportAsync().ConfigureAwait(false);
         }
     }
 
     /// <summary>Runs until the actor system shuts down.</summary>
     public static async Task RunAsync(
-        ActorSystem system,
-        SeedOptions options,
-        AlertingConfigService config,
-        SeedHealthTracker health,
-        HistoryDatabase database,
-        ILogger logger)
+        ActorSystem system, SeedOptions options, AlertingConfigService config, SeedHealthTracker health, ILogger logger)
     {
-        var notifier = new OutageNotifier(OutageKind.Database, options, config, logger);
+        var notifier = CreateNotifier(options, config, logger);
         var cluster = Cluster.Get(system);
         var shutdown = ProgramShutdown.Get(system);
         while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)
@@ -53,11 +49,14 @@ internal static class OutageMonitor
         }
 
         // The last seed downs itself when it has neither a database connection nor a majority.
-        if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason && !IsReachable(database))
+        if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason && !IsDatabaseReachable(options))
         {
             await notifier.ReportAsync(isShuttingDown: true).ConfigureAwait(false);
         }
     }
+
+    private static OutageNotifier CreateNotifier(SeedOptions options, AlertingConfigService config, ILogger logger) =>
+        new(OutageKind.Database, options, config, logger) { IsDatabaseReachable = () => IsDatabaseReachable(options) };
 
     private static StaticConfigSource LoadCachedConfig(DataFolder folder, ILogger logger)
     {
@@ -72,11 +71,20 @@ internal static class OutageMonitor
         }
     }
 
-    private static bool IsReachable(HistoryDatabase database)
+    private static bool IsDatabaseReachable(SeedOptions options)
     {
+        // Pooled connections and cached host states can date from before the network returned.
+        var builder = new NpgsqlConnectionStringBuilder(SeedStorageOptions.FromSettings(options.Settings).ConnectionString)
+        {
+            Pooling = false,
+            HostRecheckSeconds = 0,
+            Timeout = ControlDatabase.TimeoutSeconds,
+            CommandTimeout = ControlDatabase.TimeoutSeconds,
+            CancellationTimeout = -1,
+        };
         try
         {
-            using var connection = database.Open();
+            using var connection = HistoryDatabase.CreatePostgres(builder.ToString()).Open();
             HistoryDatabase.Execute(connection, "SELECT 1");
             return true;
         }

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Routing;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -35,8 +36,21 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
     private OutageState? _outage;
     private bool _isLoaded;
 
+    private enum Contact
+    {
+        None,
+        Receiver,
+        ReceiverAndDatabase,
+    }
+
     /// <summary>Gets a value indicating whether an outage has started and its end has not yet been reported.</summary>
     public bool HasOutage => Load() is not null;
+
+    /// <summary>
+    /// Gets a blocking connection test, which confirms a database outage after a receiver has been reached. A seed that was cut off would
+    /// otherwise report the outage at the moment when its network returns.
+    /// </summary>
+    public Func<bool>? IsDatabaseReachable { get; init; }
 
     private long NowMs => options.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -67,8 +81,22 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
             .Where(name => rules.QuietHoursByReceiver.GetValueOrDefault(name)?.ShouldDefer(alert.Severity, NowMs) != true)
             .SelectMany(name => GetTargets(name, rules))
             .Except(GetNotifiedTargets(outage, rules));
-        var completed = await SendAsync(NotificationKind.Firing, alert, targets, rules).ConfigureAwait(false);
-        Save(outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = [.. outage.Notified, .. completed] });
+        var results = await Task.WhenAll(targets.GroupBy(target => target.Receiver).Select(async recipients =>
+        {
+            var contact = await TestConnectionsAsync(rules.Channels.ByName[recipients.Key]).ConfigureAwait(false);
+
+            // A database that accepts connections can still fail to read or write, which the next attempt confirms.
+            var isConfirmed = contact == Contact.Receiver || (contact == Contact.ReceiverAndDatabase && outage.WasDatabaseReachable);
+            var completed = await SendAsync(NotificationKind.Firing, alert, isConfirmed ? recipients : [], rules).ConfigureAwait(false);
+            return (Contact: contact, Completed: completed);
+        })).ConfigureAwait(false);
+        var isDatabaseReachable = results.Any(result => result.Contact == Contact.ReceiverAndDatabase);
+        Save(outage with
+        {
+            RetryAtMs = NowMs + (isDatabaseReachable && !outage.WasDatabaseReachable ? SeedCondition.MinReconnectMs : RetryIntervalMs),
+            Notified = [.. outage.Notified, .. results.SelectMany(result => result.Completed)],
+            WasDatabaseReachable = isDatabaseReachable,
+        });
     }
 
     /// <summary>
@@ -116,6 +144,22 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
 
     private ChannelDependencies CreateChannelDependencies() =>
         new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
+
+    private async Task<Contact> TestConnectionsAsync(Receiver receiver)
+    {
+        if (IsDatabaseReachable is null)
+        {
+            return Contact.Receiver;
+        }
+
+        if (await receiver.ProbeAsync(CreateChannelDependencies()).ConfigureAwait(false) is { } failure)
+        {
+            logger.LogWarning("Failed to notify {Receiver} about the seed outage: {Reason}", receiver.Name, failure.Reason);
+            return Contact.None;
+        }
+
+        return await Task.Run(IsDatabaseReachable).ConfigureAwait(false) ? Contact.ReceiverAndDatabase : Contact.Receiver;
+    }
 
     // The upper bound guards against the clock moving backward.
     private bool IsRetryPending(OutageState outage) => outage.RetryAtMs - NowMs is > 0 and <= RetryIntervalMs;
@@ -227,15 +271,23 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
     /// <param name="Notified">The recipients that were notified of the outage but not yet of its resolution.</param>
     private sealed record OutageState(long SinceMs, long RetryAtMs, bool IsResolved, ImmutableArray<Target> Notified)
     {
+        /// <summary>Gets a value indicating whether the database accepted a connection during the previous attempt.</summary>
+        public bool WasDatabaseReachable { get; init; }
+
+        private string Status => IsResolved ? "resolved" : WasDatabaseReachable ? "reachable" : "firing";
+
         public static OutageState? Parse(string text) =>
             text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is [var since, var retry, var state, .. var notified]
             && long.TryParse(since, CultureInfo.InvariantCulture, out var sinceMs)
             && long.TryParse(retry, CultureInfo.InvariantCulture, out var retryAtMs)
                 ? new OutageState(sinceMs, retryAtMs, state == "resolved", [.. notified.Select(Target.Parse)])
+                {
+                    WasDatabaseReachable = state == "reachable",
+                }
                 : null;
 
         public string Format() => string.Create(
             CultureInfo.InvariantCulture,
-            $"{SinceMs} {RetryAtMs} {(IsResolved ? "resolved" : "firing")} {string.Join(' ', Notified.Select(t => t.Format()))}\n");
+            $"{SinceMs} {RetryAtMs} {Status} {string.Join(' ', Notified.Select(t => t.Format()))}\n");
     }
 }

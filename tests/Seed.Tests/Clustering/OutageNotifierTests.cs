@@ -53,6 +53,36 @@ public sealed class OutageNotifierTests : DataFolderTestBase
         Assert.Equal(["firing", "firing"], webhook.Kinds);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Does_not_report_an_outage_that_ended_before_the_receiver_was_reached(bool isShuttingDown)
+    {
+        await using var webhook = CreateReceiver();
+        await CreateNotifier().ReportAsync();
+        _clock.Advance(TimeSpan.FromMinutes(1));
+
+        await CreateNotifier(isDatabaseReachable: true).ReportAsync(isShuttingDown);
+        await CreateNotifier().ResolveAsync();
+
+        Assert.Empty(webhook.Kinds);
+        Assert.False(CreateNotifier().HasOutage);
+    }
+
+    [Fact]
+    public async Task Reports_a_database_that_accepts_connections_if_it_still_fails_after_the_reconnect_time()
+    {
+        await using var webhook = CreateReceiver("rules.seed-database.for = 0s");
+        await CreateNotifier(isDatabaseReachable: true).ReportAsync();
+        _clock.Advance(TimeSpan.FromSeconds(9));
+        await CreateNotifier(isDatabaseReachable: true).ReportAsync();
+        Assert.Empty(webhook.Kinds);
+
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        await CreateNotifier(isDatabaseReachable: true).ReportAsync();
+        Assert.Equal(["firing"], webhook.Kinds);
+    }
+
     [Fact]
     public async Task Disabling_the_rule_disables_the_notification()
     {
@@ -111,12 +141,15 @@ public sealed class OutageNotifierTests : DataFolderTestBase
         return webhook;
     }
 
-    private OutageNotifier CreateNotifier()
+    private OutageNotifier CreateNotifier(bool isDatabaseReachable = false)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
         var options = TestSeed.CreateOptions(settings, Folder, "a", _clock, new Random(1));
         var config = options.CreateAlertingConfig(StaticConfigSource.Empty);
         config.Poll();
-        return new OutageNotifier(OutageKind.Database, options, config, NullLogger.Instance);
+        return new OutageNotifier(OutageKind.Database, options, config, NullLogger.Instance)
+        {
+            IsDatabaseReachable = () => isDatabaseReachable,
+        };
     }
 }
