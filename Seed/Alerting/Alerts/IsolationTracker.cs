@@ -38,7 +38,8 @@ internal sealed class IsolationTracker
 
     /// <summary>
     /// Selects the alerts to hold. After the reconnect time, these are the alerts that have started to clear during it, and those whose
-    /// condition has not been seen to be true since a takeover or a gap in the data.
+    /// condition has not been seen to be true since a takeover or a gap in the data. If such a condition becomes true again, its alert is
+    /// held for the rule's <c>for</c> duration, like a new one.
     /// </summary>
     /// <returns>True if the selection has changed.</returns>
     public bool Review(IEnumerable<AlertInfo> openAlerts, Func<AlertInfo, AlertTextRenderer?> findCondition, ClockReading now)
@@ -51,7 +52,8 @@ internal sealed class IsolationTracker
         return !_heldIds.SetEquals(previous);
 
         bool IsUnconfirmed(AlertInfo alert) => alert.Rule != Rule.ReceiverFailureRuleName
-            && (findCondition(alert) is not { IsEndUnobserved: false } condition || (condition.IsClearing && previous.Contains(alert.Id)));
+            && (findCondition(alert) is not { IsEndUnobserved: false } condition
+                || (previous.Contains(alert.Id) && (condition.IsClearing || now.MonotonicMs < condition.RefireMs)));
     }
 
     /// <param name="getReconnectMs">Returns the time to reconnect after a loss of the given duration.</param>

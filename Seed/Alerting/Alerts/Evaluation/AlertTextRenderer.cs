@@ -50,6 +50,9 @@ internal sealed class AlertTextRenderer(
     /// <inheritdoc cref="ConditionState.IsEndUnobserved"/>
     public bool IsEndUnobserved => state.IsEndUnobserved;
 
+    /// <inheritdoc cref="ConditionState.RefireMs"/>
+    public long? RefireMs => state.RefireMs;
+
     /// <summary>
     /// The monotonic time at which the value returned to normal, or null if the alert is not clearing. Always null for a threshold of 0,
     /// because such rules detect events, such as a failed job.

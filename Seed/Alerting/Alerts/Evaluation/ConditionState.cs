@@ -84,6 +84,11 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
     /// <summary>Whether monitoring has been interrupted since the condition was last seen to be true.</summary>
     public bool IsEndUnobserved { get; private set; }
 
+    /// <summary>
+    /// The time at which a condition that has become true again under an open alert would fire without that alert, or null if unknown.
+    /// </summary>
+    public long? RefireMs { get; private set; }
+
     /// <summary>How long the condition must be true before it fires. Applies only if it exceeds the rule's <c>for</c> duration.</summary>
     public long MinPendingMs { get; set; }
 
@@ -154,6 +159,16 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
         if (isTrue is not { } result)
         {
             return ConditionTransition.None;
+        }
+
+        if (result && (Phase != ConditionPhase.Firing || IsEndUnobserved))
+        {
+            RefireMs = Phase switch
+            {
+                ConditionPhase.Clearing => Math.Min(nowMs, trueSinceMs ?? nowMs) + Rule.ForMs,
+                ConditionPhase.Firing => trueSinceMs + Rule.ForMs,
+                _ => null,
+            };
         }
 
         var elapsedMs = restoredTimers?.Take(Key) ?? 0;
