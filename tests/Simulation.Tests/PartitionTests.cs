@@ -11,6 +11,14 @@ public sealed class PartitionTests
     [Fact]
     public void A_second_network_outage_during_an_isolation_pages_nobody() => AssertInvariantsHold(firstSeed: 1383, count: 1);
 
+    [Fact]
+    public void A_held_alert_waits_for_its_delay_again_if_the_next_leader_loses_the_agents() =>
+        AssertInvariantsHold(firstSeed: 1128, count: 1);
+
+    [Fact]
+    public void A_test_ends_the_failure_of_a_receiver_whose_only_alert_was_acknowledged() =>
+        AssertInvariantsHold(firstSeed: 1342, count: 1);
+
     [Slow]
     [Fact]
     public void Seeds_agree_with_the_logs_in_many_runs() => AssertInvariantsHold(firstSeed: 9, count: 100);

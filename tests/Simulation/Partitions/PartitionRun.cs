@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Simulation.Partitions;
 
@@ -16,6 +18,9 @@ internal sealed partial class PartitionRun(int randomSeed)
     private static readonly TimeSpan MaxSettleTime = TimeSpan.FromMinutes(15);
 
     private readonly Random _random = new(randomSeed);
+
+    /// <summary>The wall-clock time of the latest confirmed mute or acknowledgment.</summary>
+    private long _lastSuppressionMs;
 
     public PartitionWorld World { get; } = new(randomSeed);
 
@@ -40,11 +45,10 @@ internal sealed partial class PartitionRun(int randomSeed)
             World.Run(TimeSpan.FromSeconds(1));
         }
 
-        var deadline = World.Time.Elapsed + MaxSettleTime;
-        for (var quietChecks = 0; quietChecks < 2 && World.Time.Elapsed < deadline;)
+        Settle();
+        if (TestIdleReceivers())
         {
-            World.Run(QuietTime);
-            quietChecks = World.Sites.All(IsQuiet) ? quietChecks + 1 : 0;
+            Settle();
         }
 
         return World.Checker.Finish();
@@ -52,6 +56,38 @@ internal sealed partial class PartitionRun(int randomSeed)
 
     [GeneratedRegex(@"\((s\d+)\)")]
     private static partial Regex MuteIdPattern();
+
+    private void Settle()
+    {
+        var deadline = World.Time.Elapsed + MaxSettleTime;
+        for (var quietChecks = 0; quietChecks < 2 && World.Time.Elapsed < deadline;)
+        {
+            World.Run(QuietTime);
+            quietChecks = World.Sites.All(IsQuiet) ? quietChecks + 1 : 0;
+        }
+    }
+
+    /// <summary>
+    /// A mute or an acknowledgment can cancel the last notification of a failing receiver. Nothing then shows that the receiver has
+    /// recovered, so the operator tests it. Any other failure must end without help.
+    /// </summary>
+    /// <returns>True if a receiver was tested.</returns>
+    private bool TestIdleReceivers()
+    {
+        var leader = PickLeader();
+        var receivers = World.GetAlerts(leader)
+            .Where(alert => alert is { Rule: Rule.ReceiverFailureRuleName, State: not AlertState.Resolved })
+            .Where(alert => alert.SinceMs <= _lastSuppressionMs)
+            .Select(alert => alert.Attributes[ReceiverFailureAlerts.ReceiverAttribute])
+            .ToList();
+        foreach (var receiver in receivers)
+        {
+            World.Trace.Log(leader.Name, $"Tested receiver {receiver}");
+            World.Ask(leader, new AlertsSaid { Tested = new ReceiverTested { Receiver = receiver, Recipients = { "" } } });
+        }
+
+        return receivers.Count > 0;
+    }
 
     private bool IsQuiet(SeedSite site) => World.Nodes.All(site.IsConnectedTo)
         && World.GetAlerts(site).All(alert => alert.State == AlertState.Resolved)
@@ -137,6 +173,10 @@ internal sealed partial class PartitionRun(int randomSeed)
         if (text is not null)
         {
             World.Trace.Log(site.Name, text);
+            if (command is SetSilence or AckAlert { Undo: false })
+            {
+                _lastSuppressionMs = World.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            }
         }
 
         return text;
