@@ -60,6 +60,29 @@ public sealed class PartitionTests
         Assert.Equal(world.Nodes, pages.SelectMany(page => page.Alerts).Select(alert => alert.Node).Order());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Only_alerts_that_an_isolated_seed_has_sent_count_toward_flapping(int seedIndex)
+    {
+        var world = new PartitionWorld(randomSeed: 1, flappingFires: 2);
+        world.Run(TimeSpan.FromSeconds(15));
+        var site = world.Sites[seedIndex];
+        world.CutOff(site, Partition.Everything, TimeSpan.FromSeconds(25));
+        world.Run(TimeSpan.FromSeconds(60));
+        world.KillSeed(site.Peer, TimeSpan.FromMinutes(10));
+        world.Run(TimeSpan.FromSeconds(15));
+
+        for (var i = 0; i < 2; i++)
+        {
+            world.FailNode("a3", TimeSpan.FromSeconds(25));
+            world.Run(TimeSpan.FromSeconds(45));
+        }
+
+        var alerts = world.GetAlerts(site).Where(alert => alert.Node == "a3").OrderBy(alert => alert.FiredMs);
+        Assert.Equal([false, false, true], alerts.Select(alert => alert.Flapping));
+    }
+
     [Fact]
     public void Checks_find_each_kind_of_violation()
     {

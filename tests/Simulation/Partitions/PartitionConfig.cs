@@ -17,14 +17,15 @@ internal sealed class PartitionConfig : IAlertingConfigSource
 
     private static readonly string[] Receivers = [Chat, Pager, "team"];
 
+    /// <param name="flappingFires">The number of alerts within 30 minutes at which a subject is flapping.</param>
     /// <param name="createChannel">Creates the channel of a receiver.</param>
-    public PartitionConfig(string groupBy, Func<string, IChannel> createChannel)
+    public PartitionConfig(string groupBy, int flappingFires, Func<string, IChannel> createChannel)
     {
         var text = $$"""
             rules.node-unreachable { state = [unreachable, down], for = 10s, clear-for = 5s, severity = critical }
             rules.service-down { service = down, for = 5s, clear-for = 5s, severity = critical }
             grouping { by = [{{groupBy}}], interval = 10s, repeat = 90s }
-            flapping.fires = 100
+            flapping.fires = {{flappingFires}}
             receivers { chat.type = webhook, pager.type = pagerduty, team.type = webhook }
             routes = [
               { match.node = a1, receivers = chat, escalate = [ { after = 30s, receivers = pager } ] }

@@ -9,7 +9,7 @@ internal sealed class PartitionWorld
 
     private readonly Dictionary<string, int> _faultCounts = [];
 
-    public PartitionWorld(int randomSeed)
+    public PartitionWorld(int randomSeed, int flappingFires = 100)
     {
         var random = new Random(randomSeed);
         Trace = new SimulationTrace(Time);
@@ -21,7 +21,7 @@ internal sealed class PartitionWorld
         {
             site.Peer = Sites.Single(other => other != site);
             site.Config = new PartitionConfig(
-                groupBy, receiver => new PartitionedChannel(receiver, site, new Random(random.Next()), Receive));
+                groupBy, flappingFires, receiver => new PartitionedChannel(receiver, site, new Random(random.Next()), Receive));
             site.Fleet = new Fleet(new SimulationOptions(random.Next()) { Site = site }, Time);
         }
 

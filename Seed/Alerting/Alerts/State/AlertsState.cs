@@ -319,6 +319,12 @@ internal sealed partial class AlertsState : IEventSourcedState
             _openIdsByKey.Remove(GetKey(alert));
         }
 
+        // An alert that an isolated seed sent to nobody may describe that seed's network, so it is no evidence of flapping.
+        if (alert is { NeedsConfirmation: true, Told.Count: 0 })
+        {
+            _flapDetector.Remove(GetKey(alert), alert.FiredMs);
+        }
+
         if (_resolvedAlerts.Add(alert) is { } expired)
         {
             Notifications.Log.Remove(expired.Id);

@@ -31,6 +31,14 @@ internal sealed class FlapDetector
         }
     }
 
+    public void Remove(AlertKey key, long wallMs)
+    {
+        if (_fireTimes.TryGetValue(key, out var times) && times.Remove(wallMs) && times.Count == 0)
+        {
+            _fireTimes.Remove(key);
+        }
+    }
+
     public void Correct(ClockCorrection correction)
     {
         foreach (var times in _fireTimes.Values)
