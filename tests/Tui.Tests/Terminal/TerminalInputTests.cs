@@ -262,14 +262,14 @@ public sealed class TerminalInputTests : WindowTestBase
     {
         if (RequiredKeys.TryGetValue(capability, out var required))
         {
-            return key == required;
+            return required.Equals(key);
         }
 
         if (capability is ['k', 'f', .. var digits] && int.TryParse(digits, out var number) && number > 0)
         {
             // The higher numbers are function keys with modifiers.
             return number <= 12
-                ? key == new Key($"F{number}")
+                ? new Key($"F{number}").Equals(key)
                 : key is null || (key != key.WithoutModifiers && Regex.IsMatch(key.WithoutModifiers.ToString(), @"^F\d+$"));
         }
 

@@ -334,9 +334,11 @@ public sealed class PushMonitorTests : DataFolderTestBase
     private PushOutcome Push(string token, PushSignal signal = PushSignal.Success) =>
         _receiver.Accept(IPAddress.Loopback, token, signal, "", 0);
 
-    private AlertScenario StartAlerts(string settings = "") => _alerts = new AlertScenario(
-        AlertScenario.ParseRules($"{settings}\n{AlertScenario.Receivers}{AlertScenario.Routes}")
-            with { Rules = DefaultRules.RuleSet.Rules });
+    private AlertScenario StartAlerts(string settings = "")
+    {
+        var ruleSet = AlertScenario.ParseRules($"{settings}\n{AlertScenario.Receivers}{AlertScenario.Routes}");
+        return _alerts = new AlertScenario(ruleSet with { Rules = DefaultRules.RuleSet.Rules });
+    }
 
     private void Restart(TimeSpan downtime)
     {
