@@ -117,6 +117,6 @@ internal sealed partial class FilterTerms<T>
     [GeneratedRegex("\"((?:[^\"]|\"\")*)\"?")]
     private static partial Regex QuotedRegex();
 
-    /// <param name="IsValid">Whether the term is known to be valid, whatever it matches.</param>
+    /// <param name="IsValid">True if the caller parsed the term, which is then not an error even if it matches nothing.</param>
     private sealed record Term(string Text, Func<T, bool> Predicate, bool IsNegated, bool IsValid);
 }

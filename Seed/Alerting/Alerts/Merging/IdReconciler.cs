@@ -102,7 +102,11 @@ internal static class IdReconciler
             Rename(info.Alerts, newIds);
             var joinTimes = info.JoinedMs.ToList();
             info.JoinedMs.Clear();
-            joinTimes.ForEach(joined => info.JoinedMs[GetId(joined.Key)] = joined.Value);
+            foreach (var joined in joinTimes)
+            {
+                info.JoinedMs[GetId(joined.Key)] = joined.Value;
+            }
+
             foreach (var record in info.Records.Concat(info.Pages))
             {
                 Rename(record.Alerts, newIds);
@@ -121,9 +125,20 @@ internal static class IdReconciler
             entry.Action?.Alert = GetId(entry.Action.Alert);
         }
 
-        snapshot.Deliveries.ToList().ForEach(deliveries => deliveries.AlertId = GetId(deliveries.AlertId));
-        snapshot.Evidence.ToList().ForEach(evidence => evidence.AlertId = GetId(evidence.AlertId));
-        snapshot.Silences.ToList().ForEach(silence => silence.AlertId = GetId(silence.AlertId));
+        foreach (var deliveries in snapshot.Deliveries)
+        {
+            deliveries.AlertId = GetId(deliveries.AlertId);
+        }
+
+        foreach (var evidence in snapshot.Evidence)
+        {
+            evidence.AlertId = GetId(evidence.AlertId);
+        }
+
+        foreach (var silence in snapshot.Silences)
+        {
+            silence.AlertId = GetId(silence.AlertId);
+        }
 
         string GetId(string id) => newIds.GetValueOrDefault(id, id);
     }
@@ -155,8 +170,15 @@ internal static class IdReconciler
 
         if (newIds.Count > 0)
         {
-            other.Alerts.ToList().ForEach(alert => Rename(alert.GroupIds, newIds));
-            other.Pages.ToList().ForEach(page => page.Incident = newIds.GetValueOrDefault(page.Incident, page.Incident));
+            foreach (var alert in other.Alerts)
+            {
+                Rename(alert.GroupIds, newIds);
+            }
+
+            foreach (var page in other.Pages)
+            {
+                page.Incident = newIds.GetValueOrDefault(page.Incident, page.Incident);
+            }
         }
 
         static (string Id, long OpenedMs) GetKeyPrefix(IncidentInfo info) => (info.KeyId.Length > 0 ? info.KeyId : info.Id, info.OpenedMs);
