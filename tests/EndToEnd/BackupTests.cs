@@ -9,6 +9,7 @@ public sealed class BackupTests
     private static readonly string[] ExcludedFiles =
     [
         "seed/journal.db*", // Backed up as tables.
+        "seed/unwritten-alerts.*", // Valid only with the database that they were written for.
         "seed/address", "dashboard/address", // Last listen address.
         "seed/config-path", // Valid only on the host that wrote it.
         "agents/*/last-run", // An outdated record would report an outage.

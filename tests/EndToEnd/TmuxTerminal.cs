@@ -17,10 +17,15 @@ internal sealed class TmuxTerminal : IAsyncDisposable
     {
         var terminal = new TmuxTerminal(Path.Combine(folder, "tmux"));
         string[] variables = [.. environment.SelectMany(e => new[] { "-e", e })];
+
+        // The programs would warn that the test suite's own variables do not match any setting.
+        var unsetOptions = Environment.GetEnvironmentVariables().Keys.Cast<string>()
+            .Where(name => name.StartsWith("MONITOR_TEST_", StringComparison.Ordinal))
+            .Select(name => $"--unset={name}");
         await terminal.RunTmuxAsync(
             [
-                "-u", "-f", "/dev/null", "new-session", "-d", .. variables, "-c", folder, "-x", $"{width}", "-y", $"{height}", "bash",
-                "--norc", "--noprofile",
+                "-u", "-f", "/dev/null", "new-session", "-d", .. variables, "-c", folder, "-x", $"{width}", "-y", $"{height}",
+                "env", .. unsetOptions, "bash", "--norc", "--noprofile",
             ]);
         return terminal;
     }
