@@ -65,6 +65,12 @@ public sealed class TerminalTourTests : IAsyncLifetime
 
     private static string[] SplitLines(string screen) => [.. screen.TrimEnd().Split('\n').Select(line => line.TrimEnd())];
 
+    private static string GetGoldenPath(string subject)
+    {
+        var name = Regex.Replace(Regex.Replace(subject, @"\d{4}-\d\d", ""), "[^a-z0-9]+", "-").Trim('-');
+        return Path.Combine(GoldenDirectory, $"{name}.txt");
+    }
+
     private async Task VisitAtEachSizeAsync(IReadOnlyList<string> items, Func<string, int, int, Task> visit)
     {
         foreach (var (columns, rows) in Sizes)
@@ -87,6 +93,14 @@ public sealed class TerminalTourTests : IAsyncLifetime
         {
             await _terminal.SendLineAsync(view == "board" ? $":board {TourFleet.Board}" : $":{view}");
             screen = await WaitForViewAsync(lines => !lines[1].Contains($"› {TourNodes.Database}  Esc", StringComparison.Ordinal));
+        }
+
+        // A capture can show part of a frame. The key line is drawn last.
+        var goldenPath = GetGoldenPath($"view {view}");
+        if (columns == Sizes[0].Columns && !IsUpdating && File.Exists(goldenPath))
+        {
+            var keyLine = ScreenChecker.Normalize([File.ReadLines(goldenPath).Last()]);
+            screen = await WaitForViewAsync(lines => ScreenChecker.Normalize([lines[^1]]) == keyLine);
         }
 
         Report($"view {view}", columns, screen, ScreenChecker.FindBrokenWords(screen));
@@ -148,8 +162,7 @@ public sealed class TerminalTourTests : IAsyncLifetime
 
     private void CompareWithGoldenFile(string subject, string[] screen, Func<string[], IEnumerable<string>> selectStableLines)
     {
-        var name = Regex.Replace(Regex.Replace(subject, @"\d{4}-\d\d", ""), "[^a-z0-9]+", "-").Trim('-');
-        var path = Path.Combine(GoldenDirectory, $"{name}.txt");
+        var path = GetGoldenPath(subject);
         _goldenFiles.Add(path);
         if (IsUpdating)
         {
