@@ -52,7 +52,10 @@ public sealed class PartitionTests
         var duration = TimeSpan.FromSeconds(60);
         world.CutOff(world.Sites[failedSeedIndex], Partition.Everything, duration);
         world.KillSeed(world.Sites[failedSeedIndex], duration);
-        world.Nodes.ToList().ForEach(node => world.FailNode(node, duration));
+        foreach (var node in world.Nodes)
+        {
+            world.FailNode(node, duration);
+        }
 
         world.Run(TimeSpan.FromSeconds(20));
 

@@ -106,7 +106,11 @@ internal sealed class PartitionChecker(PartitionWorld world)
         {
             var subjects = string.Join(", ", notification.Alerts.Select(alert => $"{alert.Rule} on {alert.Node}").Order());
             RecordMeaning(notification.Key, $"{notification.Kind}: {subjects}");
-            notification.Alerts.ToList().ForEach(alert => RecordMeaning(alert.Id, Describe(alert)));
+            foreach (var alert in notification.Alerts)
+            {
+                RecordMeaning(alert.Id, Describe(alert));
+            }
+
             if (notification.GroupId.Length > 0)
             {
                 RecordMeaning(notification.GroupId, notification.Key.Split('/')[0]);

@@ -55,8 +55,13 @@ internal sealed class SeedSite(string name, PeerNetwork network)
         var delta = isActive ? 1 : -1;
         network.PartitionCount += partition.HasFlag(Partition.Peer) ? delta : 0;
         _recipientPartitionCount += partition.HasFlag(Partition.Recipients) ? delta : 0;
+        if (!partition.HasFlag(Partition.Agents))
+        {
+            return;
+        }
+
         Action<string, string> change = isActive ? Fleet.Network.Partition : Fleet.Network.Heal;
-        foreach (var agent in partition.HasFlag(Partition.Agents) ? Fleet.AgentHosts : [])
+        foreach (var agent in Fleet.AgentHosts)
         {
             change(Fleet.SeedHost, agent);
             change(agent, Fleet.SeedHost);
