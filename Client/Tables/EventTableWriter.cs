@@ -17,7 +17,8 @@ internal static class EventTableWriter
             l.ToLabel,
             ReasonFormatter.ShortenAddresses(l.Reason),
         }).ToList();
-        output.WriteTable([Value("TIME"), Value("NODE"), Value("FROM", 2), Status("TO"), Text("REASON")], rows);
+        output.WriteTable(
+            [Value("TIME"), Value("NODE"), Value("FROM", 2), Status("TO"), Text("REASON")], rows, "no events in this time range");
     }
 
     /// <summary>Writes events for streaming output, without headers and with fixed column widths.</summary>

@@ -17,7 +17,7 @@ internal static class MetricTableWriter
             FormatNumber(series.Avg[i]),
             FormatNumber(series.MaxOf(i)),
         }).ToList();
-        output.WriteTable([Value("TIME"), Number("MIN"), Number("AVG"), Number("MAX")], rows);
+        output.WriteTable([Value("TIME"), Number("MIN"), Number("AVG"), Number("MAX")], rows, "no values in this time range");
         var attributes = MetricSelectors.FormatAttributes(series.Selector);
         var unit = series.Unit is "1" or "" ? "" : $"unit {series.Unit}, ";
         output.WriteLine($"{response.Node}  {series.Selector?.Metric}  {attributes}  {unit}step {response.StepMs / 1000.0:0.###} s");
@@ -46,7 +46,8 @@ internal static class MetricTableWriter
                 Value("", 4), Value("NODE"), CreateColumn("MEAN", TopBy.Mean), CreateColumn("MAX", TopBy.Max), Number("MAX AT", 3),
                 CreateColumn("MIN", TopBy.Min), CreateColumn("LAST", TopBy.Last),
             ],
-            rows);
+            rows,
+            "no values in this time range");
         var selectorText = $"{query.Selector.Metric} {MetricSelectors.FormatAttributes(query.Selector)}".TrimEnd();
         var noDataText = response.NodesWithout > 0 ? $", {response.NodesWithout} without data" : "";
         var failedText = response.NodesFailed > 0 ? $", {response.NodesFailed} could not be read" : "";

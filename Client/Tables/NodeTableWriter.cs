@@ -20,15 +20,19 @@ internal static class NodeTableWriter
         var nodesByAddress = fleet.GetNodesByAddress();
         var buffer = new char[Quantity.BufferSize];
         var isCompact = output.Width is not null;
-        output.WriteTable(
-            [
-                Value("NODE"), Status("STATE"), Value("SINCE", 2), .. values.Select(column => CreateColumn(column, listed)),
-                CreateAvailabilityColumn(listed.Select(row => row.Status), OtherValuePriority + 2), Value("MEMBER", WideOnly),
-                Value("VERSION", WideOnly), Text("REASON", 3),
-            ],
-            listed.Select(FormatRow));
-
         var timeSuffix = clock.SelectedTimeMs is { } at ? $" at {clock.FormatTimestamp(at, buffer)}" : "";
+        OutputColumn[] columns =
+        [
+            Value("NODE"), Status("STATE"), Value("SINCE", 2), .. values.Select(column => CreateColumn(column, listed)),
+            CreateAvailabilityColumn(listed.Select(row => row.Status), OtherValuePriority + 2), Value("MEMBER", WideOnly),
+            Value("VERSION", WideOnly), Text("REASON", 3), Value("LABELS", WideOnly),
+        ];
+
+        // Scripts read the reason as the rest of the line, so a pipe does not get the labels.
+        var shown = output.IsTerminal ? .. : ..^1;
+        var emptyText = fleet.Count == 0 ? $"no nodes{timeSuffix}" : "no nodes match the filter";
+        output.WriteTable(columns[shown], listed.Select(row => FormatRow(row)[shown]), emptyText);
+
         var notes = isCompact ? FormatOverview(fleet, clock, timeSuffix) : FormatDetails(fleet, clock, timeSuffix);
         foreach (var note in notes)
         {
@@ -48,6 +52,7 @@ internal static class NodeTableWriter
                 usesAddress && members.TryGetValue(row.Identity.Address, out var member) ? FormatMember(member) : "",
                 row.Identity.AgentVersion,
                 isCompact && IsHealthy(row) ? "" : FormatReason(row, clock),
+                MetricSelectors.FormatPairs(row.Identity.Labels),
             ];
         }
     }
@@ -87,8 +92,13 @@ internal static class NodeTableWriter
     /// <summary>Returns the counts and the problems that the first screen of the dashboard shows.</summary>
     private static IEnumerable<string> FormatOverview(FleetState fleet, Clock clock, string timeSuffix)
     {
+        if (fleet.Count == 0)
+        {
+            yield break;
+        }
+
         yield return "";
-        if (fleet is not { Status: { } status, Count: > 0 })
+        if (fleet.Status is not { } status)
         {
             yield return FormatCounts(fleet) + timeSuffix;
             yield break;

@@ -9,6 +9,7 @@ public sealed class CommandOutput(ProgramContext context, bool isWide = false)
 {
     public const string WideOption = "--wide";
 
+    private const string DefaultEmptyText = "nothing to list";
     private const string IncompleteHint = $"Add {WideOption} to see everything.";
 
     /// <summary>The number of lines for notes below output that is taller than the screen anyway.</summary>
@@ -33,15 +34,33 @@ public sealed class CommandOutput(ProgramContext context, bool isWide = false)
 
     private string Ellipsis => TerminalStatus.IsUtf8(context.Environment.GetValueOrDefault) ? "…" : "...";
 
-    public void WriteTable(IReadOnlyList<OutputColumn> columns, IEnumerable<string[]> rows) => WriteTable(new OutputTable(columns, rows));
+    public void WriteTable(IReadOnlyList<OutputColumn> columns, IEnumerable<string[]> rows, string emptyText = DefaultEmptyText) =>
+        WriteTable(new OutputTable(columns, rows), emptyText);
 
-    public void WriteTable(OutputTable table) => Write(Format(table));
+    /// <param name="emptyText">The sentence that a terminal shows instead of headings without rows. A pipe gets the headings.</param>
+    public void WriteTable(OutputTable table, string emptyText = DefaultEmptyText)
+    {
+        if (IsTerminal && table is { IsEmpty: true, HasHeadings: true })
+        {
+            WriteLine(emptyText);
+        }
+        else
+        {
+            Write(Format(table));
+        }
+    }
 
     /// <summary>Writes the first rows of a table, followed by the number of all rows.</summary>
     /// <param name="maxLines">The number of lines that the table may use. At least one row is shown.</param>
     /// <param name="noun">The plural noun for the rows.</param>
     public void WriteTopRows(IReadOnlyList<OutputColumn> columns, IReadOnlyList<string[]> rows, int maxLines, string noun)
     {
+        if (rows.Count == 0)
+        {
+            WriteTable(columns, rows, $"no {noun}");
+            return;
+        }
+
         // A row can take more than one line.
         var count = Math.Min(rows.Count, Math.Max(1, maxLines));
         var table = Format(new OutputTable(columns, rows.Take(count)));

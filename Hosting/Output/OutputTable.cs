@@ -23,6 +23,8 @@ public sealed class OutputTable(IReadOnlyList<OutputColumn> columns, IEnumerable
 
     public int Indent { get; init; }
 
+    public bool IsEmpty => _rows.Count == 0;
+
     public FormattedTable Format(OutputFormat format)
     {
         var fullWidths = columns.Select((_, index) => GetFullWidth(index)).ToArray();
@@ -69,7 +71,7 @@ public sealed class OutputTable(IReadOnlyList<OutputColumn> columns, IEnumerable
     {
         OutputColumn.Required => true,
         OutputColumn.WideOnly => false,
-        _ => _rows.Count == 0 || _rows.Exists(row => row[column].Length > 0),
+        _ => IsEmpty || _rows.Exists(row => row[column].Length > 0),
     };
 
     /// <summary>Returns the width of each column, which is 0 if it is dropped, or null if the required columns do not fit.</summary>

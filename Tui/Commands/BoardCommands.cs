@@ -15,6 +15,7 @@ internal static class BoardCommands
         AccessCommands.AddList(
             group,
             "List the stored boards, and the built-in boards that have data",
+            "no boards",
             async run => (await AccessCommands.AskAsync<BoardFrame>(run, new BoardQuery()).ConfigureAwait(false)).Boards
                 .Select(BoardInfoDto.From),
             [Value("NAME"), Text("TITLE"), Value("PANELS", 2), Text("SOURCE", 1)],

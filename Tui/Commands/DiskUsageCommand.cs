@@ -63,6 +63,7 @@ internal static class DiskUsageCommand
         output.WriteLine();
         output.WriteTable(
             [Number("SIZE"), Number("LAST HOUR", 1), Number("ITEMS", 2), Value("NAME")],
-            usage.Entries.Select(string[] (entry) => [.. DiskUsageFormatter.FormatValues(entry), DiskUsageFormatter.FormatName(entry)]));
+            usage.Entries.Select(string[] (entry) => [.. DiskUsageFormatter.FormatValues(entry), DiskUsageFormatter.FormatName(entry)]),
+            "no entries");
     }
 }

@@ -14,6 +14,7 @@ internal static class WallCommands
         AddList(
             group,
             "List wall links",
+            "no wall screens",
             async run => (await AskAsync<ConfigList>(run, new ListConfig { Kind = WallLinkDto.Kind }).ConfigureAwait(false)).Items
                 .Select(WallLinkDto.From),
             [Value("NAME"), Value("BOARD"), Value("RANGE", 2), Text("VARIABLES", 3), Text("SCOPE", 1), Value("AUTHOR", 4)],

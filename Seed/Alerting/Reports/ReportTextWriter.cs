@@ -4,7 +4,7 @@ using static ClusterMonitor.Hosting.Output.OutputColumn;
 namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <summary>Formats a report as plain text for terminals and mail clients that do not render HTML.</summary>
-/// <param name="width">The number of columns of the terminal, or null if there is no limit.</param>
+/// <param name="width">The number of columns of the terminal, or null for mail and pipes.</param>
 internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period, int maxRows, int? width = null)
 {
     private const int MaxCellLength = 60;
@@ -13,6 +13,8 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
     private readonly ReportSections _sections = new(report, maxRows);
 
     private TimeZoneInfo Zone => period.Zone;
+
+    private bool HasHeadings => width is not null;
 
     public string Write()
     {
@@ -28,9 +30,9 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
 
         AppendTable("Availability", _sections.Downtime, [Value("NAME"), Value("DOWN"), Value("AVAILABLE", 1), Value("OUTAGES", 2)], t =>
             [
-                t.Name, $"down {ReportFormatter.FormatDuration(t.DownMs)}",
+                t.Name, Describe("down", ReportFormatter.FormatDuration(t.DownMs)),
                 ReportFormatter.GetAvailability(t).Format(),
-                ReportFormatter.FormatCount(t.Outages, "outage"),
+                HasHeadings ? $"{t.Outages:N0}" : ReportFormatter.FormatCount(t.Outages, "outage"),
             ]);
         AppendTable("Longest outages", _sections.Outages, [Value("NAME"), Value("FROM"), Value("LENGTH"), Text("REASON", 1)], o =>
             [
@@ -40,11 +42,11 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
                 o.Reason,
             ]);
         AppendTable("Alerts", _sections.Rules, [Value("RULE"), Value("SEVERITY"), Value("ALERTS"), Value("LONGEST", 1)], r =>
-            [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"longest {ReportFormatter.FormatDuration(r.LongestMs)}"]);
+            [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", Describe("longest", ReportFormatter.FormatDuration(r.LongestMs))]);
         AppendTable("Disk forecast", _sections.Disks, [Value("NODE"), Value("MOUNT"), Value("USED"), Value("FULL")], d =>
             [
                 d.Node, d.Mountpoint, $"{d.Used:0%}",
-                $"full: {ReportFormatter.FormatDiskFullDate(d, Zone)}",
+                Describe("full:", ReportFormatter.FormatDiskFullDate(d, Zone)),
             ]);
         if (_sections.HasQuotas)
         {
@@ -57,11 +59,18 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         else
         {
             AppendTable("Top nodes by traffic", _sections.Traffic, [Value("NODE"), Value("RECEIVED"), Value("SENT")], n =>
-                [n.Name, $"received {ReportFormatter.FormatBytes(n.ReceivedBytes)}", $"sent {ReportFormatter.FormatBytes(n.SentBytes)}"]);
+                [
+                    n.Name,
+                    Describe("received", ReportFormatter.FormatBytes(n.ReceivedBytes)),
+                    Describe("sent", ReportFormatter.FormatBytes(n.SentBytes)),
+                ]);
         }
 
         return _builder.ToString();
     }
+
+    /// <summary>Without headings, a value needs a word that says what it is.</summary>
+    private string Describe(string label, string value) => HasHeadings ? value : $"{label} {value}";
 
     private void AppendSummary(string singularNoun, IReadOnlyList<ReportedThing> subjects)
     {
@@ -91,7 +100,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
 
         _builder.Append($"\n{title}\n");
         var rows = table.Rows.Select(r => Array.ConvertAll(getCells(r), c => TextSanitizer.ToSingleLine(c, MaxCellLength))).ToList();
-        AppendLines(new OutputTable(columns, rows) { HasHeadings = false, Indent = 2 }.Format(new OutputFormat(width)).Lines);
+        AppendLines(new OutputTable(columns, rows) { HasHeadings = HasHeadings, Indent = 2 }.Format(new OutputFormat(width)).Lines);
         if (table.More > 0)
         {
             _builder.Append(CultureInfo.InvariantCulture, $"  and {table.More:N0} more\n");

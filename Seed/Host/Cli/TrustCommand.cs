@@ -73,14 +73,14 @@ internal static class TrustCommand
     private static async Task<int> ListTokensAsync(CommandInvocation run)
     {
         var rows = OpenManager(run).ListTokens().Items.Select(JoinTokenInfoDto.From).Select(EnrollmentCommands.FormatRow);
-        run.Output.WriteTable(EnrollmentCommands.TokenColumns, rows);
+        run.Output.WriteTable(EnrollmentCommands.TokenColumns, rows, EnrollmentCommands.NoTokensText);
         return ExitCodes.Success;
     }
 
     private static async Task<int> ListCertificatesAsync(CommandInvocation run)
     {
         var rows = OpenManager(run).ListCertificates().Items.Select(CertificateInfoDto.From).Select(EnrollmentCommands.FormatRow);
-        run.Output.WriteTable(EnrollmentCommands.CertificateColumns, rows);
+        run.Output.WriteTable(EnrollmentCommands.CertificateColumns, rows, EnrollmentCommands.NoCertificatesText);
         return ExitCodes.Success;
     }
 

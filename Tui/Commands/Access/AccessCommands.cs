@@ -44,14 +44,16 @@ internal static class AccessCommands
     public static void AddList<T>(
         ProgramCommand group,
         string description,
+        string emptyText,
         Func<CommandInvocation, Task<IEnumerable<T>>> read,
         IReadOnlyList<OutputColumn> columns,
-        Func<T, string[]> formatRow) => AddList(group, description, read, columns, (item, _) => formatRow(item));
+        Func<T, string[]> formatRow) => AddList(group, description, emptyText, read, columns, (item, _) => formatRow(item));
 
     /// <summary>Adds a <c>list</c> command whose cells depend on whether they must fit a terminal.</summary>
     public static void AddList<T>(
         ProgramCommand group,
         string description,
+        string emptyText,
         Func<CommandInvocation, Task<IEnumerable<T>>> read,
         IReadOnlyList<OutputColumn> columns,
         Func<T, CommandOutput, string[]> formatRow)
@@ -68,7 +70,7 @@ internal static class AccessCommands
             }
             else
             {
-                run.Output.WriteTable(columns, items.Select(item => formatRow(item, run.Output)));
+                run.Output.WriteTable(columns, items.Select(item => formatRow(item, run.Output)), emptyText);
             }
 
             return ExitCodes.Success;

@@ -18,6 +18,7 @@ internal static class AccountCommands
         AddList(
             user,
             "List users",
+            "no users",
             run => ReadAsync(run, UsersKind),
             [Value("NAME"), Value("ROLE"), Value("SIGN-IN", 2), Value("2FA", 2), Value("EXPIRES", 3), Text("SCOPE", 1)],
             u => [u.Name, u.Role, u.SignIn!, AccountEntry.FormatTwoFactor(u), FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
@@ -39,6 +40,7 @@ internal static class AccountCommands
         AddList(
             token,
             "List API tokens",
+            "no API tokens",
             run => ReadAsync(run, TokensKind),
             [Value("NAME"), Value("ROLE"), Text("PURPOSE", 3), Value("EXPIRES", 2), Text("SCOPE", 1)],
             t => [t.Name, t.Role, t.Purpose ?? "-", FormatTime(t.Expires), AccountEntry.FormatScope(t.Scope)]);

@@ -89,7 +89,7 @@ internal static class AuditCommands
             Status("OUTCOME"), Text("DETAIL", 1), Value("REMARK", 2),
         ];
         var shown = isCompact ? .. : ..^1;
-        run.Output.WriteTable(columns[shown], entries.Select(entry => FormatRow(entry)[shown]));
+        run.Output.WriteTable(columns[shown], entries.Select(entry => FormatRow(entry)[shown]), "no audit entries found");
         return ExitCodes.Success;
 
         string[] FormatRow(AuditEntryDto entry) =>

@@ -9,6 +9,9 @@ namespace ClusterMonitor.Tui.Commands.Access;
 /// <summary>Implements <c>join-token</c> and <c>cert</c>.</summary>
 internal static class EnrollmentCommands
 {
+    public const string NoTokensText = "no join tokens";
+    public const string NoCertificatesText = "no certificates";
+
     private const string Viewer = "viewer";
     public const string ListenersKind = "listeners";
     public const string RemoteAgents = "remote-agents";
@@ -31,7 +34,7 @@ internal static class EnrollmentCommands
         }.WithChoices(PeerRoles.Agent, Viewer, PeerRoles.Operator, PeerRoles.Admin, PeerRoles.Seed);
         create.Add(role);
         ConfigureCreate(create, run => run.Arguments.GetRequiredValue(role) is var name && name == Viewer ? PeerRoles.Dashboard : name);
-        AddList(token, "List join tokens", ReadTokensAsync, TokenColumns, FormatRow);
+        AddList(token, "List join tokens", NoTokensText, ReadTokensAsync, TokenColumns, FormatRow);
         AddWithArgument(
             token.AddCommand("revoke", "Revoke a join token"),
             "ID",
@@ -39,7 +42,7 @@ internal static class EnrollmentCommands
             (run, id) => RevokeAsync(run, new RevokeJoinToken { Id = id, Who = GetUserName(run) }));
 
         var cert = root.GetOrAddGroup("cert");
-        AddList(cert, "List certificates", ReadCertificatesAsync, CertificateColumns, FormatRow);
+        AddList(cert, "List certificates", NoCertificatesText, ReadCertificatesAsync, CertificateColumns, FormatRow);
         var revoke = cert.AddCommand("revoke", "Revoke a certificate immediately");
         var force = new Option<bool>("--force") { Description = "Revoke a certificate that is not listed, for example after a restore" };
         revoke.Add(force);

@@ -14,6 +14,7 @@ internal static class IncidentCommands
         AddList<IncidentDto>(
             group,
             "List incidents from the last three months",
+            "no incidents in the last three months",
             async run => await SendAsync(run, new ListIncidents()).ConfigureAwait(false),
             [Value("ID"), Status("STATE"), Value("FROM", 1), Value("UNTIL", 2), Text("TITLE")],
             (i, output) => [$"{i.Id}", FormatState(i.State), FormatNearTime(i.From, output), FormatNearTime(i.To, output), i.Title]);

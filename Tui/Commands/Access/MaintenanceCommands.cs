@@ -31,6 +31,7 @@ internal static class MaintenanceCommands
         AddList(
             group,
             "List recurring schedules and the nodes and checks in maintenance",
+            "no active or scheduled maintenance",
             ReadAsync,
             [Value("NAME"), Text("NODES"), Status("STATE"), Value("FROM", 1), Value("UNTIL", 1), Text("SCHEDULE", 3), Text("REASON", 2)],
             (w, output) =>

@@ -73,7 +73,8 @@ internal static class NodeRemovalCommands
         {
             run.Output.WriteTable(
                 [Value("NAME"), Value("FIRST SEEN (UTC)", 3), Value("LAST SEEN (UTC)", 1), Value("RETIRED BY", 2), Value("ID", 4)],
-                list.Nodes.Select(FormatRow));
+                list.Nodes.Select(FormatRow),
+                selector.Length > 0 ? $"no retired nodes match {selector}" : "no retired nodes");
         }
 
         if (list.Total > list.Nodes.Count)

@@ -7,6 +7,8 @@ internal sealed class ReportOptions
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
+    private const int UnlimitedWidth = short.MaxValue;
+
     private readonly Option<string> _month =
         new("--month") { HelpName = "MONTH", Description = "Month to report on, for example 2026-11 [default: previous month]" };
 
@@ -75,7 +77,7 @@ internal sealed class ReportOptions
             Zone = arguments.GetValue(_zone) ?? "",
             Html = arguments.GetValue(_html) is not null,
             Json = arguments.GetValue(_json),
-            Width = run.Output.Width ?? 0,
+            Width = run.Output.IsTerminal ? run.Output.Width ?? UnlimitedWidth : 0,
             Who = AccessCommands.GetUserName(run),
         };
         if (isWeek || isMonth)

@@ -19,18 +19,21 @@ internal static class StatusListCommands
         AddList(
             root.GetOrAddGroup("seed"),
             "List the seeds with their version, role, state and node count",
+            "no seeds",
             async run => (await AskAsync<SeedList>(run, new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From),
             SeedColumns,
             FormatRow);
         AddList(
             root.GetOrAddGroup("on-call"),
             "List who is notified now and during the next two weeks",
+            "no on-call shifts",
             async run => OnCallShiftDto.From(await AskAsync<ConfigList>(run, new ListConfig { Kind = "routes" }).ConfigureAwait(false)),
             [Value("FROM"), Text("NOTIFIED")],
             shift => [shift.StartText, shift.Gap ? $"{shift.Receivers} (gap)" : shift.Receivers]);
         AddList(
             root.GetOrAddGroup("output"),
             "List outputs and their status",
+            "no outputs configured",
             async run => (await AskAsync<OutputList>(run, new ListOutputs()).ConfigureAwait(false)).Items.Select(OutputStatusDto.From),
             [Value("NAME"), Text("DESTINATION", 1), Text("STATE")],
             output => [output.Name, output.Destination ?? Unknown, FormatStatus(output)]);

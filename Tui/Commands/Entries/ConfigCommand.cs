@@ -128,7 +128,8 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
                     item.UpdatedMs > 0 ? TimestampFormat.Format(item.UpdatedMs) : "",
                     item.Problem,
                 }),
-            ]);
+            ],
+            $"no entries of kind {kind}");
         return ExitCodes.Success;
     }
 

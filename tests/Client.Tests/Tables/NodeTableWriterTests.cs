@@ -73,6 +73,24 @@ public sealed class NodeTableWriterTests
             json.RootElement.GetProperty("members")[0].GetRawText());
     }
 
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public void Only_the_wide_table_on_a_terminal_shows_labels(bool isTerminal, bool isWide, bool hasLabels)
+    {
+        using var output = new StringWriter { NewLine = "\n" };
+        var terminals = TerminalStatus.None with { IsOutputTerminal = isTerminal, GetSize = () => (300, 50) };
+        var context = CreateContext(output) with { Terminals = terminals };
+        var (fleet, frame) = (new FleetState(), SampleFleet.CreateFrame(2));
+        frame.Nodes[0].Identity.Labels["rack"] = "a5";
+        fleet.Apply(frame);
+
+        NodeTableWriter.WriteStatus(new CommandOutput(context, isWide), fleet, new Clock(context.Time));
+
+        Assert.Equal(hasLabels, output.ToString().Contains("rack=a5", StringComparison.Ordinal));
+    }
+
     private static ProgramContext CreateContext(TextWriter output) => new(
         "Tui",
         output,

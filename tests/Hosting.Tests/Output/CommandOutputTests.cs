@@ -38,6 +38,13 @@ public sealed class CommandOutputTests
     public void Styles_follow_the_terminal_type_and_NO_COLOR(string term, string noColor, bool expected) =>
         Assert.Equal(expected, TextStyles.AreSupported(new Dictionary<string, string> { ["TERM"] = term, ["NO_COLOR"] = noColor }));
 
+    [Theory]
+    [InlineData(true, false, "nothing to list")]
+    [InlineData(true, true, "nothing to list")]
+    [InlineData(false, false, "ID")]
+    public void An_empty_table_is_a_sentence_on_a_terminal_and_keeps_its_headings_in_a_pipe(bool isTerminal, bool isWide, string line) =>
+        Assert.Equal([line], Write(rowCount: 0, noteCount: 0, isTerminal, isWide));
+
     private static string[] Write(int rowCount, int noteCount, bool isTerminal, bool isWide = false)
     {
         using var writer = new StringWriter { NewLine = "\n" };
