@@ -29,25 +29,22 @@ internal sealed class InputSplitter(TimeProvider time)
     /// <summary>The length at which a sequence stops growing. It is then longer than any key or response, and is ignored.</summary>
     private const int MaxSequenceLength = 256;
 
-    private static readonly TimeSpan MaxRoundTripTime = TimeSpan.FromSeconds(1);
-
     private readonly Decoder _decoder = Encoding.UTF8.GetDecoder();
     private readonly Queue<string> _completed = new();
     private string _pending = "";
     private StringBuilder? _paste;
     private long _lastInputTimestamp;
     private bool _hasEscapeExpired;
-
-    /// <summary>Gets or sets the round-trip time of the connection, which extends the timeouts by up to one second.</summary>
-    public TimeSpan RoundTripTime { get; set => field = value < MaxRoundTripTime ? value : MaxRoundTripTime; }
+    private bool _isAwaitingResponse;
 
     /// <summary>The time until <see cref="ExpirePending"/> must be called, or null if no sequence is incomplete.</summary>
-    public TimeSpan? TimeUntilExpiration => Timeout + RoundTripTime - time.GetElapsedTime(_lastInputTimestamp);
+    public TimeSpan? TimeUntilExpiration => Timeout - time.GetElapsedTime(_lastInputTimestamp);
 
     private TimeSpan? Timeout => (_paste, _pending.Length) switch
     {
         (not null, _) => PasteTimeout,
         (_, 0) => null,
+        _ when _isAwaitingResponse => TerminalFlowController.ResponseTimeout,
         (_, 1) => EscapeTimeout,
         _ => SequenceTimeout,
     };
@@ -61,6 +58,7 @@ internal sealed class InputSplitter(TimeProvider time)
         }
 
         _hasEscapeExpired = false;
+        _isAwaitingResponse = false;
         _lastInputTimestamp = time.GetTimestamp();
 
         // A terminal sends Alt and a letter in one write, so a letter that arrives later was typed after the Esc key.
@@ -76,6 +74,21 @@ internal sealed class InputSplitter(TimeProvider time)
                 AppendText(value);
             }
         }
+    }
+
+    /// <summary>
+    /// Extends an elapsed timeout once, and returns true if the caller must now send a status request. A connection delivers input in
+    /// order, so the rest of a delayed sequence arrives before the response, whose own ESC ends the sequence otherwise.
+    /// </summary>
+    public bool TryAwaitResponse()
+    {
+        if (_isAwaitingResponse || _paste is not null || TimeUntilExpiration is not { Ticks: <= 0 })
+        {
+            return false;
+        }
+
+        _isAwaitingResponse = true;
+        return true;
     }
 
     /// <summary>Ends an incomplete sequence whose timeout has elapsed. Call this method only if no input is waiting to be read.</summary>

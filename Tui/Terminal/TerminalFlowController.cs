@@ -35,8 +35,8 @@ internal sealed class TerminalFlowController
 
     public bool IsEnabled => _consecutiveTimeouts < MaxConsecutiveTimeouts;
 
-    /// <summary>The time between the last response and the request before it.</summary>
-    public TimeSpan RoundTripTime { get; private set; }
+    /// <summary>Gets whether the terminal can be expected to respond to a status request.</summary>
+    public bool IsResponsive => _hasResponded && IsEnabled;
 
     public bool CanDraw(DateTimeOffset now)
     {
@@ -63,14 +63,9 @@ internal sealed class TerminalFlowController
         _requestedAt = now;
     }
 
-    public void OnResponseReceived(DateTimeOffset now)
+    public void OnResponseReceived()
     {
-        if (_unansweredCount > 0)
-        {
-            _unansweredCount--;
-            RoundTripTime = now > _requestedAt ? now - _requestedAt : TimeSpan.Zero;
-        }
-
+        _unansweredCount = Math.Max(0, _unansweredCount - 1);
         _pendingResponseCount = Math.Max(0, _pendingResponseCount - 1);
         _consecutiveTimeouts = 0;
         _hasResponded = true;

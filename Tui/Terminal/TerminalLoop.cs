@@ -179,19 +179,24 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         }
 
         port.WriteWithTimeout(TerminalModes.StopReportsSequence);
-        port.WriteWithTimeout(TerminalFlowController.StatusRequest);
+        SendStatusRequest();
         var flowControl = _frameSender.FlowControl;
-        flowControl.OnRequestSent(_time.GetUtcNow());
         while (flowControl.GetRemainingDrainTime(_time.GetUtcNow()) is { Ticks: > 0 } remaining && ReadInput(ToMilliseconds(remaining)))
         {
             while (_splitter.Dequeue() is { } input)
             {
                 if (input == TerminalFlowController.StatusResponse)
                 {
-                    flowControl.OnResponseReceived(_time.GetUtcNow());
+                    flowControl.OnResponseReceived();
                 }
             }
         }
+    }
+
+    private void SendStatusRequest()
+    {
+        port.WriteWithTimeout(TerminalFlowController.StatusRequest);
+        _frameSender.FlowControl.OnRequestSent(_time.GetUtcNow());
     }
 
     /// <summary>Reads keyboard input, blocking if there is no other work to do.</summary>
@@ -207,8 +212,7 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
         {
             if (input == TerminalFlowController.StatusResponse)
             {
-                _frameSender.FlowControl.OnResponseReceived(_time.GetUtcNow());
-                _splitter.RoundTripTime = _frameSender.FlowControl.RoundTripTime;
+                _frameSender.FlowControl.OnResponseReceived();
                 continue;
             }
 
@@ -261,6 +265,11 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
                 RequestExit(ExitReason.Hangup);
                 return false;
             default:
+                if (_frameSender.FlowControl.IsResponsive && _splitter.TryAwaitResponse())
+                {
+                    SendStatusRequest();
+                }
+
                 _splitter.ExpirePending();
                 return true;
         }

@@ -27,7 +27,7 @@ public sealed class FrameSenderTests
         Assert.False(_frames.TrySend());
         Assert.Equal(1, _framesSent);
 
-        _frames.FlowControl.OnResponseReceived(_time.GetUtcNow());
+        _frames.FlowControl.OnResponseReceived();
         Assert.True(_frames.TrySend());
         Assert.StartsWith("three", _terminal.GetText());
         Assert.Equal(2, _framesSent);
@@ -50,7 +50,7 @@ public sealed class FrameSenderTests
     {
         Draw("one");
         _frames.TrySend();
-        _frames.FlowControl.OnResponseReceived(_time.GetUtcNow());
+        _frames.FlowControl.OnResponseReceived();
         Draw("one");
         Assert.True(_frames.TrySend());
         Assert.Equal(1, _framesSent);

@@ -13,7 +13,7 @@ public sealed class TerminalFlowControllerTests
     {
         _flow.OnRequestSent(Start);
         Assert.False(_flow.CanDraw(Start));
-        _flow.OnResponseReceived(Start);
+        _flow.OnResponseReceived();
         Assert.True(_flow.CanDraw(Start));
     }
 
@@ -21,7 +21,7 @@ public sealed class TerminalFlowControllerTests
     public void A_missing_acknowledgment_delays_a_frame_by_at_most_five_seconds()
     {
         _flow.OnRequestSent(Start);
-        _flow.OnResponseReceived(Start);
+        _flow.OnResponseReceived();
         _flow.OnRequestSent(Start);
         Assert.False(_flow.CanDraw(Start.AddSeconds(4.9)));
         Assert.Equal(TimeSpan.FromSeconds(0.5), _flow.GetRemainingTime(Start.AddSeconds(4.5)));
@@ -51,20 +51,19 @@ public sealed class TerminalFlowControllerTests
         _flow.OnRequestSent(Start);
         Assert.True(_flow.CanDraw(Start.AddSeconds(1)));
         _flow.OnRequestSent(Start.AddSeconds(1));
-        _flow.OnResponseReceived(Start.AddSeconds(1.5));
+        _flow.OnResponseReceived();
         Assert.Equal(TimeSpan.FromSeconds(4), _flow.GetRemainingDrainTime(Start.AddSeconds(2)));
 
-        _flow.OnResponseReceived(Start.AddSeconds(2.5));
+        _flow.OnResponseReceived();
 
         Assert.Equal(TimeSpan.Zero, _flow.GetRemainingDrainTime(Start.AddSeconds(2.5)));
-        Assert.Equal(TimeSpan.FromSeconds(1.5), _flow.RoundTripTime);
     }
 
     [Fact]
     public void A_late_acknowledgment_enables_flow_control_again()
     {
         Stops_requesting_acknowledgments_after_three_timeouts();
-        _flow.OnResponseReceived(Start);
+        _flow.OnResponseReceived();
         Assert.True(_flow.IsEnabled);
     }
 }

@@ -126,13 +126,32 @@ public sealed class TerminalInputTests : WindowTestBase
     }
 
     [Fact]
-    public void A_slow_connection_extends_the_escape_timeout()
+    public void An_arrow_key_is_complete_however_long_each_byte_is_delayed()
     {
-        _splitter.RoundTripTime = TimeSpan.FromMilliseconds(900);
-        Send("\e");
-        Wait(TimeSpan.FromSeconds(1));
-        Send("[A");
+        foreach (var part in new[] { "\e", "[" })
+        {
+            Send(part);
+            _time.Advance(TimeSpan.FromSeconds(3));
+            Assert.True(_splitter.TryAwaitResponse());
+            Wait(TimeSpan.FromSeconds(1));
+        }
+
+        Send("A");
         Assert.Equal([Key.CursorUp], _keys);
+    }
+
+    [Fact]
+    public void The_response_to_a_status_request_confirms_the_Esc_key()
+    {
+        Send("\e");
+        Assert.False(_splitter.TryAwaitResponse());
+        _time.Advance(InputSplitter.EscapeTimeout);
+        Assert.True(_splitter.TryAwaitResponse());
+        Assert.False(_splitter.TryAwaitResponse());
+
+        _splitter.Append(Encoding.ASCII.GetBytes(TerminalFlowController.StatusResponse));
+
+        Assert.Equal(("\e", TerminalFlowController.StatusResponse), (_splitter.Dequeue(), _splitter.Dequeue()));
     }
 
     [Theory]
