@@ -19,7 +19,7 @@ internal record ThemeColors
         Error = Rgb.FromHex(0xC01F3C),
         Mauve = Rgb.FromHex(0x7A3FB0),
         Cyan = Rgb.FromHex(0x006E96),
-        GradientBase = Rgb.FromHex(0xE4E7F0),
+        GradientBase = Rgb.FromHex(0xA8AEC0),
         HeatGradientStops = FromHex(0x2B6CB0, 0x00796B, 0x4E7A12, 0x8A6A00, 0xB04A00, 0xC01F3C),
         TileColors = FromHex(0xDADADA, 0xAFD7D7, 0xAFD7D7, 0xAFD7AF, 0xD7D7AF, 0xD7D787, 0xFFD787, 0xFFAF87, 0xFF8787),
     };

@@ -4,6 +4,7 @@ namespace ClusterMonitor.Tui.Views;
 internal static class Breadcrumb
 {
     private const int SeparatorWidth = 3;
+    private const int MinTitleWidth = 20;
 
     /// <summary>Draws the breadcrumb up to the given column, and returns the next column.</summary>
     public static int Draw(Screen screen, int y, int right, AppState state, Theme theme)
@@ -11,7 +12,10 @@ internal static class Breadcrumb
         var tab = ViewCatalog.FindTab(state.View.Name);
         var title = state.View.GetTitle(state);
         var hasSubTabs = tab is { Views.Length: > 1 };
-        var currentWidth = hasSubTabs ? MeasureSubTabs(tab!.Views, state) : DisplayWidth.GetTextWidth(title);
+
+        // A long title would displace the clock, and the view repeats it.
+        var titleWidth = Math.Min(DisplayWidth.GetTextWidth(title), Math.Max(MinTitleWidth, screen.Width / 3));
+        var currentWidth = hasSubTabs ? MeasureSubTabs(tab!.Views, state) : titleWidth;
         var x = DrawBackStack(screen, y, right - Math.Min(currentWidth, right * 2 / 3), state, theme);
         if (hasSubTabs)
         {

@@ -75,6 +75,21 @@ public sealed class ContrastTests() : WindowTestBase(80, 24)
     }
 
     [Theory]
+    [MemberData(nameof(Terminals))]
+    public void Charts_are_visible_in_every_theme(string name, bool isWhite, bool reportsBackground)
+    {
+        var background = isWhite ? TerminalBackground.Light : TerminalBackground.Dark;
+        var colors = ThemeCatalog.Default.Find(name, reportsBackground ? background : TerminalBackground.Unknown, ColorDepth.TrueColor)!;
+        var theme = new Theme(ColorDepth.TrueColor, GlyphTier.Full, colors);
+        var terminalColor = isWhite ? Rgb.White : Rgb.Black;
+        var canvas = theme.Canvas == Rgb.Default ? terminalColor : theme.Canvas;
+
+        var chartColors = Enumerable.Range(0, 7).Select(index => LineChart.GetLineColor(index, theme)).Concat(colors.HeatGradientStops);
+
+        Assert.All(chartColors, color => Assert.InRange(ThemeTests.GetContrastRatio(theme.GetShade(color, 0), canvas), MinContrast, 21));
+    }
+
+    [Theory]
     [InlineData(0xFFFFFF, true)]
     [InlineData(0xFDF6E3, true)]
     [InlineData(0x000000, false)]
