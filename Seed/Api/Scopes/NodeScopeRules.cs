@@ -99,6 +99,8 @@ internal static class NodeScopeRules
         response =>
         {
             var redacted = response.Clone();
+            redacted.StoppedChecks.Clear();
+            redacted.StoppedChecks.Add(response.StoppedChecks.Where(context.Matcher.ContainsCheck));
             foreach (var period in redacted.Checks.SelectMany(check => check.Periods))
             {
                 period.Reason = ReasonRedactor.Redact(period.Reason, context.Matcher);

@@ -27,7 +27,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     public string ConfigMismatchWarning { get; private set; } = "";
 
     /// <summary>Gets whether the states at the selected time are incomplete.</summary>
-    public bool IsLoadingHistory => _past.TimeMs is not null && _past.Error.Length == 0 && !AllChecks.All(_past.IsLoaded);
+    public bool IsLoadingHistory =>
+        _past.TimeMs is not null && _past.Error.Length == 0 && (_past.StoppedChecks is null || !AllChecks.All(_past.IsLoaded));
 
     public string HistoryError => _past.Error;
 
@@ -39,7 +40,11 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     public bool HasGroupsOrLabels { get; private set; }
 
-    private IEnumerable<ServiceInfo> AllChecks => _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
+    /// <summary>Only the name of a deleted check is known.</summary>
+    private IEnumerable<ServiceInfo> AllChecks => _byName.Values
+        .Concat(_paused)
+        .Concat((_past.StoppedChecks ?? []).Select(name => new ServiceInfo { Name = name }))
+        .DistinctBy(check => check.Name);
 
     /// <summary>Omits the labels that an import adds to every check, to leave room for user-defined labels.</summary>
     public static IEnumerable<string> GetListedLabels(ServiceInfo check) => check.Labels

@@ -209,7 +209,7 @@ internal sealed class ChecksView : IView, IEntryList
                 { HistoryError.Length: > 0 } => _list.HistoryError,
                 { ConfigError.Length: > 0 } => _list.ConfigError,
                 { Filter.Length: > 0 } => _list.FilterError ?? "no checks match the filter",
-                _ when !isLive => "none of the current checks ran at this time; press n to return to live data",
+                _ when !isLive => "no checks ran at this time; press n to return to live data",
                 _ => state.IsOperator ? $"{EmptyText}; press N to add one" : EmptyText,
             };
             Panel.DrawMessage(screen, inner, text, theme);

@@ -14,10 +14,14 @@ internal sealed class HistoricalChecks
 
     public string Error { get; private set; } = "";
 
+    /// <summary>The checks that have been deleted or paused since the selected time, or null if the seed has not responded yet.</summary>
+    public IReadOnlyList<string>? StoppedChecks { get; private set; }
+
     public void Reset(long? timeMs)
     {
         TimeMs = timeMs;
         Error = "";
+        StoppedChecks = null;
         _statusByName.Clear();
     }
 
@@ -55,7 +59,7 @@ internal sealed class HistoricalChecks
             FromMs = timeMs - TimeSpan.MillisecondsPerDay,
             ToMs = timeMs + 1,
         };
-        if (query.Checks.Count == 0)
+        if (query.Checks.Count == 0 && StoppedChecks is not null)
         {
             return null;
         }
@@ -80,6 +84,7 @@ internal sealed class HistoricalChecks
         }
 
         Error = "";
+        StoppedChecks = timelines.StoppedChecks;
         foreach (var name in query.Checks)
         {
             _statusByName[name] = null;

@@ -10,15 +10,21 @@ internal static class NodeFacts
 
     private static readonly SummaryColumn LoadColumn = SummaryColumn.Find("load")!;
 
-    /// <summary>Returns the uptime, load and size of the node, followed by its software and address.</summary>
-    public static List<string> GetIdentity(FleetRow row, AppState state)
+    /// <summary>Returns the uptime and load at the selected time. Of all other facts, only the current value is known.</summary>
+    public static List<string> GetActivity(FleetRow row, AppState state)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var uptimeMs = row.Identity.BootedMs > 0 && row.IsReporting ? state.Clock.ViewTimeMs - row.Identity.BootedMs : 0;
+        return WithoutEmpty(
+            uptimeMs > 0 ? $"uptime {Durations.Write(TimeSpan.FromMilliseconds(uptimeMs), buffer)}" : "", FormatLoad(row, state));
+    }
+
+    /// <summary>Returns the size of the node, followed by its software and address.</summary>
+    public static List<string> GetIdentity(FleetRow row)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var identity = row.Identity;
-        var uptimeMs = identity.BootedMs > 0 && row.IsReporting ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
         return WithoutEmpty(
-            uptimeMs > 0 ? $"uptime {Durations.Write(TimeSpan.FromMilliseconds(uptimeMs), buffer)}" : "",
-            FormatLoad(row, state),
             identity.Cores switch { <= 0 => "", 1 => "1 core", var cores => $"{cores} cores" },
             identity.MemoryBytes > 0 ? Quantity.Size(identity.MemoryBytes, buffer).ToString() : "",
             row.Status.Ephemeral ? $"ephemeral (pool {row.Status.Pool})" : "",

@@ -20,7 +20,13 @@ internal static class NodeHeaderRenderer
 
         y += NodeAlertLines.Draw(screen, area.SplitTop(y - area.Y).Below, row, state, theme);
         y += CollectorErrorLines.Draw(screen, area.SplitTop(y - area.Y).Below, state, theme);
-        var facts = NodeFacts.GetIdentity(row, state);
+        var isLive = !state.TimeTravel.IsActive;
+        var facts = NodeFacts.GetActivity(row, state);
+        if (isLive)
+        {
+            facts.AddRange(NodeFacts.GetIdentity(row));
+        }
+
         if (area.Height >= 14)
         {
             DrawFacts(screen, area, y++, facts, theme);
@@ -28,7 +34,11 @@ internal static class NodeHeaderRenderer
 
         // Alerts and errors take the place of the remaining lines, not of the charts and tables.
         var lastOptionalY = area.Bottom - Math.Min(MinBodyHeight, area.Height * 2 / 3) - 1;
-        facts.InsertRange(0, NodeFacts.GetNotes(row, state));
+        if (isLive)
+        {
+            facts.InsertRange(0, NodeFacts.GetNotes(row, state));
+        }
+
         if (area.Height >= 20 && facts.Count > 0 && y <= lastOptionalY)
         {
             DrawFacts(screen, area, y++, facts, theme);

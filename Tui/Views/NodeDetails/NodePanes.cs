@@ -74,9 +74,10 @@ internal sealed class NodePanes
 
     private static Pane CreateSystemPane(FleetRow row, AppState state, int width)
     {
-        var text = string.Join(", ", [.. NodeFacts.GetIdentity(row, state), .. NodeFacts.GetNotes(row, state)]);
+        var (title, activity) = state.TimeTravel.IsActive ? ("system (LIVE)", []) : ("system", NodeFacts.GetActivity(row, state));
+        var text = string.Join(", ", [.. activity, .. NodeFacts.GetIdentity(row), .. NodeFacts.GetNotes(row, state)]);
         var lines = TextWrapper.Wrap(text, Math.Max(1, width));
-        return new Pane("system", "", Math.Max(1, lines.Count), DrawLines, IsSampled: false);
+        return new Pane(title, "", Math.Max(1, lines.Count), DrawLines, IsSampled: false);
 
         void DrawLines(Screen screen, Rect inner, AppState _, Theme theme)
         {

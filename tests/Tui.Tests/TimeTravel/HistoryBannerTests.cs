@@ -52,12 +52,39 @@ public sealed class HistoryBannerTests : ViewTestBase
         Assert.DoesNotMatch("shop|connection refused|RESPONSE TIME", ScreenText);
         Type("n");
         Assert.Matches("database +X down", ScreenText);
+    }
 
-        static CheckTimeline CreateTimeline(string name, AvailabilityState state, string reason) => new()
+    [Fact]
+    public void A_deleted_check_is_listed_for_the_time_at_which_it_ran()
+    {
+        Open("checks");
+        _state.SeekTo(PastMs);
+
+        GetTimelinesRequest().OnResponse(new CheckTimelines { StoppedChecks = { "old-shop" } });
+        Assert.Equal(["old-shop"], ((CheckTimelinesQuery)GetTimelinesRequest().Request).Checks);
+        GetTimelinesRequest().OnResponse(new CheckTimelines
         {
-            Check = name,
-            Periods = { new CheckPeriod { State = state, FromMs = PastMs - 60_000, ToMs = PastMs + 1, Reason = reason } },
-        };
+            Checks = { CreateTimeline("old-shop", AvailabilityState.AvailabilityDown, "connection reset") },
+            StoppedChecks = { "old-shop" },
+        });
+
+        Assert.Matches("old-shop +X down .*connection reset", ScreenText);
+        Type("n");
+        Assert.DoesNotContain("old-shop", ScreenText);
+
+        SeedRequest GetTimelinesRequest() => _state.View.GetRequests(_state).Single(request => request.Request is CheckTimelinesQuery);
+    }
+
+    [Fact]
+    public void The_header_of_a_node_omits_the_facts_whose_past_values_are_unknown()
+    {
+        Open("node");
+        Assert.Contains("cores", ScreenText);
+
+        _state.SeekTo(PastMs);
+        _state.Apply(SampleFleet.CreateFleetAt(PastMs, 26));
+
+        Assert.DoesNotMatch("cores|role=", ScreenText);
     }
 
     [Fact]
@@ -69,6 +96,12 @@ public sealed class HistoryBannerTests : ViewTestBase
         Type("f");
         Assert.Contains("LIVE", ScreenText);
     }
+
+    private static CheckTimeline CreateTimeline(string name, AvailabilityState state, string reason) => new()
+    {
+        Check = name,
+        Periods = { new CheckPeriod { State = state, FromMs = PastMs - 60_000, ToMs = PastMs + 1, Reason = reason } },
+    };
 
     /// <summary>Returns whether a timestamp in the request is within a minute of the selected time.</summary>
     private static bool RefersToSelectedTime(IMessage request) => request.Descriptor.Fields.InDeclarationOrder().Any(field =>

@@ -64,7 +64,14 @@ internal sealed class ChecksState : IEventSourcedState
             return new QueryRefused { Text = $"a request can include at most {MaxTimelines} checks" };
         }
 
-        return new CheckTimelines { Checks = { query.Checks.Where(_services.ContainsKey).Select(CreateTimeline) } };
+        return new CheckTimelines
+        {
+            Checks = { query.Checks.Where(_services.ContainsKey).Select(CreateTimeline) },
+            StoppedChecks = { _services.Where(check => HasStoppedSinceRange(check.Value)).Select(check => check.Key) },
+        };
+
+        bool HasStoppedSinceRange(AvailabilityHistory history) =>
+            history.Transitions is [.., { To: AvailabilityState.AvailabilityLeft, RenamedTo.Length: 0 } last] && last.TimeMs >= query.ToMs;
 
         CheckTimeline CreateTimeline(string name)
         {

@@ -34,6 +34,23 @@ public sealed class ResumedCheckTests
         Assert.Equal(expectedOutages, history.GetOutages(5_000, 5_000).Count);
     }
 
+    [Theory]
+    [InlineData("shop")]
+    [InlineData]
+    public void A_timeline_names_the_checks_that_were_paused_or_removed_after_its_end(params string[] paused)
+    {
+        var scenario = new ChecksScenario(Shop, "a").ProbeSuccessfully(2);
+        var runningMs = scenario.Now.WallMs;
+
+        scenario.Advance(5_000).LoadChecks("", paused).Advance(5_000);
+
+        Assert.Equal(["shop"], GetStoppedChecks(runningMs));
+        Assert.Empty(GetStoppedChecks(scenario.Now.WallMs));
+
+        IEnumerable<string> GetStoppedChecks(long toMs) =>
+            ((CheckTimelines)scenario.ChecksState.GetTimelines(new CheckTimelinesQuery { ToMs = toMs })).StoppedChecks;
+    }
+
     [Fact]
     public void History_keeps_the_labels_of_a_check_that_is_removed_while_paused()
     {
