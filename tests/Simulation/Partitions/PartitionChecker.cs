@@ -31,6 +31,9 @@ internal sealed class PartitionChecker(PartitionWorld world)
 
     private IEnumerable<string> Subjects => world.Nodes.Append(PartitionConfig.Check);
 
+    private IEnumerable<AlertInfo> SeenAlerts =>
+        world.Received.SelectMany(received => received.Notification.Alerts).Concat(_acknowledgments.Select(entry => entry.Alert));
+
     public bool Sample()
     {
         foreach (var subject in Subjects)
@@ -87,11 +90,7 @@ internal sealed class PartitionChecker(PartitionWorld world)
         }
     }
 
-    public void RecordAcknowledgment(AlertInfo alert, bool isAcknowledged)
-    {
-        RecordMeaning(alert.Id, Describe(alert));
-        _acknowledgments.Add((alert, isAcknowledged));
-    }
+    public void RecordAcknowledgment(AlertInfo alert, bool isAcknowledged) => _acknowledgments.Add((alert, isAcknowledged));
 
     /// <summary>Must be called after all faults have ended and the seeds have had time to settle.</summary>
     public IReadOnlyList<string> Finish()
@@ -106,11 +105,6 @@ internal sealed class PartitionChecker(PartitionWorld world)
         {
             var subjects = string.Join(", ", notification.Alerts.Select(alert => $"{alert.Rule} on {alert.Node}").Order());
             RecordMeaning(notification.Key, $"{notification.Kind}: {subjects}");
-            foreach (var alert in notification.Alerts)
-            {
-                RecordMeaning(alert.Id, Describe(alert));
-            }
-
             if (notification.GroupId.Length > 0)
             {
                 RecordMeaning(notification.GroupId, notification.Key.Split('/')[0]);
@@ -118,6 +112,7 @@ internal sealed class PartitionChecker(PartitionWorld world)
         }
 
         var histories = world.Sites.Select(world.GetAlerts).ToList();
+        CheckAlertIds(histories[0]);
         if (!histories[0].Select(alert => (alert.Id, alert.State)).Order().SequenceEqual(histories[1].Select(a => (a.Id, a.State)).Order()))
         {
             Report("the seeds have different histories");
@@ -173,26 +168,40 @@ internal sealed class PartitionChecker(PartitionWorld world)
         }
     }
 
-    /// <summary>The on-call service has one incident per thread. The other recipients ignore repeated keys and track each alert.</summary>
-    private IEnumerable<(string Receiver, string Thread, string Node)> GetOpenIncidents()
+    /// <summary>The on-call service has one incident per thread. The other recipients ignore repeated keys and track alert IDs.</summary>
+    private IEnumerable<(string Receiver, string Thread, string Node, string AlertId)> GetOpenIncidents()
     {
         var notifications = world.Received.Where(received => received.Notification.Kind != NotificationKind.Acknowledged).ToList();
         var onCall = notifications.Where(received => received.Notification.Receiver == PartitionConfig.Pager)
-            .Select(received => (Received: received, Node: ""));
+            .Select(received => (Received: received, Node: "", Id: ""));
         var others = notifications.Where(received => received.Notification.Receiver != PartitionConfig.Pager)
             .DistinctBy(received => received.Notification.Key)
-            .SelectMany(received => received.Notification.Alerts, (received, alert) => (Received: received, alert.Node));
+            .SelectMany(received => received.Notification.Alerts, (received, alert) => (Received: received, alert.Node, alert.Id));
         return onCall.Concat(others)
-            .GroupBy(entry => (entry.Received.Notification.Receiver, entry.Received.Notification.ThreadId, entry.Node))
+            .GroupBy(entry => (entry.Received.Notification.Receiver, entry.Received.Notification.ThreadId, entry.Node, entry.Id))
             .Where(thread => thread.Last().Received.IsPage)
             .Select(thread => thread.Key);
     }
 
     private void CheckIncidentsAreResolved()
     {
-        foreach (var (receiver, thread, node) in GetOpenIncidents().Where(incident => incident.Node != "seed"))
+        foreach (var (receiver, thread, node, alertId) in GetOpenIncidents().Where(incident => incident.Node != "seed"))
         {
-            Report($"{receiver} still has the incident {thread} {node}");
+            Report($"{receiver} still has the incident {thread} {node} {alertId}");
+        }
+    }
+
+    /// <summary>When the alerts of two seeds become one, both IDs get the firing time of one of them.</summary>
+    private void CheckAlertIds(IReadOnlyList<AlertInfo> history)
+    {
+        foreach (var alert in SeenAlerts)
+        {
+            var merged = history.FirstOrDefault(known => known.MergedIds.Count > 0 && known.MergedIds.Append(known.Id).Contains(alert.Id));
+            var isAfterMerge = merged is not null && Describe(merged) == Describe(alert);
+            if (!isAfterMerge)
+            {
+                RecordMeaning(alert.Id, Describe(alert));
+            }
         }
     }
 
@@ -203,9 +212,7 @@ internal sealed class PartitionChecker(PartitionWorld world)
             Report($"{site.Name} still has the open alert {alert.Id}: {alert.Text}");
         }
 
-        var seen = world.Received.SelectMany(received => received.Notification.Alerts)
-            .Concat(_acknowledgments.Select(entry => entry.Alert));
-        foreach (var alert in seen.DistinctBy(alert => alert.Id))
+        foreach (var alert in SeenAlerts.DistinctBy(alert => alert.Id))
         {
             if (Find(alert.Id) is not { } known || (known.Rule, known.Node) != (alert.Rule, alert.Node))
             {

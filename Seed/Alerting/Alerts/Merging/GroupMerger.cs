@@ -42,16 +42,40 @@ internal sealed class GroupMerger(
             info.JoinedMs.TryAdd(alertId, joinedMs);
         }
 
+        AddAnnouncedIds(info, first, second);
         var isSettled = !info.Alerts.Any(IsOpen) && info.Records.All(record => record.Alerts.Count + record.Owed.Count == 0);
         if (first.Info is not null && isSettled != primary.IsLive(id) && info.Alerts.SequenceEqual(first.Members)
-            && info.Records.SequenceEqual(first.Records) && info.Pages.SequenceEqual(first.LastNumbers))
+            && info.Records.SequenceEqual(first.Records) && info.Pages.SequenceEqual(first.LastNumbers)
+            && info.AnnouncedIds.Equals(first.Info.AnnouncedIds))
         {
             return null;
         }
 
-        var pending = primary.GetPending(id).Concat(other.GetPending(id).Where(page => !first.HasUsedKey(page)));
+        var pending = primary.GetPending(id).Where(page => KeepsAlertIds(page, first, second))
+            .Concat(other.GetPending(id).Where(page => !first.HasUsedKey(page) && KeepsAlertIds(page, second, first)));
         return new MergedGroup(info, [.. pending.Where(page => IsStillDue(page, info))], isSettled);
     }
+
+    private static void AddAnnouncedIds(IncidentInfo info, Copy first, Copy second)
+    {
+        foreach (var alertId in info.Alerts.Union(info.Records.SelectMany(record => record.Owed)))
+        {
+            var announcedIds = first.AnnouncedIds[alertId].Union(second.AnnouncedIds[alertId]).ToList();
+            if (announcedIds.SequenceEqual([alertId]))
+            {
+                continue;
+            }
+
+            foreach (var announcedId in announcedIds)
+            {
+                info.AnnouncedIds[announcedId] = alertId;
+            }
+        }
+    }
+
+    /// <summary>A recovery that must name additional IDs needs a new key, because its recipient may have seen the old one.</summary>
+    private static bool KeepsAlertIds(PagePlanned page, Copy own, Copy opposite) =>
+        page.GetKind() != NotificationKind.Resolved || page.Alerts.All(alertId => own.HasAllIdsOf(opposite, alertId));
 
     private static bool IsStillDue(PagePlanned page, IncidentInfo info) =>
         info.Records.FirstOrDefault(record => record.Receiver == page.Receiver && record.Recipient == page.Recipient) is { } record
@@ -120,6 +144,11 @@ internal sealed class GroupMerger(
             return false;
         }
 
+        if (!tracksIncidents(record.Receiver) && opposite.Info is not null && !opposite.HasAllIdsOf(own, alertId))
+        {
+            return false;
+        }
+
         var announcedMs = record.TimeMs;
         var failure = own.Side.FindFailure(record);
 
@@ -151,6 +180,7 @@ internal sealed class GroupMerger(
             Id = id;
             Info = side.FindGroup(id);
             Members = new HashSet<string>(Info?.Alerts ?? [], StringComparer.Ordinal);
+            AnnouncedIds = IdReconciler.GetAnnouncedIds(Info ?? new()).ToLookup(pair => pair.AlertId, pair => pair.AnnouncedId);
             LastNumbers = [.. (Info?.Pages ?? []).Select(mark => new PageMark { Receiver = mark.Receiver, Count = mark.Count })];
             Records = Info is null ? [] : [.. new AlertGroup(Info, default).Records.Select(record => record.ToProto())];
         }
@@ -163,6 +193,9 @@ internal sealed class GroupMerger(
 
         public HashSet<string> Members { get; }
 
+        /// <summary>Gets the IDs that this seed uses for each alert in the notifications of the group.</summary>
+        public ILookup<string, string> AnnouncedIds { get; }
+
         public List<PageMark> Records { get; }
 
         /// <summary>Gets the number in the latest notification key of each receiver.</summary>
@@ -170,6 +203,8 @@ internal sealed class GroupMerger(
 
         public PageMark? FindRecord(PageMark recipient) =>
             Records.Find(record => record.Receiver == recipient.Receiver && record.Recipient == recipient.Recipient);
+
+        public bool HasAllIdsOf(Copy opposite, string alertId) => !opposite.AnnouncedIds[alertId].Except(AnnouncedIds[alertId]).Any();
 
         public bool HasUsedKey(PagePlanned page) =>
             LastNumbers.Exists(mark => mark.Receiver == page.Receiver && mark.Count >= AlertGroup.ParseKeyNumber(page.Key));

@@ -11,6 +11,13 @@ internal static class IdReconciler
 {
     public static (string Id, long CreatedMs) GetIdentity(SilenceInfo silence) => (silence.Id, silence.Set?.TimeMs ?? 0);
 
+    /// <summary>Returns every ID that the notifications of a group can have used, with the current ID of its alert.</summary>
+    public static IEnumerable<(string AnnouncedId, string AlertId)> GetAnnouncedIds(IncidentInfo info) => info.Alerts
+        .Concat(info.Records.SelectMany(record => record.Owed))
+        .Except(info.AnnouncedIds.Values)
+        .Select(id => (id, id))
+        .Concat(info.AnnouncedIds.Select(pair => (pair.Key, pair.Value)));
+
     /// <param name="primary">The leader's state, whose counters must already cover both states.</param>
     public static void Reconcile(AlertsSnapshot primary, AlertsSnapshot other)
     {
@@ -27,6 +34,7 @@ internal static class IdReconciler
         var primaryIds = new Dictionary<string, string>(StringComparer.Ordinal);
         var otherIds = new Dictionary<string, string>(StringComparer.Ordinal);
         var matchedIds = new HashSet<string>(StringComparer.Ordinal);
+        HashSet<(string Alias, string Id)> aliases = [];
         List<AlertInfo> unmatched = [];
         foreach (var alert in other.Alerts)
         {
@@ -58,14 +66,17 @@ internal static class IdReconciler
             }
         }
 
+        KeepAnnouncedIds(primary, primaryIds, aliases);
+        KeepAnnouncedIds(other, otherIds, aliases);
         RenameAlerts(primary, primaryIds);
         RenameAlerts(other, otherIds);
 
         void Unify(AlertInfo known, AlertInfo alert, string id)
         {
-            var aliases = GetIds(known).Union(GetIds(alert).Where(alias => !usedIds.Contains(alias))).Except([id]).ToList();
+            var allIds = GetIds(known).Union(GetIds(alert).Where(alias => !usedIds.Contains(alias))).ToList();
             known.MergedIds.Clear();
-            known.MergedIds.Add(aliases);
+            known.MergedIds.Add(allIds.Except([id]));
+            aliases.UnionWith(allIds.Select(alias => (alias, id)));
             primaryIds[known.Id] = otherIds[alert.Id] = id;
         }
     }
@@ -83,6 +94,32 @@ internal static class IdReconciler
         (not AlertState.Resolved, not AlertState.Resolved) => true,
         _ => false,
     };
+
+    /// <summary>
+    /// Records the IDs that each group has used for the alerts that are about to be renamed. An ID that now belongs to a different alert
+    /// is dropped, because a recovery with that ID would close the wrong alert.
+    /// </summary>
+    private static void KeepAnnouncedIds(
+        AlertsSnapshot snapshot, Dictionary<string, string> newIds, HashSet<(string Alias, string Id)> aliases)
+    {
+        foreach (var info in snapshot.Incidents.Concat(snapshot.SettledIncidents))
+        {
+            var announced = GetAnnouncedIds(info).ToList();
+            foreach (var (announcedId, alertId) in announced)
+            {
+                if (!newIds.TryGetValue(alertId, out var newId) || newId == alertId)
+                {
+                    continue;
+                }
+
+                info.AnnouncedIds.Remove(announcedId);
+                if (aliases.Contains((announcedId, newId)))
+                {
+                    info.AnnouncedIds[announcedId] = newId;
+                }
+            }
+        }
+    }
 
     private static void RenameAlerts(AlertsSnapshot snapshot, Dictionary<string, string> newIds)
     {

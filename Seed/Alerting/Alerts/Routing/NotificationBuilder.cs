@@ -97,18 +97,20 @@ internal static class NotificationBuilder
         var alerts = GetAlerts([planned], state);
         var isGrouped = planned.Incident.Length > 0;
         var record = state.Notifications.FindRecord(planned);
+        var listed = GetListedAlerts(planned, alerts, state);
+        var qualifiers = AlertQualifiers.Create([.. listed.Select(entry => entry.Alert).DistinctBy(a => a.Id)], state.OpenAlerts.Values);
         var notification = new Notification(
             planned.Key,
             planned.Receiver,
             planned.GetKind(),
             planned.Severity,
             isGrouped ? FormatTitle(planned, state) : planned.Title,
-            [.. alerts.Take(Notification.MaxAlerts).Select(a => new AlertInfo(a) { Text = AlertTextComposer.ComposeForNotification(a) })],
+            [.. listed.Select(e => new AlertInfo(e.Alert) { Id = e.Id, Text = AlertTextComposer.ComposeForNotification(e.Alert) })],
             TimestampFormat.ToDateTimeOffset(planned.TimeMs))
         {
             Recipient = planned.Recipient,
             TruncatedAlertCount = Math.Max(0, alerts.Count - Notification.MaxAlerts),
-            Qualifiers = AlertQualifiers.Create([.. alerts.Take(Notification.MaxAlerts)], state.OpenAlerts.Values),
+            Qualifiers = listed.Where(e => qualifiers.ContainsKey(e.Alert.Id)).ToDictionary(e => e.Id, e => qualifiers[e.Alert.Id]),
             GroupId = planned.Incident,
             AcknowledgmentId = isGrouped && alerts.Count > 1 ? AcknowledgmentTarget.Format(planned.Incident, planned.Alerts) : "",
             IsPartial = planned.IsPartial,
@@ -117,6 +119,22 @@ internal static class NotificationBuilder
             PreviousSeverities = [.. planned.EarlierSeverities],
         };
         return externalUrl.Length == 0 ? notification : notification with { Link = externalUrl + GetLinkPath(notification) };
+    }
+
+    /// <summary>
+    /// Pairs each alert with the ID that the recipients of the group know. If two seeds have announced it to the same group with different
+    /// IDs, its recovery lists it once for each.
+    /// </summary>
+    private static List<(string Id, AlertInfo Alert)> GetListedAlerts(PagePlanned planned, List<AlertInfo> alerts, AlertsState state)
+    {
+        var announcedIds = state.Notifications.Groups.GetValueOrDefault(planned.Incident)?.GetAnnouncedIds();
+        var maxIds = planned.GetKind() == NotificationKind.Resolved ? int.MaxValue : 1;
+        return
+        [
+            .. from alert in alerts.Take(Notification.MaxAlerts)
+               from id in (announcedIds?[alert.Id] ?? []).DefaultIfEmpty(alert.Id).Take(maxIds)
+               select (id, alert),
+        ];
     }
 
     /// <summary>A summary of resolved alerts belongs to no group, so its link lists the alerts.</summary>

@@ -9,6 +9,7 @@ internal sealed class AlertGroup
     private readonly Dictionary<string, int> _lastNumberByReceiver = new(StringComparer.Ordinal);
     private readonly HashSet<string> _alertIds = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (long WallMs, long MonotonicMs)> _joinTimes = new(StringComparer.Ordinal);
+    private readonly ImmutableDictionary<string, string> _alertIdsByAnnouncedId;
     private readonly string _keyId;
     private long _announcedMs;
     private bool _hasUnannouncedAlerts;
@@ -17,6 +18,7 @@ internal sealed class AlertGroup
     {
         Id = info.Id;
         _keyId = info.KeyId.Length > 0 ? info.KeyId : info.Id;
+        _alertIdsByAnnouncedId = info.AnnouncedIds.ToImmutableDictionary();
         GroupKey = info.Group;
         OpenedAtMs = info.OpenedMs;
         OpenedMonotonicMs = ToMonotonic(info.OpenedMs, now);
@@ -83,6 +85,10 @@ internal sealed class AlertGroup
 
         return new AlertGroup(new IncidentInfo { Id = notification.Incident, OpenedMs = openedMs }, now);
     }
+
+    /// <summary>Returns the IDs by which the recipients know each alert that a merge has combined with another one.</summary>
+    public ILookup<string, string> GetAnnouncedIds() =>
+        _alertIdsByAnnouncedId.OrderBy(pair => pair.Key, NaturalOrder.Comparer).ToLookup(pair => pair.Value, pair => pair.Key);
 
     public RecipientRecord? FindRecord(RecipientId recipient) => _records.GetValueOrDefault(recipient);
 
@@ -168,6 +174,7 @@ internal sealed class AlertGroup
         AnnouncedMs = _announcedMs,
         Alerts = { _alertIds },
         JoinedMs = { _joinTimes.ToDictionary(joined => joined.Key, joined => joined.Value.WallMs) },
+        AnnouncedIds = { _alertIdsByAnnouncedId },
         Records = { _records.Values.Where(record => !IsDescribedByMark(record)).Select(record => record.ToProto()) },
         Pages = { _lastNumberByReceiver.Select(receiver => ToLegacyMark(receiver.Key, receiver.Value)) },
     };

@@ -89,7 +89,11 @@ public sealed class AlertsMergerPropertyTests
 
         var leader = seeds.Reconnect();
         leader.Respond = _ => DeliveryResult.Delivered();
-        Array.ForEach(MergeScenario.Nodes, node => leader.SetNodeState(node, AvailabilityUp));
+        foreach (var node in MergeScenario.Nodes)
+        {
+            leader.SetNodeState(node, AvailabilityUp);
+        }
+
         leader.Advance(200, stepMs: 1_000);
 
         var delivered = leader.Attempts.Concat(seeds.Standby.Attempts)
@@ -105,6 +109,8 @@ public sealed class AlertsMergerPropertyTests
         if (hasOwnIds)
         {
             Assert.All(delivered.GroupBy(sent => sent.Key), uses => Assert.Single(uses.DistinctBy(sent => sent.Kind)));
+            var ids = delivered.SelectMany(sent => sent.Alerts, (sent, alert) => (sent.ThreadId, alert.Id, sent.Kind));
+            Assert.All(ids.GroupBy(use => (use.ThreadId, use.Id)), uses => Assert.Equal(NotificationKind.Resolved, uses.Last().Kind));
         }
     });
 

@@ -42,6 +42,32 @@ public sealed class AlertsMergerTests
     }
 
     [Fact]
+    public void Reminders_and_recoveries_name_the_ID_that_their_group_has_announced()
+    {
+        _seeds.Split().OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(2);
+
+        _seeds.Reconnect().Advance(45).Restart(TimeSpan.Zero, snapshot: true).SetNodeState("n2", AvailabilityUp).Advance(10);
+
+        var sent = Standby.Delivered.Concat(Leader.Delivered).ToLookup(n => (n.GroupId, Assert.Single(n.Alerts).Id), n => n.Kind);
+        Assert.Equal([("i1", "a1"), ("i2", "a2")], sent.Select(thread => thread.Key).Order());
+        Assert.All(sent, kinds => Assert.Equal([NotificationKind.Firing, NotificationKind.Reminder, NotificationKind.Resolved], kinds));
+    }
+
+    [Fact]
+    public void A_recovery_names_both_IDs_if_both_seeds_have_added_the_alert_to_the_same_group()
+    {
+        _seeds.OnBoth(seed => seed.SetNodeState("n2", AvailabilityDown)).Advance(2).Split();
+        _seeds.OnBoth(seed => seed.SetNodeState("n3", AvailabilityDown)).Advance(8);
+        var announced = Leader.Delivered.Concat(Standby.Delivered).SelectMany(sent => sent.Alerts).Select(alert => alert.Id).ToHashSet();
+
+        _seeds.Reconnect().Advance(2).SetNodeState("n2", AvailabilityUp).SetNodeState("n3", AvailabilityUp).Advance(10);
+
+        var recovery = Assert.Single(Leader.Delivered, sent => sent.Kind == NotificationKind.Resolved);
+        Assert.Equal(3, announced.Count);
+        Assert.Equal(announced.Order(), recovery.Alerts.Select(alert => alert.Id).Order());
+    }
+
+    [Fact]
     public void An_alert_that_the_other_seed_has_delivered_is_not_announced_again()
     {
         Leader.Respond = _ => DeliveryResult.Retry("no route to host");
