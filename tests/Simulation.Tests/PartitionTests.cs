@@ -44,6 +44,48 @@ public sealed class PartitionTests
     }
 
     [Theory]
+    [InlineData(0, 20, 10, true)]
+    [InlineData(0, 20, 60, true)]
+    [InlineData(0, 20, 60, false)]
+    [InlineData(0, 45, 60, true)]
+    [InlineData(1, 20, 10, true)]
+    [InlineData(1, 20, 10, false)]
+    [InlineData(1, 20, 60, true)]
+    [InlineData(1, 45, 60, true)]
+    public void A_seed_that_was_killed_while_cut_off_sends_no_recovery(int seedIndex, int killedAfter, int downSeconds, bool dropsPackets)
+    {
+        var world = Start();
+        var site = world.Sites[seedIndex];
+        site.DropsPackets = dropsPackets;
+        world.CutOff(site, Partition.Everything, TimeSpan.FromSeconds(killedAfter + 30));
+        world.Run(TimeSpan.FromSeconds(killedAfter));
+
+        world.KillSeed(site, TimeSpan.FromSeconds(downSeconds));
+        world.Run(TimeSpan.FromSeconds(180));
+
+        Assert.Empty(world.Checker.Finish());
+        var notifications = world.Received.Select(received => received.Notification).Where(sent => sent.Receiver != PartitionConfig.Pager);
+        Assert.Empty(notifications.Select(sent => sent.Title));
+        Assert.Contains(world.GetAlerts(site), alert => world.Nodes.Contains(alert.Node));
+    }
+
+    [Fact]
+    public void The_alert_IDs_of_both_seeds_are_resolved_after_only_their_link_was_cut()
+    {
+        var world = Start();
+        world.CutOff(world.Sites[1], Partition.Peer, TimeSpan.FromSeconds(50));
+        world.FailNode("a3", TimeSpan.FromSeconds(80));
+
+        world.Run(TimeSpan.FromSeconds(150));
+
+        var ids = world.Received.Where(received => received.Notification.Receiver == PartitionConfig.Chat)
+            .SelectMany(received => received.Notification.Alerts, (received, alert) => (received.IsPage, alert.Id))
+            .ToLookup(use => use.IsPage, use => use.Id);
+        Assert.Equal(2, ids[true].Distinct().Count());
+        Assert.Equal(ids[true].Distinct().Order(), ids[false].Order());
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(1)]
     public void The_outage_of_a_whole_site_is_notified_within_20_seconds(int failedSeedIndex)

@@ -39,6 +39,8 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
 
     public static DeliveryResult ConnectTimeout { get; } = Retry("timed out while connecting");
 
+    public static DeliveryResult AwaitingConnection { get; } = Retry("waiting for a connection") with { IsProbeFailure = true };
+
     public static DeliveryResult Delivered(string details = "") => new(DeliveryOutcome.Delivered, details);
 
     /// <summary>Creates a result for a recoverable failure, such as a timeout, an overloaded server or a configuration error.</summary>

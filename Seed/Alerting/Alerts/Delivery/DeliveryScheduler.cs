@@ -131,7 +131,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
         if (result is null)
         {
             schedule.Skip(now.MonotonicMs);
-            return false;
+            return completed.IsAwaitingConnection && RecordWait(recipient, schedule, now);
         }
 
         if (result.Outcome == DeliveryOutcome.Delivered)
@@ -414,6 +414,22 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
 
         events.Emit(new RecipientFailed(failure), now);
         return true;
+    }
+
+    /// <summary>
+    /// Journals that nothing has been sent. A probe can take as long as the receiver's timeout, and after a crash, a recipient without a
+    /// failure is assumed to have received its pending notifications.
+    /// </summary>
+    /// <returns>True if an event was emitted.</returns>
+    private bool RecordWait(RecipientId recipient, RecipientSchedule schedule, ClockReading now)
+    {
+        if (Notifications.Log.Failures.ContainsKey(recipient))
+        {
+            return false;
+        }
+
+        schedule.MarkUnreached(now.MonotonicMs);
+        return RecordFailure(recipient, schedule, DeliveryResult.AwaitingConnection, now);
     }
 
     private bool HasUnansweredAttempt(RecipientId recipient) => _failedAttempts.Get(recipient).Values.Any(group => group.MayHaveArrived);

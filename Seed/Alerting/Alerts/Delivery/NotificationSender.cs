@@ -110,7 +110,8 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
                 _log.Info("Cannot connect to {Receiver}; will retry: {Error}", request.Recipient, failure.Reason);
             }
 
-            Report(request, failure);
+            var completed = new AttemptCompleted(request.Recipient, request.Keys, failure) { IsAwaitingConnection = failure is null };
+            _dependencies.Alerts.Tell(completed, Self);
             return;
         }
 

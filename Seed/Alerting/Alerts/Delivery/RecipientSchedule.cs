@@ -133,6 +133,13 @@ internal sealed class RecipientSchedule(string definition)
         }
     }
 
+    /// <summary>Records that attempts wait for a connection. Unlike a failed attempt, this causes no backoff.</summary>
+    public void MarkUnreached(long nowMs)
+    {
+        IsAccepting = false;
+        _firstFailureMs = nowMs;
+    }
+
     /// <summary>Starts an attempt if one is due, and sets <see cref="InFlight"/>.</summary>
     /// <param name="isCurrent">Returns false for a notification whose alerts have changed since it was planned.</param>
     public bool TryStartAttempt(long nowMs, Predicate<QueuedNotification> isCurrent)

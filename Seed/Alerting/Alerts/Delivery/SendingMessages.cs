@@ -21,4 +21,8 @@ internal sealed record ProbeReceiver(string Receiver);
 internal sealed record ReceiverReached(string Receiver);
 
 /// <param name="Result">The result, or null if the attempt could not be started and must be requested again.</param>
-internal sealed record AttemptCompleted(RecipientId Recipient, ImmutableArray<string> Keys, DeliveryResult? Result);
+internal sealed record AttemptCompleted(RecipientId Recipient, ImmutableArray<string> Keys, DeliveryResult? Result)
+{
+    /// <summary>Whether the attempt was not started because it waits for <see cref="ReceiverReached"/>.</summary>
+    public bool IsAwaitingConnection { get; init; }
+}
