@@ -411,7 +411,7 @@ internal sealed class AlertEngine
         now,
         _inhibitions,
         Isolation.IsHeld,
-        AlertRouter.FindPausedReceivers)
+        AlertRouter.ExplainMissingReceivers)
     {
         IsTargetRemoved = SilenceTargets.IsRemoved,
     };

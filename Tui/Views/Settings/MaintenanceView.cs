@@ -140,9 +140,21 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
     private PlannedMaintenance? GetPlan(LoadedEntry row) =>
         row is ActiveWindow ? null : _plans.GetValueOrDefault(row.Name);
 
-    private string FormatWhen(LoadedEntry row, AppState state) => row is ActiveWindow window
-        ? $"until {FormatTime(window.Subjects[0].UntilMs, state)}"
-        : GetPlan(row)?.When ?? $"{string.Join(", ", row.GetStrings("days").DefaultIfEmpty("every day"))} {row.Format("from")}";
+    private string FormatWhen(LoadedEntry row, AppState state)
+    {
+        if (row is ActiveWindow window)
+        {
+            return $"until {FormatTime(window.Subjects[0].UntilMs, state)}";
+        }
+
+        return GetPlan(row) switch
+        {
+            // Pausing a schedule does not end the window that is in progress.
+            { ToMs: > 0 } plan when !row.IsEnabled => $"this window lasts until {FormatTime(plan.ToMs, state)}",
+            { } plan => plan.When,
+            null => $"{string.Join(", ", row.GetStrings("days").DefaultIfEmpty("every day"))} {row.Format("from")}",
+        };
+    }
 
     private sealed class ActiveWindow(List<MaintenanceSubject> subjects)
         : LoadedEntry(new ConfigItem { Name = MaintenanceSubjects.FormatNames(subjects) })

@@ -39,10 +39,30 @@ internal static class AlertRouter
         return destinations;
     }
 
-    /// <summary>Returns the paused receivers of the alert's routes, or none if the first notification reaches somebody else.</summary>
-    public static IReadOnlyList<string> FindPausedReceivers(AlertInfo alert, RuleSet rules)
+    /// <summary>Returns why the routes send the first notification of an alert to nobody, or null if they notify somebody.</summary>
+    public static AlertSuppression? ExplainMissingReceivers(AlertInfo alert, RuleSet rules)
     {
-        if (GetRouteDestinations(alert, rules).Any(destination => !destination.Steps[0].Receivers.IsEmpty))
+        if (FindPausedReceivers(alert, rules) is { Count: > 0 } paused)
+        {
+            return new AlertSuppression { Kind = MuteKinds.Paused, Reason = DelayReasons.FormatPause(paused) };
+        }
+
+        // Without any receiver, notifications are not in use. A receiver failure needs no route, because it has a fallback.
+        var routes = GetMatchingRoutes(alert, rules).ToList();
+        if (rules.Receivers.IsEmpty || ReceiverFailureAlerts.GetReceiver(alert) is not null
+            || routes.Exists(route => !route.Steps[0].Receivers.IsEmpty))
+        {
+            return null;
+        }
+
+        var reason = routes is [.., { Continue: false } last] ? DelayReasons.FormatDrop(last.Name) : DelayReasons.NoRoute;
+        return new AlertSuppression { Kind = MuteKinds.NotRouted, Reason = reason };
+    }
+
+    /// <summary>Returns the paused receivers of the alert's routes, or none if the first notification reaches somebody else.</summary>
+    private static IReadOnlyList<string> FindPausedReceivers(AlertInfo alert, RuleSet rules)
+    {
+        if (rules.PausedReceivers.IsEmpty || GetRouteDestinations(alert, rules).Any(destination => !destination.Steps[0].Receivers.IsEmpty))
         {
             return [];
         }

@@ -6,6 +6,7 @@ internal static class DelayReasons
     public const int MaxCount = 3;
     public const string Maintenance = "in maintenance";
     public const string AwaitingConfirmation = "waiting for agents and seeds to reconnect";
+    public const string NoRoute = "no route matches";
 
     public static string FormatMute(SilenceInfo silence) => $"muted by {silence.Set?.Who} ({silence.Id})";
 
@@ -13,6 +14,8 @@ internal static class DelayReasons
 
     public static string FormatPause(IReadOnlyList<string> receivers) =>
         $"{(receivers.Count == 1 ? "receiver" : "receivers")} {string.Join(", ", receivers)} paused";
+
+    public static string FormatDrop(string route) => $"dropped by route {route}";
 
     public static string FormatQuietHours(string receiver) => $"in quiet hours for {receiver}";
 

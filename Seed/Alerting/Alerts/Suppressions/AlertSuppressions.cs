@@ -23,7 +23,7 @@ internal sealed class AlertSuppressions
         ClockReading now,
         InhibitionExtender? extender = null,
         Predicate<string>? isAwaitingConfirmation = null,
-        Func<AlertInfo, RuleSet, IReadOnlyList<string>>? findPausedReceivers = null)
+        Func<AlertInfo, RuleSet, AlertSuppression?>? explainMissingReceivers = null)
     {
         _now = now;
         BootTimes = bootTimes;
@@ -38,7 +38,7 @@ internal sealed class AlertSuppressions
         {
             var inhibitedBy = inhibitor.FindInhibitingAlert(alert);
             long?[] maintenanceEndsMs = [getMaintenanceEndMs(alert.NodeId), getMaintenanceEndMs(alert.MachineId)];
-            var mayBePaused = !rules.PausedReceivers.IsEmpty && !state.Notifications.Log.IsSentOrPending(alert.Id);
+            var isUnsent = !state.Notifications.Log.IsSentOrPending(alert.Id);
             _suppressions.Add(alert.Id, new Suppression
             {
                 Silences = [.. silences.Where(silence => silence.Matches(alert)).Select(silence => silence.Info)],
@@ -46,7 +46,7 @@ internal sealed class AlertSuppressions
                 InhibitedBy = extender?.Apply(alert, inhibitedBy) ?? inhibitedBy,
                 RemediationWaitMs = AutoRemediation.GetRemainingWaitMs(alert, this, now),
                 IsAwaitingConfirmation = isAwaitingConfirmation?.Invoke(alert.Id) ?? false,
-                PausedReceivers = mayBePaused && findPausedReceivers is not null ? findPausedReceivers(alert, CurrentRules) : [],
+                MissingReceivers = isUnsent ? explainMissingReceivers?.Invoke(alert, CurrentRules) : null,
             });
         }
     }

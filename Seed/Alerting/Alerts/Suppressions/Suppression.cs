@@ -25,18 +25,18 @@ internal sealed record Suppression
     /// <summary>Whether the alert was raised in isolation and has not been confirmed since.</summary>
     public bool IsAwaitingConfirmation { get; init; }
 
-    /// <summary>The receivers that would have been notified if they were not paused. Empty if anybody else is notified.</summary>
-    public IReadOnlyList<string> PausedReceivers { get; init; } = [];
+    /// <summary>Why the routes notify nobody, for example because the receivers are paused. Null if anybody is notified.</summary>
+    public AlertSuppression? MissingReceivers { get; init; }
 
     public bool IsInMaintenance => MaintenanceUntilMs is not null;
 
-    /// <summary>Whether the alert can be routed. Paused receivers do not count, because an escalation can reach others.</summary>
+    /// <summary>Whether the alert can be routed. Missing receivers do not count, because an escalation can reach others.</summary>
     public bool IsEmpty =>
         Silences.Count == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0 && !IsAwaitingConfirmation;
 
     /// <summary>Returns why the alert is not being sent and until when. The reason that ends last is first.</summary>
     public IReadOnlyList<AlertSuppression> Explain() =>
-        IsEmpty && PausedReceivers.Count == 0 ? [] : [.. ListReasons().OrderByDescending(reason => reason.UntilMs)];
+        IsEmpty && MissingReceivers is null ? [] : [.. ListReasons().OrderByDescending(reason => reason.UntilMs)];
 
     /// <summary>Returns the first reason, such as <c>muted by ann (s3)</c>, or an empty string.</summary>
     public string Describe() => Explain() is [var first, ..] ? first.Reason : "";
@@ -69,9 +69,9 @@ internal sealed record Suppression
             yield return Create(MuteKinds.Unconfirmed, DelayReasons.AwaitingConfirmation);
         }
 
-        if (PausedReceivers.Count > 0)
+        if (MissingReceivers is not null)
         {
-            yield return Create(MuteKinds.Paused, DelayReasons.FormatPause(PausedReceivers));
+            yield return MissingReceivers;
         }
     }
 

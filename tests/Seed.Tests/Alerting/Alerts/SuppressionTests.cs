@@ -90,6 +90,19 @@ public sealed class SuppressionTests
     }
 
     [Theory]
+    [InlineData("routes = [ { match.node = web-2, receivers = ops } ]", "no route matches")]
+    [InlineData("routes = [ { match.node = web-1, receivers = [] }, { receivers = ops } ]", "dropped by route file-1")]
+    [InlineData("routes = [ { receivers = [], continue = on }, { receivers = ops } ]", null)]
+    public void An_alert_that_is_not_routed_says_so_while_it_is_open_and_afterwards(string routes, string? expected)
+    {
+        _scenario.ReloadRules(AlertScenario.Receivers + DiskRule + routes).SetDiskUsage("web-1", 0.95).Advance(60);
+        Assert.Equal(expected, GetView("a1").Suppressions.SingleOrDefault()?.Reason);
+
+        _scenario.SetDiskUsage("web-1", 0.1).Advance(120);
+        Assert.Equal((AlertState.Resolved, expected ?? ""), (GetView("a1").State, GetView("a1").SuppressionReason));
+    }
+
+    [Theory]
     [InlineData("team", "")]
     [InlineData("team", " ")]
     [InlineData("", "*")]
