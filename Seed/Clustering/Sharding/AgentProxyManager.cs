@@ -6,6 +6,12 @@ using ClusterMonitor.Seed.History.Archive;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
+internal sealed record GetAgentContact;
+
+/// <summary>Counts the remote agents of one seed. Agents that have stopped or moved to another seed are not included.</summary>
+/// <param name="LostCount">The number of agents that are silent, or whose link failed within the last minute.</param>
+internal sealed record AgentContact(int ReportingCount, int LostCount);
+
 /// <summary>
 /// Manages one <see cref="AgentProxy"/> per agent connected to this seed. Forwards link and cluster events to the singleton, and replays
 /// the current state after a singleton failover.
@@ -108,6 +114,12 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         Receive<ReadinessQuery>(_ => Sender.Tell(health.GetReadiness(), Self));
         Receive<HistorySizeReport>(historySize => _historySize = historySize);
         Receive<GetConnectedNodeCount>(_ => Sender.Tell(_agents.Values.Count(a => a.DisconnectedTimestamp is null), Self));
+        Receive<GetAgentContact>(_ =>
+        {
+            var remoteAgents = _agents.Values.Where(a => a.Name != localNodeName && !a.HasLeft).ToList();
+            var reportingCount = remoteAgents.Count(a => links.GetIdleMs(a.Address) <= SilenceThresholdMs);
+            Sender.Tell(new AgentContact(reportingCount, remoteAgents.Count - reportingCount), Self);
+        });
         Receive<GetConnectedPeers>(_ =>
         {
             var linked = _agents.Values.Where(a => a.DisconnectedTimestamp is null && a.Name != localNodeName);
@@ -157,7 +169,12 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 
             if (!n.IsOpen && _nodeIdsByAddress.TryGetValue(n.Address, out var id))
             {
-                _agents[id] = _agents[id] with { DisconnectedTimestamp = _clock.GetTimestamp(), IsRestarting = n.WillReconnect };
+                _agents[id] = _agents[id] with
+                {
+                    DisconnectedTimestamp = _clock.GetTimestamp(),
+                    IsRestarting = n.WillReconnect,
+                    HasLeft = n.WillReconnect || n.IsGraceful,
+                };
                 Context.Child(id).Tell(new AgentLinkClosed());
             }
         });
@@ -272,5 +289,8 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     {
         /// <summary>Gets a value indicating whether the agent announced that it will reconnect.</summary>
         public bool IsRestarting { get; init; }
+
+        /// <summary>Gets a value indicating whether the agent closed the link on purpose.</summary>
+        public bool HasLeft { get; init; }
     }
 }

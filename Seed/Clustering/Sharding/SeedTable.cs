@@ -164,6 +164,16 @@ internal sealed class SeedTable(HistoryDatabase database)
         return (long)command.ExecuteScalar()! > 0;
     });
 
+    /// <summary>Returns whether this process of a seed still writes heartbeats, and can therefore compete for the lease.</summary>
+    public bool IsAlive(StoredSeed seed) => RunInTransaction(connection =>
+    {
+        using var command = CreateCommand(
+            connection,
+            $"SELECT COUNT(*) FROM seed_member WHERE address = @address AND uid = @uid AND {IsAliveCondition} AND NOT removed",
+            seed);
+        return (long)command.ExecuteScalar()! > 0;
+    });
+
     /// <summary>Returns true if any live seed is registered in this database.</summary>
     public bool IsInUse() => RunInTransaction(connection =>
         HistoryDatabase.QueryInt64(connection, "SELECT COUNT(to_regclass('seed_member'))") > 0
@@ -178,7 +188,9 @@ internal sealed class SeedTable(HistoryDatabase database)
     /// paused seed detects its removal when it resumes.
     /// </summary>
     /// <param name="unreachableSeeds">The seeds that are unreachable from this side.</param>
-    public bool TryAcquireLease(string leaseName, StoredSeed self, IEnumerable<StoredSeed> unreachableSeeds) =>
+    /// <param name="cancellationToken">Prevents the commit, because a seed that has given up must not remove the others later.</param>
+    public bool TryAcquireLease(
+        string leaseName, StoredSeed self, IEnumerable<StoredSeed> unreachableSeeds, CancellationToken cancellationToken = default) =>
         RunInTransaction(connection =>
         {
             HistoryDatabase.Execute(connection, "SELECT pg_advisory_xact_lock(4056)");
@@ -199,12 +211,13 @@ internal sealed class SeedTable(HistoryDatabase database)
                 }
             }
 
+            cancellationToken.ThrowIfCancellationRequested();
             return isAcquired;
         });
 
-    public void ReleaseLease(string leaseName, StoredSeed self) =>
-        RunInTransaction(
-            connection => ExecuteNonQuery(connection, "DELETE FROM seed_lease WHERE name = @lease AND owner = @address", self, leaseName));
+    /// <returns>True if the seed held the lease.</returns>
+    public bool ReleaseLease(string leaseName, StoredSeed self) => RunInTransaction(
+        connection => ExecuteNonQuery(connection, "DELETE FROM seed_lease WHERE name = @lease AND owner = @address", self, leaseName) > 0);
 
     /// <summary>Upgrades the history format if the last seed of an earlier release has left.</summary>
     public void UpgradeHistoryIfPossible() => database.UpgradeIfPossible();

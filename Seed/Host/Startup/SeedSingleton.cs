@@ -117,7 +117,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             Problems = new SeedProblemRegistry(_options.Time, _services.GetLogger<SeedProblemRegistry>()),
             Supervisor = supervisor,
             StartTopologyActors = scope => StartCoordinator(scope, singleton.LinkTracker),
-            IsLeader = () => !_health.Failed.IsCompleted,
+            IsLeader = () => !_health.Failed.IsCompleted && !SeedLease.MayBeReplaced(system),
             History = new ShardedHistory(history, system),
             PeerActivity = singleton.LinkTracker,
             DownAgent = singleton.MarkAgentDown,

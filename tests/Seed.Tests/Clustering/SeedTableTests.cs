@@ -75,6 +75,17 @@ public sealed class SeedTableTests
         Assert.Empty(table.RecordHeartbeat(A)!.SilentSeeds);
     }
 
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
+    public void A_lease_request_that_has_timed_out_removes_no_seed()
+    {
+        using var schema = new PostgresSchema();
+        var table = CreateTable(schema);
+
+        Assert.Throws<OperationCanceledException>(() => table.TryAcquireLease("lease", A, [B], new CancellationToken(canceled: true)));
+
+        Assert.True(table.TryAcquireLease("lease", B, [A]));
+    }
+
     private static SeedTable CreateTable(PostgresSchema schema)
     {
         var table = new SeedTable(HistoryDatabase.CreatePostgres(schema.ConnectionString));
