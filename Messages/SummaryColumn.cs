@@ -24,7 +24,7 @@ public sealed record SummaryColumn(
 {
     private static readonly string[] RemoteFilesystems =
     [
-        "nfs", "nfs4", "cifs", "smb3", "smbfs", "9p", "ceph", "glusterfs", "lustre", "afs", "fuse.sshfs",
+        "nfs", "nfs4", "cifs", "smb3", "smbfs", "9p", "ceph", "glusterfs", "lustre", "afs", "virtiofs", "vboxsf", "beegfs", "gpfs", "fuse",
     ];
     private static readonly string[] ImageFilesystems = ["squashfs", "iso9660", "erofs", "udf", "cramfs"];
 
@@ -155,6 +155,7 @@ public sealed record SummaryColumn(
     {
         // Exclude disk images such as snaps and CDs, which are always full, and network shares, which are monitored on the file server.
         var type = metric.Attribute("type");
-        return type is null || (!RemoteFilesystems.Contains(type) && !ImageFilesystems.Contains(type));
+        return type is null
+            || !(RemoteFilesystems.Contains(type) || ImageFilesystems.Contains(type) || type.StartsWith("fuse.", StringComparison.Ordinal));
     }
 }

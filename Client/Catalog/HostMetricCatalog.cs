@@ -120,6 +120,10 @@ internal static class HostMetricCatalog
         {
             Label = "file system {mountpoint}",
         },
+        CreateFlag("system.filesystem.unmeasured", "the usage of a mounted file system is unknown", "device", "mountpoint", "type") with
+        {
+            Label = "file system {mountpoint}",
+        },
         CreateFlag("system.filesystem.error", "a file system cannot be read", "device", "mountpoint", "type") with
         {
             Label = "file system {mountpoint}",

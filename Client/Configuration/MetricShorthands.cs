@@ -6,7 +6,10 @@ namespace ClusterMonitor.Client.Configuration;
 internal static class MetricShorthands
 {
     private static readonly string[] ExcludedFilesystems =
-        ["!squashfs", "!iso9660", "!erofs", "!udf", "!cramfs", "!nfs*", "!cifs", "!smb*", "!9p", "!ceph", "!fuse.sshfs"];
+    [
+        "!squashfs", "!iso9660", "!erofs", "!udf", "!cramfs", "!nfs*", "!cifs", "!smb*", "!ceph", "!9p", "!virtiofs", "!vboxsf", "!afs",
+        "!beegfs", "!glusterfs", "!gpfs", "!lustre", "!fuse", "!fuse.*",
+    ];
 
     /// <summary>Returns null if the metric has no short name or has a separate short name for each direction.</summary>
     public static string? FindName(string metric) =>

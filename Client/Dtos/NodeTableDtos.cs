@@ -11,7 +11,8 @@ internal sealed record FilesystemDto(
     string? LimitedBy,
     string? Fault,
     double? FreeBytes,
-    double? SizeBytes)
+    double? SizeBytes,
+    bool Unmeasured)
 {
     public static FilesystemDto From(FilesystemUsage usage) => new(
         MetricDto.GetAttributes(usage.Series),
@@ -19,7 +20,8 @@ internal sealed record FilesystemDto(
         Json.NullIfEmpty(usage.LimitedBy),
         Json.NullIfEmpty(usage.Fault),
         Json.FiniteOrNull(usage.FreeBytes),
-        Json.FiniteOrNull(usage.LimitBytes));
+        Json.FiniteOrNull(usage.LimitBytes),
+        usage.IsUnmeasured);
 }
 
 /// <summary>An SNMP device port. Speed and throughput are in bytes per second.</summary>

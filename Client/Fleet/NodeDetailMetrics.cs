@@ -155,6 +155,7 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
             Series = series.Metric,
             FreeBytes = Find("system.filesystem.usage", ("mountpoint", mount), ("state", "free")),
             Fault = GetFilesystemFault(mount),
+            IsUnmeasured = Find("system.filesystem.unmeasured", ("mountpoint", mount)) > 0,
         };
         foreach (var resource in DiskResource.All)
         {
@@ -215,6 +216,12 @@ internal sealed record FilesystemUsage(string Mount, double SpaceUtilization, do
 
     /// <summary>A short description of a fault, or an empty string if there is none.</summary>
     public string Fault { get; init; } = "";
+
+    /// <summary>Whether the agent cannot determine the usage. This is not a fault by itself.</summary>
+    public bool IsUnmeasured { get; init; }
+
+    /// <summary>The fault or the reason why there are no values, or an empty string if there is neither.</summary>
+    public string Remark => Fault.Length == 0 && IsUnmeasured ? "not measured" : Fault;
 }
 
 /// <summary>Disk throughput in bytes per second and the fraction of time for which the disk was busy.</summary>

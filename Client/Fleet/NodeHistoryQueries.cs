@@ -20,6 +20,7 @@ internal static class NodeHistoryQueries
         "hw.gpu.utilization", "hw.gpu.memory.usage", "hw.gpu.memory.limit", "hw.physical_disk.endurance_utilization",
         "hw.battery.time_left", "hw.ups.utilization", "hw.printer.supply.level", "hw.network.up", "hw.network.bandwidth.limit",
         "hw.printer.status", "hw.pool.utilization", "hw.thin_pool.utilization", "system.filesystem.metadata.utilization",
+        "system.filesystem.unmeasured",
     ];
 
     /// <summary>Selects the metrics that the tables display. Per-core CPU metrics are reduced to one total per core.</summary>

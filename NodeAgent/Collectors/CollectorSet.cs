@@ -4,7 +4,8 @@ internal readonly record struct CollectedValues(MetricSchema Schema, long[] Valu
 
 /// <summary>
 /// Runs the collectors, assigns their columns and isolates their failures. If a collector throws, the error is logged once, and the
-/// collector is disabled and retried every minute. Its columns report missing values until it recovers.
+/// collector is disabled and retried every minute. Its columns report missing values until it recovers. A source that the platform
+/// lacks is retried in the same way, but is not a failure.
 /// </summary>
 /// <param name="collectors">The collectors. This instance takes ownership and disposes them.</param>
 /// <param name="log">Receives one message per state change.</param>
@@ -115,6 +116,16 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
             LogErrorChanges(slot);
         }
+        catch (SourceUnsupportedException e)
+        {
+            if (!slot.IsDisabled)
+            {
+                log($"Collector {slot.Collector.Name} is not supported on this host: {e.Message}");
+            }
+
+            Suspend(slot, []);
+            return false;
+        }
         catch (Exception e)
         {
             _failureLog.ReportIfUnexpected($"collector {slot.Collector.Name}", e);
@@ -156,15 +167,19 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
     private void Disable(CollectorState slot, string reason)
     {
-        if (!slot.IsDisabled)
+        if (!slot.IsDisabled || slot.Errors.Length == 0)
         {
             log($"Collector {slot.Collector.Name} failed; retrying every {RetryIntervalTicks}s: {reason}");
         }
 
+        Suspend(slot, [new CollectorError(slot.Collector.Name, CredentialRedactor.Redact(reason).ReplaceLineEndings(" "))]);
+    }
+
+    private void Suspend(CollectorState slot, CollectorError[] errors)
+    {
         slot.IsDisabled = true;
         slot.LastSeenErrors = [];
-        var error = new CollectorError(slot.Collector.Name, CredentialRedactor.Redact(reason).ReplaceLineEndings(" "));
-        slot.Errors = PrepareForSending(slot.Collector, [error]);
+        slot.Errors = PrepareForSending(slot.Collector, errors);
         UpdateFailures();
         slot.RetryAtTick = _tickCount - 1 + RetryIntervalTicks;
         slot.Collector.Dispose();

@@ -36,6 +36,11 @@ internal static class HostResourcesMib
     private static readonly SnmpOid FsStorageIndex = SnmpOid.Parse("1.3.6.1.2.1.25.3.8.1.7");
     private static readonly SnmpOid FsTypes = SnmpOid.Parse("1.3.6.1.2.1.25.3.9");
 
+    // dskTable of UCD-SNMP-MIB. The available space is in KiB, and is split into two 32-bit halves.
+    private static readonly SnmpOid DiskPath = SnmpOid.Parse("1.3.6.1.4.1.2021.9.1.2");
+    private static readonly SnmpOid DiskAvailableLow = SnmpOid.Parse("1.3.6.1.4.1.2021.9.1.13");
+    private static readonly SnmpOid DiskAvailableHigh = SnmpOid.Parse("1.3.6.1.4.1.2021.9.1.14");
+
     // Net-SNMP and Junos report these virtual file systems and read-only images as fixed disks.
     private static readonly string[] IgnoredMountPoints =
         ["/dev/", "/proc/", "/sys/", "/run/", "/snap/", "/junos/", "/packages/", "/.mount/packages/"];
@@ -46,6 +51,7 @@ internal static class HostResourcesMib
     public static IReadOnlyList<SnmpOid> Columns { get; } =
     [
         StorageType, StorageDescr, AllocationUnits, StorageSize, StorageUsed, ProcessorLoad, FsMountPoint, FsType, FsAccess, FsStorageIndex,
+        DiskPath, DiskAvailableLow, DiskAvailableHigh,
     ];
 
     public static void AddReadings(SnmpTable table, ReadingsBuilder readings, SnmpWarnings warnings)
@@ -70,9 +76,11 @@ internal static class HostResourcesMib
 
         var filesystems = JoinFsTable(table, rows).Where(IsFilesystem).DistinctBy(row => row.Name).ToList();
         warnings.ApplyLimit(filesystems, MaxFilesystems, "file systems", row => row.Name);
+        var availableBytes = ReadAvailableBytes(table);
         foreach (var row in filesystems)
         {
-            AddFilesystem(readings, row.Name, row.Type == FixedDiskType ? "disk" : "flash", row.Used, row.Size);
+            long? available = availableBytes.TryGetValue(row.Name, out var bytes) ? bytes : null;
+            AddFilesystem(readings, row.Name, row.Type == FixedDiskType ? "disk" : "flash", row.Used, row.Size, available);
         }
     }
 
@@ -83,18 +91,42 @@ internal static class HostResourcesMib
         readings.AddGauge("system.cpu.utilization", "1", -4, 10_000 - busy, ("state", "idle"));
     }
 
-    public static void AddFilesystem(ReadingsBuilder readings, string name, string type, long used, long size)
+    /// <param name="available">The bytes that users other than root can write, or null if the device does not report them.</param>
+    public static void AddFilesystem(ReadingsBuilder readings, string name, string type, long used, long size, long? available = null)
     {
         (string, string)[] attributes = [("device", name), ("mountpoint", name), ("type", type)];
-        AddUsage(readings, "system.filesystem", used, size - used, attributes);
+        var free = Math.Min(available ?? long.MaxValue, size - used);
+        AddUsage(readings, "system.filesystem", used, free, attributes);
+        if (available is not null)
+        {
+            readings.AddGauge("system.filesystem.usage", "By", 0, size - used - free, [.. attributes, ("state", "reserved")]);
+        }
+
         readings.AddGauge("system.filesystem.limit", "By", 0, size, attributes);
-        readings.AddGauge("system.filesystem.utilization", "1", -4, PermyriadMath.FromRatio(used, size), attributes);
+        readings.AddGauge("system.filesystem.utilization", "1", -4, PermyriadMath.FromRatio(used, used + free), attributes);
     }
 
     public static void AddUsage(ReadingsBuilder readings, string prefix, long used, long free, params (string, string)[] attributes)
     {
         readings.AddGauge($"{prefix}.usage", "By", 0, used, [.. attributes, ("state", "used")]);
         readings.AddGauge($"{prefix}.usage", "By", 0, free, [.. attributes, ("state", "free")]);
+    }
+
+    /// <summary>HOST-RESOURCES-MIB counts the blocks that are reserved for root as free. Net-SNMP excludes them in dskTable.</summary>
+    private static Dictionary<string, long> ReadAvailableBytes(SnmpTable table)
+    {
+        const long MaxHighHalf = 1 << 20;
+        Dictionary<string, long> bytesByPath = new(StringComparer.Ordinal);
+        foreach (var row in table.GetRows(DiskPath))
+        {
+            if (table.Get(DiskAvailableLow, row).Number is >= 0 and <= uint.MaxValue and { } low
+                && table.Get(DiskAvailableHigh, row).Number is >= 0 and < MaxHighHalf and { } high)
+            {
+                bytesByPath[table.Get(DiskPath, row).GetText(MaxNameChars)] = ((high << 32) + low) * 1024;
+            }
+        }
+
+        return bytesByPath;
     }
 
     // The MIB does not divide the load into user and system time.

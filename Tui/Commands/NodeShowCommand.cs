@@ -119,7 +119,7 @@ internal static class NodeShowCommand
             JoinKnown(
                 ", ",
                 row.HasCurrentMetrics ? "" : "at the last sample",
-                filesystem.Fault,
+                filesystem.Remark,
                 filesystem.LimitedBy.Length > 0 ? $"limited by {filesystem.LimitedBy}" : ""),
         });
         output.WriteLine();

@@ -8,7 +8,7 @@ internal abstract class DeviceCollector(string name, string path, int countersPe
 {
     private const int CacheResetIntervalTicks = 60;
 
-    private readonly KernelFile _file = new(path);
+    private readonly KernelFile _file = new(path) { IsOptional = true };
     private readonly DeviceTable _devices = new(countersPerDevice);
 
     public string Name => name;

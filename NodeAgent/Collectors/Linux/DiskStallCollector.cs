@@ -11,7 +11,7 @@ internal sealed class DiskStallCollector(string procPath, string sysPath) : LowF
     // One tick is one second.
     private const int RetentionTicks = 3600;
 
-    private readonly KernelFile _file = new($"{procPath}/diskstats");
+    private readonly KernelFile _file = new($"{procPath}/diskstats") { IsOptional = true };
     private readonly SortedDictionary<string, long> _lastReportedTicks = new(StringComparer.Ordinal);
     private Dictionary<string, BusyDevice> _busyDevices = [];
 

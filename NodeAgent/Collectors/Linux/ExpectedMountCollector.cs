@@ -82,7 +82,9 @@ internal sealed class ExpectedMountCollector(string root, FilesystemCollector fi
 
     private void RememberManualMounts(HashSet<string> fstabPaths, long tick)
     {
-        var mounts = filesystems.Mounts.Where(m => m.Mountpoint != "/" && !m.IsTransient && !fstabPaths.Contains(m.Mountpoint)).ToList();
+        var mounts = filesystems.Mounts
+            .Where(m => m is { Mountpoint: not "/", IsTransient: false, IdleTimeoutSeconds: 0 } && !fstabPaths.Contains(m.Mountpoint))
+            .ToList();
         _mountedSinceTicks = mounts.ToDictionary(m => m.Mountpoint, m => _mountedSinceTicks.GetValueOrDefault(m.Mountpoint, tick));
         foreach (var mount in mounts.Where(m => tick - _mountedSinceTicks[m.Mountpoint] >= PermanentAfterTicks))
         {

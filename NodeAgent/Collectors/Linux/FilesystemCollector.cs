@@ -19,7 +19,7 @@ internal sealed class FilesystemCollector : ICollector
     // Some state changes do not appear in the agent's mount table.
     private const int StateRefreshIntervalTicks = 30;
 
-    // Each share is read on its own thread.
+    // Each share, and any other mount that can block, is read on its own thread.
     private const int MaxShares = 100;
 
     private static readonly CollectorError[] BlockedTableErrors = [new("mount table", "the read is blocked; a file system may be hung")];
@@ -66,6 +66,10 @@ internal sealed class FilesystemCollector : ICollector
     public Dictionary<string, bool> GetAllMountpoints() => _allMountpoints ??= MountTable.ParseMountpoints(_mountInfo, _root);
 
     public MountStatus GetStatus(int index) => _sizes[index].Status;
+
+    /// <summary>Returns whether the mount with the specified index is not queried, denies access or reports no capacity.</summary>
+    public bool IsUnmeasured(int index) =>
+        _sizes[index] is { Status: MountStatus.Skipped or MountStatus.Denied } or { Status: MountStatus.Available, Size.Blocks: 0 };
 
     /// <summary>Returns the utilization of the mount with the specified index, in permyriad.</summary>
     public long GetUtilization(int index) => _values[(index * SeriesPerMount) + UtilizationColumn];
@@ -187,10 +191,10 @@ internal sealed class FilesystemCollector : ICollector
         // The shares of a laptop hang whenever it leaves their network.
         if (mounts.Exists(m => m.IsShare) && PowerSupplyCollector.IsLaptop($"{_root}/sys"))
         {
-            mounts.RemoveAll(m => m.IsShare);
+            mounts = mounts.ConvertAll(m => m with { IsSkipped = m.IsShare });
         }
 
-        var omittedShares = mounts.Where(m => m.IsShare).Skip(MaxShares).ToHashSet();
+        var omittedShares = mounts.Where(m => !m.IsSkipped && m.CanBlockIndefinitely).OrderBy(m => m.IsShare).Skip(MaxShares).ToHashSet();
         mounts.RemoveAll(omittedShares.Contains);
         _limitErrors = omittedShares.Count == 0 ? [] : [new("network shares", $"{omittedShares.Count} omitted: the limit is {MaxShares}")];
         var hasSameSeries = mounts
@@ -213,7 +217,8 @@ internal sealed class FilesystemCollector : ICollector
     /// <summary>Reuses the existing monitor, because its probe may be blocked.</summary>
     private BtrfsMonitor? GetOrCreateBtrfsMonitor(Mount mount)
     {
-        if (mount.Type != "btrfs")
+        // The probes would keep an automount from expiring.
+        if (mount.Type != "btrfs" || mount.IdleTimeoutSeconds > 0)
         {
             return null;
         }

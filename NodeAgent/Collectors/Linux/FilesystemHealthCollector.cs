@@ -2,7 +2,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux.Btrfs;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Reports the recorded errors of ext4, the metadata usage of btrfs, and file systems that hang or deny access.</summary>
+/// <summary>Reports the recorded errors of ext4, the metadata usage of btrfs, and file systems that cannot be measured.</summary>
 /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class FilesystemHealthCollector(string root, FilesystemCollector filesystems, HardwareInventory inventory)
     : LowFrequencyCollector("filesystem-health", 30)
@@ -24,11 +24,17 @@ internal sealed class FilesystemHealthCollector(string root, FilesystemCollector
             (string, string)[] attributes = [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type)];
 
             // Container engines and desktops hide their mounts on purpose, and so do services with a private tmpfs, such as Ceph.
-            var isDenied = filesystems.GetStatus(index) == MountStatus.Denied && mount is { IsTransient: false, Type: not "tmpfs" };
+            var isDenied = filesystems.GetStatus(index) == MountStatus.Denied
+                && mount is { IsTransient: false, IsPrivate: false, Type: not "tmpfs" };
             if (isDenied || deniedBefore.Contains(mount.Mountpoint))
             {
                 var value = inventory.ShouldReport(DeniedType, mount.Mountpoint, isDenied) ? 1 : 0;
                 readings.AddGauge("system.filesystem.denied", "1", 0, value, attributes);
+            }
+
+            if (filesystems.IsUnmeasured(index))
+            {
+                readings.AddGauge("system.filesystem.unmeasured", "1", 0, 1, attributes);
             }
 
             var btrfs = filesystems.GetBtrfsMonitor(index);

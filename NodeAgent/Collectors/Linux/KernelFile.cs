@@ -9,16 +9,23 @@ internal sealed class KernelFile(string path, int initialBufferSize = 4096) : ID
     // The limit is above the size of the largest expected file, which is a command line of up to 6 MiB. See execve(2).
     private const int MaxBytes = 8 * 1024 * 1024;
 
+    private const int NoSuchFile = 2; // ENOENT
+
     private SafeFileHandle? _handle;
+    private bool _hasExisted;
     private byte[] _buffer = new byte[initialBufferSize];
 
     public string Path => path;
 
+    /// <summary>Gets whether a platform can lack the file. It is still an error if the file disappears.</summary>
+    public bool IsOptional { get; init; }
+
     /// <summary>Reads the entire file. The returned span is valid until the next read.</summary>
+    /// <exception cref="SourceUnsupportedException">The file is optional and has never existed.</exception>
     /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
     public ReadOnlySpan<byte> Read()
     {
-        _handle ??= NativeMethods.OpenUnlocked(path);
+        _handle ??= Open();
         try
         {
             return ReadAll(_handle, path, ref _buffer);
@@ -104,6 +111,20 @@ internal sealed class KernelFile(string path, int initialBufferSize = 4096) : ID
     {
         _handle?.Dispose();
         _handle = null;
+    }
+
+    private SafeFileHandle Open()
+    {
+        try
+        {
+            var handle = NativeMethods.OpenUnlocked(path);
+            _hasExisted = true;
+            return handle;
+        }
+        catch (IOException e) when (e.HResult == NoSuchFile && IsOptional && !_hasExisted)
+        {
+            throw new SourceUnsupportedException($"{path} does not exist");
+        }
     }
 }
 

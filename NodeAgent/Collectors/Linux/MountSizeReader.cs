@@ -14,6 +14,9 @@ internal enum MountStatus
 
     /// <summary>The query has not returned for 30 s.</summary>
     Hung,
+
+    /// <summary>See <see cref="Mount.IsSkipped"/>.</summary>
+    Skipped,
 }
 
 internal readonly record struct MountSize(MountStatus Status, FileSystemSize Size = default);
@@ -86,13 +89,23 @@ internal sealed class MountSizeReader(BlockingCallRunner runner, Func<Mount, Mou
         }
     }
 
-    private static (string, string, bool) GetKey(Mount mount) => (mount.Mountpoint, mount.DeviceNumber, mount.CanBlockIndefinitely);
+    private static (string, string, bool, int, bool) GetKey(Mount mount) =>
+        (mount.Mountpoint, mount.DeviceNumber, mount.CanBlockIndefinitely, mount.IdleTimeoutSeconds, mount.IsSkipped);
+
+    /// <summary>
+    /// A query restarts the idle timer of an automount. Automounters check that timer several times per timeout, so a mount that nothing
+    /// else uses expires before twice the timeout has passed.
+    /// </summary>
+    private static BackgroundReader<MountSize?> CreateBackgroundReader(Mount mount, Func<Mount, MountSize> query)
+    {
+        var idleTicks = 2 * mount.IdleTimeoutSeconds;
+        return new("statvfs", () => query(mount), idleTicks + BackgroundIntervalTicks, maxAgeTicks: idleTicks + HangThresholdTicks);
+    }
 
     private sealed class MountQuery(Mount mount, Func<Mount, MountSize> query, long startTick)
     {
-        private readonly BackgroundReader<MountSize?>? _backgroundReader = mount.CanBlockIndefinitely
-            ? new("statvfs", () => query(mount), BackgroundIntervalTicks, maxAgeTicks: HangThresholdTicks)
-            : null;
+        private readonly BackgroundReader<MountSize?>? _backgroundReader =
+            mount.CanBlockIndefinitely ? CreateBackgroundReader(mount, query) : null;
 
         private long _waitingSinceTick = startTick;
         private Task? _blockedCall;
@@ -122,7 +135,11 @@ internal sealed class MountSizeReader(BlockingCallRunner runner, Func<Mount, Mou
         public void Update(long tick, bool wasSkipped)
         {
             var pending = new MountSize(tick - _waitingSinceTick >= HangThresholdTicks ? MountStatus.Hung : MountStatus.Unknown);
-            if (_backgroundReader is not null)
+            if (mount.IsSkipped)
+            {
+                Result = new MountSize(MountStatus.Skipped);
+            }
+            else if (_backgroundReader is not null)
             {
                 Result = _backgroundReader.GetLatest(tick) ?? pending;
             }

@@ -9,6 +9,15 @@ internal sealed record Mount(byte[] Path, string Mountpoint, string Device, stri
     /// <summary>Gets whether the file system is a network share.</summary>
     public bool IsShare { get; init; }
 
+    /// <summary>Gets whether only the user who mounted the file system can access it, which is the default for FUSE.</summary>
+    public bool IsPrivate { get; init; }
+
+    /// <summary>Gets the idle time in seconds after which an automounter unmounts the file system, or 0 if it stays mounted.</summary>
+    public int IdleTimeoutSeconds { get; init; }
+
+    /// <summary>Gets whether the file system is listed without being queried.</summary>
+    public bool IsSkipped { get; init; }
+
     /// <summary>Gets whether a container engine, Kubernetes or a desktop manages the mount, so that it can go away at any time.</summary>
     public bool IsTransient { get; init; }
 
@@ -25,21 +34,9 @@ internal sealed record Mount(byte[] Path, string Mountpoint, string Device, stri
 /// <summary>Parses /proc/self/mountinfo and selects the file systems to monitor. See proc_pid_mountinfo(5).</summary>
 internal static class MountTable
 {
-    private static readonly HashSet<string> ShareTypes = new(StringComparer.Ordinal) { "nfs", "nfs4", "cifs", "smb3", "ceph" };
+    private const int MaxIdleTimeoutSeconds = 365 * 86_400;
 
-    // Access to these types can block. Except for shares, they are skipped, because the disks that store their data are monitored.
-    private static readonly HashSet<string> RemoteTypes = new(StringComparer.Ordinal)
-    {
-        "autofs", "nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs", "9p", "virtiofs", "afs", "ncpfs", "lustre", "gpfs", "fuse",
-    };
-
-    // Read-only images are always full, and union and in-memory file systems have no disk capacity of their own.
-    private static readonly HashSet<string> ExcludedTypes = new(StringComparer.Ordinal)
-    {
-        "squashfs", "iso9660", "udf", "erofs", "cramfs", "romfs", "ramfs", "devtmpfs", "overlay", "aufs", "tmpfs",
-    };
-
-    // These paths hold small system tmpfs mounts that do not fill up.
+    // These paths hold small system mounts that do not fill up.
     private static readonly string[] SystemPaths = ["/sys", "/proc", "/dev", "/run/lock", "/run/credentials", "/run/netns"];
 
     // These paths hold the short-lived mounts of containers and user sessions.
@@ -50,15 +47,16 @@ internal static class MountTable
         "/var/lib/lxd", "/var/lib/incus", "/var/snap",
     ];
 
-    // These parts of a path identify Kubernetes volumes and the layers of Docker, regardless of their data directories.
-    private static readonly string[] TransientMarkers =
-        ["/volumes/kubernetes.io~", "/plugins/kubernetes.io/", "/zfs/graph/", "/devicemapper/mnt/"];
+    private static readonly string[] KubernetesMarkers = ["/volumes/kubernetes.io~", "/plugins/kubernetes.io/", "/volume-subpaths/"];
 
-    // These disk-backed file systems can have an anonymous device number that does not identify a block device.
-    private static readonly HashSet<string> AnonymousDeviceTypes = new(StringComparer.Ordinal) { "btrfs", "zfs", "bcachefs", "f2fs" };
+    // These parts of a path identify Kubernetes volumes and the layers of Docker, regardless of their data directories.
+    private static readonly string[] TransientMarkers = [.. KubernetesMarkers, "/zfs/graph/", "/devicemapper/mnt/"];
+
+    // Kubernetes volumes are measured as claims, and /tmp/.mount_NAME is the read-only image of an AppImage.
+    private static readonly string[] ExcludedMarkers = [.. KubernetesMarkers, "/.mount_"];
 
     /// <summary>
-    /// Returns each local file system and network share once, at the mount point that exposes the largest part of its tree. A line such as
+    /// Returns each file system that has a capacity once, at the mount point that exposes the largest part of its tree. A line such as
     /// "36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw" contains the ID, parent ID, device number, root, mount point,
     /// options, optional fields, a dash, type, source and superblock options.
     /// </summary>
@@ -69,8 +67,8 @@ internal static class MountTable
     public static List<Mount> Parse(ReadOnlySpan<byte> text, string root = "")
     {
         var mountsByDevice = new Dictionary<string, (Mount Mount, int Depth)>(StringComparer.Ordinal);
-        var remotePrefixes = new List<byte[]>();
-        var automountPrefixes = new List<byte[]>();
+        var blockingPrefixes = new List<byte[]>();
+        var automounts = new List<(byte[] Prefix, int TimeoutSeconds)>();
         var lines = new KernelTextReader(text);
         while (lines.TryReadLine(out var line))
         {
@@ -97,21 +95,16 @@ internal static class MountTable
             var type = NameSanitizer.Sanitize(fields.ReadToken(), 40);
             var source = fields.ReadToken();
             var options = fields.ReadToken();
-            var isShare = ShareTypes.Contains(type);
-            if (IsRemote(type))
+            byte[] prefix = [.. path.AsSpan(..^1), (byte)'/'];
+            if (FilesystemTypes.CanBlock(type, deviceNumber))
             {
-                byte[] prefix = [.. path.AsSpan(..^1), (byte)'/'];
-                remotePrefixes.Add(prefix);
-                if (type == "autofs")
-                {
-                    automountPrefixes.Add(prefix);
-                }
+                blockingPrefixes.Add(prefix);
+            }
 
-                // Measuring an automounted share would keep it from expiring.
-                if (!isShare || IsTransient(hostPath) || automountPrefixes.Exists(e => prefix.AsSpan().StartsWith(e)))
-                {
-                    continue;
-                }
+            if (type == "autofs")
+            {
+                var timeoutSeconds = KernelTextReader.FindNumber(options, ",timeout="u8);
+                automounts.Add((prefix, (int)Math.Clamp(timeoutSeconds, 0, MaxIdleTimeoutSeconds)));
             }
 
             // Immutable distributions use a read-only root image that is always full. The data disk is mounted separately.
@@ -120,15 +113,17 @@ internal static class MountTable
 
             // ZFS mounts a snapshot when its directory in .zfs/snapshot is opened. It has no capacity of its own.
             var isSnapshot = type == "zfs" && source.Contains((byte)'@');
-            if (isImage || isSnapshot || !(isShare || isSharedTmpfs || IsLocal(type, deviceNumber, hostPath)))
+            if (isImage || isSnapshot || !(isSharedTmpfs || HasOwnCapacity(type, deviceNumber, hostPath)))
             {
                 continue;
             }
 
             var mount = new Mount(path, NameSanitizer.Sanitize(hostPath[..^1]), NameSanitizer.Sanitize(Unescape(source).AsSpan(..^1)), type)
             {
-                CanBlockIndefinitely = isShare || type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
-                IsShare = isShare,
+                CanBlockIndefinitely = blockingPrefixes.Exists(blocking => prefix.AsSpan().StartsWith(blocking)),
+                IsShare = FilesystemTypes.IsShare(type),
+                IsPrivate = options.IndexOf(",user_id="u8) >= 0 && options.IndexOf(",allow_other"u8) < 0,
+                IdleTimeoutSeconds = automounts.FindLast(automount => prefix.AsSpan().StartsWith(automount.Prefix)).TimeoutSeconds,
                 IsTransient = IsTransient(hostPath),
                 DeviceNumber = deviceNumber,
                 IsMountedWritable = isWritable,
@@ -158,13 +153,15 @@ internal static class MountTable
         var lines = new KernelTextReader(text);
         while (lines.TryReadLine(out var line))
         {
-            line.Skip(4);
+            line.Skip(2);
+            var deviceNumber = NameSanitizer.Sanitize(line.ReadToken());
+            line.Skip(1);
             var hostPath = ToHostPath(root, Unescape(line.ReadToken()));
             var separatorIndex = line.Remaining.IndexOf(" - "u8);
             if (separatorIndex >= 0 && hostPath.Length >= 2)
             {
                 var type = NameSanitizer.Sanitize(new KernelTextReader(line.Remaining[(separatorIndex + 3)..]).ReadToken(), 40);
-                mountpoints[NameSanitizer.Sanitize(hostPath[..^1])] = type == "fuseblk" || IsRemote(type);
+                mountpoints[NameSanitizer.Sanitize(hostPath[..^1])] = FilesystemTypes.CanBlock(type, deviceNumber);
             }
         }
 
@@ -178,19 +175,24 @@ internal static class MountTable
         return !path.StartsWith(prefix) ? [] : path[prefix.Length..] is [0] ? "/\0"u8 : path[prefix.Length..];
     }
 
-    private static bool IsLocal(string type, string deviceNumber, ReadOnlySpan<byte> path)
+    private static bool HasOwnCapacity(string type, string deviceNumber, ReadOnlySpan<byte> path)
     {
         // The root overlay is often the only file system in a container.
-        if (path.SequenceEqual("/\0"u8) && type is "overlay" or "tmpfs")
+        var hostPath = Encoding.UTF8.GetString(path).TrimEnd('\0');
+        if (hostPath == "/" && type is "overlay" or "tmpfs" or "fuse.fuse-overlayfs")
         {
             return true;
         }
 
-        return !ExcludedTypes.Contains(type)
-            && (!deviceNumber.StartsWith("0:", StringComparison.Ordinal) || AnonymousDeviceTypes.Contains(type));
-    }
+        if (FilesystemTypes.IsExcluded(type))
+        {
+            return false;
+        }
 
-    private static bool IsRemote(string type) => RemoteTypes.Contains(type) || type.StartsWith("fuse.", StringComparison.Ordinal);
+        var isExcludedPath = ExcludedMarkers.Any(marker => hostPath.Contains(marker, StringComparison.Ordinal))
+            || SystemPaths.Any(system => $"{hostPath}/".StartsWith($"{system}/", StringComparison.Ordinal));
+        return FilesystemTypes.IsOnDisk(type, deviceNumber) || !isExcludedPath;
+    }
 
     /// <summary>
     /// Returns true for shared tmpfs mounts such as /run and /tmp, which cause application failures when full. A tmpfs without a size

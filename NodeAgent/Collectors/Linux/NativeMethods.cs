@@ -66,12 +66,14 @@ internal static unsafe partial class NativeMethods
     /// readable file in /proc.
     /// </summary>
     /// <param name="nonBlocking">True to open a FIFO without waiting for a writer. The FIFO then reads as empty.</param>
+    /// <exception cref="IOException">The file cannot be opened. <see cref="Exception.HResult"/> is the errno value.</exception>
     public static SafeFileHandle OpenUnlocked(string path, bool nonBlocking = false)
     {
         var fd = Open([.. Encoding.UTF8.GetBytes(path), 0], nonBlocking);
         if (fd < 0)
         {
-            throw new IOException($"cannot open {path}");
+            var error = Marshal.GetLastPInvokeError();
+            throw new IOException($"cannot open {path}", hresult: error);
         }
 
         return nonBlocking ? NonBlockingFile.CreateHandle(fd) : new SafeFileHandle(fd, ownsHandle: true);

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal abstract class ProcFileCollector(string path) : ICollector
 {
-    private readonly KernelFile _file = new(path);
+    private readonly KernelFile _file = new(path) { IsOptional = true };
     private long[] _values = [];
 
     public string Name => Path.GetFileName(path);

@@ -20,6 +20,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
     private int _previousCount;
     private int _procFd = -1;
     private int _openFileCount;
+    private bool _hasLoadavg;
     private long _lastPid = -1;
     private long _maxStartTicks = long.MaxValue;
     private long _currentMaxStartTicks;
@@ -33,10 +34,11 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
 
     public void Scan()
     {
-        var loadavg = _loadavgFile.Read();
+        _hasLoadavg = _hasLoadavg || File.Exists(_loadavgFile.Path);
+        var loadavg = _hasLoadavg ? _loadavgFile.Read() : [];
         var lastPid = new KernelTextReader(loadavg[(loadavg.LastIndexOf((byte)' ') + 1)..]).ReadInt64();
         _currentMaxStartTicks = 0;
-        if (lastPid == _lastPid && Count > 0)
+        if (_hasLoadavg && lastPid == _lastPid && Count > 0)
         {
             RefreshKnownProcesses();
         }

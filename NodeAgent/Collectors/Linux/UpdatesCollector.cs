@@ -44,11 +44,6 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
 
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
-        if (File.Exists($"{root}/run/systemd/container"))
-        {
-            return; // Skip the check inside a container, which is updated by replacing its image.
-        }
-
         if (IsRebootRequired() is { } isRequired)
         {
             readings.AddGauge("system.reboot.required", "1", 0, isRequired ? 1 : 0);
@@ -74,8 +69,19 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     // upgrade deleted its modules, as on Arch and Alpine.
     private bool? IsRebootRequired()
     {
+        if (File.Exists($"{root}/run/reboot-required"))
+        {
+            return true;
+        }
+
+        // A container runs the kernel of its host, so only the file of Debian and Ubuntu can request a reboot.
+        if (File.Exists($"{root}/run/systemd/container"))
+        {
+            return Directory.Exists($"{root}/var/lib/dpkg") ? false : null;
+        }
+
         var running = KernelFile.ReadTextOrNull($"{root}/proc/sys/kernel/osrelease");
-        if (File.Exists($"{root}/run/reboot-required") || (running is not null && IsNewerKernelInstalled(running, GetInstalledKernels())))
+        if (running is not null && IsNewerKernelInstalled(running, GetInstalledKernels()))
         {
             return true;
         }

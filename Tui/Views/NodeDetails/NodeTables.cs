@@ -237,6 +237,10 @@ internal sealed class NodeTables
         {
             cell.DrawText(usage.Fault, cell.GetStyle(cell.Theme.GetLevelColor(1)));
         }
+        else if (usage.IsUnmeasured)
+        {
+            cell.DrawText(usage.Remark, cell.MutedStyle);
+        }
         else if (usage.LimitedBy.Length > 0)
         {
             cell.DrawText(usage.LimitedBy, cell.GetStyle(cell.Theme.GetLevelColor(usage.Utilization)));

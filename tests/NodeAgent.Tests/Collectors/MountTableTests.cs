@@ -8,8 +8,8 @@ public sealed class MountTableTests
         var mounts = MountTable.Parse(ProcFixture.Read("server-4.14", "self/mountinfo"));
         Assert.Equal(
             [
-                "/", "/boot", "/d", "/mnt/btrfs", "/mnt/nfs", "/mnt/old", "/mnt/\uFFFDevil\uFFFD[2J", "/mnt/\uFFFDevil\uFFFD]2J", "/run",
-                "/tank", "/tank/vm",
+                "/", "/boot", "/d", "/home/u/mnt", "/mnt/btrfs", "/mnt/nfs", "/mnt/old", "/mnt/\uFFFDevil\uFFFD[2J",
+                "/mnt/\uFFFDevil\uFFFD]2J", "/run", "/tank", "/tank/vm",
             ],
             mounts.Select(m => m.Mountpoint).Order(StringComparer.Ordinal));
         Assert.Equal("/dev/sdd", mounts.Single(m => m.Mountpoint == "/mnt/old").Device);
@@ -116,18 +116,44 @@ public sealed class MountTableTests
     public void Mounts_of_containers_and_desktops_are_transient(string path, bool isTransient) => Assert.Equal(
         isTransient, MountTable.Parse(Encoding.UTF8.GetBytes($"35 1 0:30 / {path} rw - zfs tank/a rw\n")).Single().IsTransient);
 
+    [Theory]
+    [InlineData("virtiofs", true)]
+    [InlineData("9p", true)]
+    [InlineData("fuse.glusterfs", true)]
+    [InlineData("lustre", true)]
+    [InlineData("futurefs", true)]
+    [InlineData("ubifs", false)]
+    [InlineData("simfs", false)]
+    public void Lists_any_type_that_is_not_known_to_be_virtual(string type, bool canBlock)
+    {
+        var mounts = MountTable.Parse(Encoding.UTF8.GetBytes($"35 1 0:30 / /srv rw - {type} data rw\n"));
+
+        Assert.Equal(canBlock, Assert.Single(mounts).CanBlockIndefinitely);
+    }
+
+    [Theory]
+    [InlineData("/var/lib/lxcfs", "fuse.lxcfs")]
+    [InlineData("/pool", "fuse.mergerfs")]
+    [InlineData("/sys/fs/future", "futurefs")]
+    [InlineData("/tmp/.mount_EditorX1", "fuse.Editor.AppImage")]
+    [InlineData("/var/lib/kubelet/pods/0a1b/volumes/kubernetes.io~nfs/data", "nfs4")]
+    public void Skips_virtual_file_systems_and_duplicates(string path, string type) =>
+        Assert.Empty(MountTable.Parse(Encoding.UTF8.GetBytes($"35 1 0:30 / {path} rw - {type} data rw\n")));
+
     [Fact]
-    public void Skips_automounted_shares_and_the_shares_of_containers()
+    public void An_automounted_file_system_has_the_idle_timeout_of_its_automounter()
     {
         var mounts = MountTable.Parse("""
-            40 1 0:41 / /home rw - autofs auto.home rw
+            40 1 0:41 / /home rw - autofs auto.home rw,fd=6,pgrp=812,timeout=300,minproto=5,maxproto=5,indirect
             41 40 0:50 / /home/ann rw - nfs4 server:/ann rw
-            42 1 0:42 / /mnt/nas rw - autofs systemd-1 rw
+            42 1 0:42 / /mnt/nas rw - autofs systemd-1 rw,fd=52,pgrp=1,timeout=0,minproto=5,maxproto=5,direct
             43 42 0:51 / /mnt/nas rw - cifs //nas/share rw
             44 1 0:52 / /var/lib/docker/volumes/data/_data rw - nfs server:/data rw
 
             """u8);
-        Assert.Empty(mounts);
+        Assert.Equal(
+            [("/home/ann", 300), ("/mnt/nas", 0), ("/var/lib/docker/volumes/data/_data", 0)],
+            mounts.Select(m => (m.Mountpoint, m.IdleTimeoutSeconds)));
     }
 
     [Fact]
@@ -142,7 +168,7 @@ public sealed class MountTableTests
 
             """u8);
         Assert.Equal(
-            [("/", false), ("/home/ann/cloud/disk", true), ("/mnt/media", true), ("/mnt/usb", false)],
+            [("/", false), ("/home/ann/cloud", true), ("/home/ann/cloud/disk", true), ("/mnt/media", true), ("/mnt/usb", false)],
             mounts.Select(m => (m.Mountpoint, m.CanBlockIndefinitely)));
     }
 }

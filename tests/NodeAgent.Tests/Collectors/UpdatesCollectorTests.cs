@@ -39,7 +39,9 @@ public sealed class UpdatesCollectorTests
         tree.WithFile("lib/modules/6.1.0-31-amd64/modules.dep", "");
         Assert.Equal(("system.reboot.required", 1), CollectValues()[0]);
         tree.WithFile("run/systemd/container", "lxc\n");
-        Assert.Empty(CollectValues());
+        Assert.Equal([("system.reboot.required", 0L), ("system.updates.age", 50 * 3600L)], CollectValues());
+        tree.WithFile("run/reboot-required", "");
+        Assert.Equal(("system.reboot.required", 1), CollectValues()[0]);
 
         List<(string, long)> CollectValues() =>
             [.. ProcFixture.Collect(new UpdatesCollector(tree.Root, new HelperClient(tree.Root, clock), clock))

@@ -50,6 +50,21 @@ public sealed class NetSnmpTests : SnmpTestBase, IDisposable
     }
 
     [FactRequires("snmpd")]
+    public async Task Reserved_space_is_not_free_if_the_server_lists_the_disk()
+    {
+        await _server.StartSnmpdAsync([.. Access, "disk /"]);
+        UseTarget(_server.Target);
+
+        var result = await PollAsync();
+
+        var root = new DriveInfo("/");
+        var used = root.TotalSize - root.TotalFreeSpace;
+        var utilization = GetValue(result, "system.filesystem.utilization{device=/,mountpoint=/,type=disk}");
+        Assert.InRange(utilization - (10_000.0 * used / (used + root.AvailableFreeSpace)), -50, 50);
+        Assert.InRange(GetValue(result, "system.filesystem.usage{device=/,mountpoint=/,state=reserved,type=disk}"), 0, root.TotalSize);
+    }
+
+    [FactRequires("snmpd")]
     public async Task Wrong_credentials_are_explained()
     {
         await _server.StartSnmpdAsync(Access);

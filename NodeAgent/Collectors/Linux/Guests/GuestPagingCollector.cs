@@ -11,7 +11,7 @@ internal sealed class GuestPagingCollector(string procPath, CgroupTree cgroups) 
     private const int OomScanIntervalTicks = 5;
 
     private readonly string _directory = cgroups.GetDirectory("", "memory");
-    private readonly KernelFile _statFile = new($"{cgroups.GetDirectory("", "memory")}memory.stat");
+    private readonly KernelFile _statFile = new($"{cgroups.GetDirectory("", "memory")}memory.stat") { IsOptional = true };
     private readonly KernelFile _eventsFile = new($"{cgroups.GetDirectory("", "memory")}memory.events");
     private readonly long[] _values = new long[VmstatCollector.Counters.Length];
     private readonly bool _hasHierarchicalEvents = cgroups.IsV2 && !CgroupTree.HasLocalEventsOption(procPath);

@@ -45,6 +45,27 @@ public sealed class HealthyProfileTests : IDisposable
         AssertQuietUntil("hardware-degraded", () => _host.Write(State, "DEGRADED"));
     }
 
+    [Theory]
+    [InlineData("nfs4", "network-share-full")]
+    [InlineData("virtiofs", "network-share-full")]
+    [InlineData("9p", "network-share-full")]
+    [InlineData("lustre", "network-share-full")]
+    [InlineData("fuse.glusterfs", "network-share-full")]
+    [InlineData("ubifs", "filesystem-full")]
+    [InlineData("futurefs", "filesystem-full")]
+    public void A_host_with_automounts_and_file_systems_without_a_block_device(string type, string rule)
+    {
+        const string AppImage = "/tmp/.mount_EditorX1";
+        _host.Mount("/data", "0:50", type, "data").Mount("/home", "0:41", "autofs", "auto.home", "rw,fd=6,timeout=60,indirect")
+            .Mount(AppImage, "0:52", "fuse.Editor.AppImage", "Editor", "ro,user_id=1000").SetUsage(AppImage, 100, 100)
+            .Mount("/cvmfs/software", "0:53", "fuse", "cvmfs2", "ro,user_id=0,allow_other", "ro").SetUsage("/cvmfs/software", 100, 100);
+
+        // A user signs in, and the home directory expires afterward.
+        _host.Mount("/home/ann", "0:51", "nfs4", "nas:/home/ann").Run(3).Unmount("/home/ann").Run(3);
+
+        AssertQuietUntil(rule, () => _host.SetUsage("/data", 100, 1));
+    }
+
     /// <summary>The <c>max</c> counter increases whenever the kernel reclaims cache at the limit.</summary>
     [Fact]
     public void A_service_whose_page_cache_fills_its_memory_limit()

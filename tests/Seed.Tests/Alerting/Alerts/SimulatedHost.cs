@@ -386,7 +386,7 @@ internal sealed class SimulatedHost : IDisposable
             foreach (var (index, mount) in inner.Mounts.Index())
             {
                 var columns = values[(index * values.Length / inner.Mounts.Count)..];
-                if (mount.IsShare)
+                if (mount is { CanBlockIndefinitely: true, IsSkipped: false })
                 {
                     // A share is queried on another thread, which can miss a deadline in simulated time.
                     columns[UsageColumns] = 0;

@@ -40,6 +40,7 @@ function toRow(filesystem, timeToFull) {
     percent: utilization === null ? null : Math.round(utilization * 100),
     limitedBy: filesystem.limited_by,
     fault: fault && fault[0].toUpperCase() + fault.slice(1),
+    isUnmeasured: filesystem.unmeasured && !fault,
     free: formatSize(filesystem.free_bytes),
     size: formatSize(filesystem.size_bytes),
     forecast: describeForecast(timeToFull),
@@ -50,7 +51,7 @@ function toRow(filesystem, timeToFull) {
  * @param {ReturnType<typeof toRow>} row
  * @param {string} nodeName
  */
-function renderRow({ mountpoint, device, type, percent, limitedBy, fault, free, size, forecast }, nodeName) {
+function renderRow({ mountpoint, device, type, percent, limitedBy, fault, isUnmeasured, free, size, forecast }, nodeName) {
   const scan = async () => (await import('../disk/dialog.js')).openDiskUsageDialog(nodeName, mountpoint);
   const tone = getUsageTone(percent);
   return h('tr', {},
@@ -59,6 +60,7 @@ function renderRow({ mountpoint, device, type, percent, limitedBy, fault, free, 
       ' ',
       h('button', { class: 'btn sm', 'aria-label': `Scan ${mountpoint}`, onclick: scan }, 'Scan'),
       limitedBy ? h('div', { class: 'quiet' }, `${formatPercent(percent)} of ${limitedBy} used`) : '',
+      isUnmeasured ? h('div', { class: 'quiet' }, 'Not measured') : '',
       fault ? h('div', { class: 'tone crit' }, fault) : ''),
     h('td', { class: 'p3 wrap quiet' }, device && `${device} · ${type}`),
     h('td', { class: 'gauge' },

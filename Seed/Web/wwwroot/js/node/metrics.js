@@ -27,6 +27,7 @@ import { getFormatUnit } from '../lib/format.js';
  * @property {Record<string, string>} attributes
  * @property {number | null} utilization The utilization of the `limited_by` resource if set; otherwise, disk space utilization.
  * @property {string | null} limited_by
+ * @property {boolean} unmeasured
  * @property {string | null} fault
  * @property {number | null} free_bytes
  * @property {number | null} size_bytes
