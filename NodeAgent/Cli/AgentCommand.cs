@@ -187,7 +187,8 @@ internal static class AgentCommand
         IMachine machine,
         TimeProvider timeProvider,
         TrustedRootStore trustedRoots,
-        Func<ApplicationSettings, AssignedTargets>? createAssignedTargets = null)
+        Func<ApplicationSettings, AssignedTargets>? createAssignedTargets = null,
+        ExitedApplicationStore? exitedApplications = null)
     {
         var applications = ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types);
         var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable)
@@ -198,7 +199,7 @@ internal static class AgentCommand
         var pods = settings.GetOptionalString(NodePods.ConfigKey) is { } nodeName ? PodDiscovery.Create(nodeName, context) : null;
         var discovery = settings.GetBoolean(ApplicationDiscovery.ConfigKey) && applications.IsEnabled && machine is LinuxMachine linux
             ? ApplicationDiscovery.Create(
-                applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes, pods)
+                applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes, pods, exitedApplications)
             : null;
         return new ApplicationCollector(applications, context, discovery) { AssignedTargets = createAssignedTargets?.Invoke(applications) };
     }
@@ -262,7 +263,8 @@ internal static class AgentCommand
             machine,
             timeProvider,
             trustedRoots,
-            local => new AssignedTargets(local, permissions.Egress, Path.Combine(directory, AssignedTargets.FileName), log));
+            local => new AssignedTargets(local, permissions.Egress, Path.Combine(directory, AssignedTargets.FileName), log),
+            new ExitedApplicationStore(Path.Combine(directory, ExitedApplicationStore.FileName)));
         var helper = new HelperClient(GetHostRoot(options.Settings), timeProvider);
         var logRules = new LogRuleCollector(helper, Path.Combine(directory, "log-rules"), timeProvider);
         var cloneWarning = new CloneWarningCollector(directory, isEnabled: options.Fingerprint is not null);

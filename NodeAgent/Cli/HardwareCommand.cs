@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
 
 namespace ClusterMonitor.NodeAgent.Cli;
@@ -9,6 +10,8 @@ namespace ClusterMonitor.NodeAgent.Cli;
 /// </summary>
 internal static class HardwareCommand
 {
+    private const string ApplicationType = "application";
+
     public static void AddTo(ProgramCommand root)
     {
         const string ListDescription = "List the RAID arrays, disks, GPUs and other hardware expected on this node";
@@ -19,11 +22,12 @@ internal static class HardwareCommand
         list.Add(json);
         list.SetHandler(run =>
         {
-            var parts = QueryInventories(run, inventory => inventory.GetAll());
+            var parts = QueryAgents(run, List);
             return run.Arguments.GetValue(json) ? PrintJsonAsync(run, parts) : PrintAsync(run, "", parts);
         });
 
-        var forget = hardware.AddCommand("forget", "Accept a missing or faulty component, link or mount, and resolve its alert");
+        var forget = hardware.AddCommand(
+            "forget", "Accept a missing or faulty component, link, mount or application, and resolve its alert");
         var partArgument = new Argument<string>("PART")
         {
             Description = "Component name or ID, as listed by `clustermonitor agent hardware list`",
@@ -32,7 +36,7 @@ internal static class HardwareCommand
         forget.SetHandler(run =>
         {
             var name = run.Arguments.GetValue(partArgument)!;
-            var removed = QueryInventories(run, inventory => inventory.RemoveByNameOrId(name));
+            var removed = QueryAgents(run, directory => Forget(directory, name));
             return removed.Count > 0
                 ? PrintAsync(run, "Removed from the inventory: ", removed)
                 : throw new UserError(
@@ -41,19 +45,44 @@ internal static class HardwareCommand
         });
     }
 
+    private static HardwareInventory OpenInventory(string directory) => new(Path.Combine(directory, HardwareInventory.FileName));
+
+    private static ExitedApplicationStore OpenApplications(string directory) =>
+        new(Path.Combine(directory, ExitedApplicationStore.FileName));
+
+    private static List<(string Type, string Id, string? Name)> List(string directory)
+    {
+        var parts = OpenInventory(directory).GetAll().ToList();
+        foreach (var application in OpenApplications(directory).Read())
+        {
+            parts.Add((ApplicationType, application.Name, null));
+        }
+
+        return parts;
+    }
+
+    private static List<(string Type, string Id, string? Name)> Forget(string directory, string name)
+    {
+        var removed = OpenInventory(directory).RemoveByNameOrId(name).ToList();
+
+        // The list shows the type before the name.
+        var application = name.Split(' ', 2) is [ApplicationType, var listedName] ? listedName : name;
+        if (OpenApplications(directory).Remove(application))
+        {
+            removed.Add((ApplicationType, application, null));
+        }
+
+        return removed;
+    }
+
     // A data directory can contain several agents, such as a seed's embedded agent. They all monitor the same host.
-    private static List<(string Type, string Id, string? Name)> QueryInventories(
-        CommandInvocation run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> selector)
+    private static List<(string Type, string Id, string? Name)> QueryAgents(
+        CommandInvocation run, Func<string, IEnumerable<(string Type, string Id, string? Name)>> selector)
     {
         var agentsDirectory = new DataFolder(run.Settings.GetString("monitor.data")).AgentsDirectory;
         try
         {
-            return
-            [
-                .. Directory.GetDirectories(agentsDirectory)
-                    .SelectMany(directory => selector(new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName))))
-                    .Distinct(),
-            ];
+            return [.. Directory.GetDirectories(agentsDirectory).SelectMany(selector).Distinct()];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -28,6 +28,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     private Task<List<DiscoveredApplication>>? _scan;
     private long _lastScanTick = -ScanIntervalTicks;
     private bool _hasStoppedProcesses;
+    private bool _isRestored;
     private bool _isRecovering;
     private string? _discoveryError;
     private string? _cacheError;
@@ -166,6 +167,13 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     /// <returns>True if a scan has completed.</returns>
     private bool UpdateDiscovery(long tick)
     {
+        // The first sample must contain the exited applications, because the seed resolves the alerts of series that are gone.
+        if (!_isRestored && discovery is not null)
+        {
+            _isRestored = true;
+            ApplyScan(discovery.GetApplications(), tick);
+        }
+
         if (_scan is { IsCompleted: true } scan)
         {
             _scan = null;
@@ -184,6 +192,8 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         {
             _lastScanTick = tick;
             discovery.AssignedTargets = _assigned.Targets;
+            discovery.ReportedNames =
+                [.. _applications.Where(a => a is { Target.Process: not null, IsAvailabilityKnown: true }).Select(a => a.Target.Name)];
             _scan = Task.Run(discovery.ScanAsync);
         }
 
@@ -203,9 +213,10 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
                 application.UpdateTarget(match.Target);
                 found.Remove(match);
             }
-            else if (match is { State: ProcessState.Exited } && application.IsAvailabilityKnown)
+            else if (match is { State: ProcessState.Exited })
             {
                 application.MarkExited(tick);
+                found.Remove(match);
             }
             else
             {
@@ -214,7 +225,16 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
             }
         }
 
-        _applications.AddRange(found.Where(f => f.State == ProcessState.Running).Select(f => new MonitoredApplication(f.Target, context)));
+        foreach (var (target, state) in found.Where(f => f.State != ProcessState.Stopped))
+        {
+            var application = new MonitoredApplication(target, context);
+            if (state == ProcessState.Exited)
+            {
+                application.MarkExited(tick);
+            }
+
+            _applications.Add(application);
+        }
     }
 
     private void UpdateLayout()

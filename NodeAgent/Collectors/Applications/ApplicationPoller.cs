@@ -26,6 +26,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     private readonly RetryBackoff _setupBackoff = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(1));
     private readonly string? _namespace = ContainerNameResolver.GetNamespace(target.Process?.Container);
     private IApplicationReader? _reader;
+    private RefusedLogin? _refusedLogin;
     private bool _hasResponded = target.HasResponded;
     private double _uptimeSeconds = double.NaN;
 
@@ -34,6 +35,15 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
 
     public async Task<PollResult> PollAsync(CancellationToken cancellationToken)
     {
+        if (_refusedLogin is { } refused && context.Time.GetElapsedTime(refused.Timestamp) < refused.RetryDelay)
+        {
+            var status = await TestConnectionAsync(refused.Status, cancellationToken).ConfigureAwait(false);
+            _refusedLogin = status.IsDown ? null : refused;
+            return new PollResult(status, [], null, null, target.Interval);
+        }
+
+        _refusedLogin = null;
+        var startTimestamp = context.Time.GetTimestamp();
         var reading = new ApplicationReading(target.Name);
         if (await ReadAsync(reading, cancellationToken).ConfigureAwait(false) is { } failure)
         {
@@ -44,12 +54,12 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
                 failure = await ConfirmHangAsync(failure, process, reading).ConfigureAwait(false);
             }
 
-            var retryDelay = failure.State switch
+            if (failure is { State: ApplicationState.ApplicationLoginRefused, IsSecretError: false })
             {
-                ApplicationState.ApplicationLoginRefused when !failure.IsSecretError => _loginBackoff.GetNextDelay(),
-                ApplicationState.ApplicationNeedsSetup => _setupBackoff.GetNextDelay(),
-                _ => TimeSpan.Zero,
-            };
+                _refusedLogin = new RefusedLogin(failure, startTimestamp, _loginBackoff.GetNextDelay());
+            }
+
+            var retryDelay = failure.State == ApplicationState.ApplicationNeedsSetup ? _setupBackoff.GetNextDelay() : TimeSpan.Zero;
             return new PollResult(failure, [], reading.Address, reading.Version, GetDelay(reading, retryDelay));
         }
 
@@ -97,6 +107,28 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
 
     private TimeSpan GetDelay(ApplicationReading reading, TimeSpan retryDelay) =>
         TimeSpan.FromTicks(Math.Max(target.Interval.Ticks, Math.Max(reading.MinInterval.Ticks, retryDelay.Ticks)));
+
+    /// <summary>Detects an outage between two login attempts. Returns the refusal if the server still accepts connections.</summary>
+    private async Task<ApplicationStatus> TestConnectionAsync(ApplicationStatus refusal, CancellationToken cancellationToken)
+    {
+        if (target.Type.BlocksConnectionTests || target.Addresses is not [var address])
+        {
+            return refusal with { IsUnverified = true };
+        }
+
+        using var timeout = new CancellationTokenSource(target.Timeout, context.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            await using var connection =
+                await address.ConnectAsync(tls: null, target.Assignment?.Egress, linked.Token).ConfigureAwait(false);
+            return refusal;
+        }
+        catch (Exception e)
+        {
+            return timeout.IsCancellationRequested ? ApplicationStatus.TimedOut(target.Timeout) : ApplicationStatus.FromException(e);
+        }
+    }
 
     /// <summary>Uses /proc to determine whether a server that has never responded is hung, if the error is inconclusive.</summary>
     private async Task<ApplicationStatus> ConfirmHangAsync(ApplicationStatus failure, DiscoveredProcess process, ApplicationReading reading)
@@ -158,4 +190,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
                 : ApplicationStatus.FromException(e);
         }
     }
+
+    /// <param name="Timestamp">The start of the login attempt.</param>
+    private sealed record RefusedLogin(ApplicationStatus Status, long Timestamp, TimeSpan RetryDelay);
 }

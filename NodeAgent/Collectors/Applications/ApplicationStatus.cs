@@ -21,6 +21,9 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     /// <summary>Gets whether a secret was unreadable, in which case the server was not contacted.</summary>
     public bool IsSecretError { get; private init; }
 
+    /// <summary>Gets whether the status is repeated from an earlier poll, without contacting the server.</summary>
+    public bool IsUnverified { get; init; }
+
     /// <summary>Gets whether the application failed to respond properly, which sets <c>application.up</c> to 0.</summary>
     public bool IsDown => State is ApplicationState.ApplicationUnreachable or ApplicationState.ApplicationTimedOut
         or ApplicationState.ApplicationInvalidResponse or ApplicationState.ApplicationStopped
@@ -57,8 +60,12 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     public static ApplicationStatus InvalidResponse(string message, ApplicationError error = ApplicationError.InvalidResponse) =>
         new(ApplicationState.ApplicationInvalidResponse, message) { Error = error };
 
-    public static ApplicationStatus Exited(int pid) =>
-        new(ApplicationState.ApplicationStopped, $"process {pid} exited and has not restarted") { Error = ApplicationError.ProcessExited };
+    public static ApplicationStatus Exited(int pid, string name)
+    {
+        var message = $"process {pid} exited and has not restarted; if this is intended, "
+            + $"run `sudo clustermonitor agent hardware forget {ShellQuoting.QuoteIfNeeded(name)}` on the node";
+        return new(ApplicationState.ApplicationStopped, message) { Error = ApplicationError.ProcessExited };
+    }
 
     /// <summary>Converts a reader's exception. Any error that is not a connection error counts as an invalid response.</summary>
     public static ApplicationStatus FromException(Exception exception)

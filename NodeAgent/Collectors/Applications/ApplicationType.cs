@@ -37,6 +37,9 @@ internal sealed record ApplicationType(
     /// <summary>Gets whether the reader can work with a discovered process that has no reachable address.</summary>
     public bool IsAddressOptional { get; init; }
 
+    /// <summary>Gets whether the server blocks a host that keeps connecting without logging in.</summary>
+    public bool BlocksConnectionTests { get; init; }
+
     /// <summary>Gets whether the main process closes its listening sockets after passing them to its workers.</summary>
     public bool ListensInWorkers { get; init; }
 

@@ -31,7 +31,7 @@ internal sealed class MonitoredApplication : IDisposable
     private long _nextPollTick;
     private bool _hasExited;
     private bool _hasResponded;
-    private bool _hasHung;
+    private bool _hasFailed;
     private bool _isPodFailureConfirmed;
 
     public MonitoredApplication(ApplicationTarget target, ApplicationContext context)
@@ -65,7 +65,7 @@ internal sealed class MonitoredApplication : IDisposable
     /// A pod that fails may have been deleted, so it is down only once a later scan finds that it is still ready.
     /// </summary>
     public bool IsAvailabilityKnown => Target.Process?.Pod is null
-        ? Target.Process is null || _hasResponded || _hasHung
+        ? Target.Process is null || _hasResponded || _hasFailed
         : Status.State == ApplicationState.ApplicationOk || (Status.IsDown && _isPodFailureConfirmed);
 
     public bool IsDown => Status.IsDown && IsAvailabilityKnown;
@@ -144,7 +144,7 @@ internal sealed class MonitoredApplication : IDisposable
         Dispose();
         _hasExited = true;
         _pollStartMs = _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var status = ApplicationStatus.Exited(Target.Process!.Pid);
+        var status = ApplicationStatus.Exited(Target.Process!.Pid, Target.Name);
         Apply(new PollResult(status, [], null, null, TimeSpan.Zero), tick);
     }
 
@@ -199,11 +199,11 @@ internal sealed class MonitoredApplication : IDisposable
     {
         var sinceMs = result.Status.State == Status.State ? Line.Application.SinceMs : _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         _hasResponded |= !result.Values.IsEmpty || result.Status.HasResponded;
-        _hasHung |= result.Status.IsHung;
+        _hasFailed |= result.Status.IsHung || _hasExited;
         _isPodFailureConfirmed &= result.Status.IsDown;
         Status = result.Status;
         KubernetesObjects = result.KubernetesObjects ?? KubernetesObjects;
-        var isUnknown = Status.IsSecretError || !IsAvailabilityKnown;
+        var isUnknown = Status.IsSecretError || Status.IsUnverified || !IsAvailabilityKnown;
         var up = new CustomMetricValue(_upMetric, isUnknown ? double.NaN : IsDown ? 0 : 1);
         var errorCode = new CustomMetricValue(_errorMetric, isUnknown ? double.NaN : (int)Status.Error);
 

@@ -35,6 +35,7 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
         new("mysql", AddressFormats.HostPort | AddressFormats.SocketPath, (target, context) => new MySqlReader(target, context))
         {
             DefaultPort = 3306,
+            BlocksConnectionTests = true,
             MatchesProgram = name => name is "mysqld" or "mariadbd",
         };
 

@@ -8,7 +8,7 @@ internal enum ProcessState
 {
     Running,
 
-    /// <summary>The process was stopped intentionally, or its failure is covered by the unit and container rules.</summary>
+    /// <summary>The process was stopped intentionally, was never monitored, or is covered by the unit and container rules.</summary>
     Stopped,
 
     /// <summary>The process exited unexpectedly.</summary>
@@ -19,8 +19,14 @@ internal sealed record DiscoveredApplication(ApplicationTarget Target, ProcessSt
 
 /// <summary>Tracks applications across scans, so that each keeps its name when it restarts. Scans must not overlap.</summary>
 /// <param name="pods">The source of annotated pods, or null outside Kubernetes.</param>
+/// <param name="store">The store for exited applications, or null to disable persistence.</param>
 internal sealed class ApplicationDiscovery(
-    ProcessFinder finder, AddressResolver resolver, PodDiscovery? pods, ApplicationSettings settings, TimeProvider time)
+    ProcessFinder finder,
+    AddressResolver resolver,
+    PodDiscovery? pods,
+    ExitedApplicationStore? store,
+    ApplicationSettings settings,
+    TimeProvider time)
 {
     public const string ConfigKey = "monitor.agent.discovery";
 
@@ -28,19 +34,25 @@ internal sealed class ApplicationDiscovery(
     public const int MaxApplications = 50;
 
     private static readonly TimeSpan StoppedRetention = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan ExitedRetention = TimeSpan.FromHours(1);
 
     private readonly List<TrackedApplication> _tracked = [];
     private int _omittedCount;
+    private string? _storeError;
+    private bool _isRestored;
 
     /// <summary>Gets the reason why the last scan is incomplete, or null if it is complete.</summary>
     public string? Error =>
-        _omittedCount > 0 ? $"{_omittedCount} applications omitted because the limit is {MaxApplications}" : pods?.Error;
+        _omittedCount > 0 ? $"{_omittedCount} applications omitted because the limit is {MaxApplications}" : _storeError ?? pods?.Error;
+
+    private ImmutableArray<ApplicationType> Types { get; init; } = [];
 
     private IReadOnlyList<ApplicationTarget> PodTargets => pods?.Targets ?? [];
 
     /// <summary>Gets or sets the scrape targets from seeds. Must not be set during a scan.</summary>
     public ImmutableArray<ApplicationTarget> AssignedTargets { get; set; } = [];
+
+    /// <summary>Gets or sets the applications that report <c>application.up</c>. Must not be set during a scan.</summary>
+    public IReadOnlyCollection<string> ReportedNames { get; set; } = [];
 
     private IEnumerable<ApplicationTarget> ConfiguredTargets => settings.Targets.Concat(AssignedTargets);
 
@@ -51,13 +63,29 @@ internal sealed class ApplicationDiscovery(
         ApplicationContext context,
         ContainerNameResolver containers,
         Func<string, HashSet<long>> readOpenInodes,
-        PodDiscovery? pods = null) =>
-        new(
+        PodDiscovery? pods = null,
+        ExitedApplicationStore? store = null)
+    {
+        var discovery = new ApplicationDiscovery(
             new ProcessFinder(context.Root, types, containers, context.Time),
             new AddressResolver(context.Root, new HelperClient(context.Root, context.Time), readOpenInodes),
             pods,
+            store,
             settings,
-            context.Time);
+            context.Time)
+        {
+            Types = types,
+        };
+        discovery.SynchronizeStore();
+        return discovery;
+    }
+
+    /// <summary>Returns the result of the last scan, or the restored applications. Must not be called during a scan.</summary>
+    public List<DiscoveredApplication> GetApplications() =>
+    [
+        .. _tracked.Where(IsMonitored).Select(t => new DiscoveredApplication(CreateTarget(t), t.State)),
+        .. PodTargets.Select(target => new DiscoveredApplication(target, ProcessState.Running)),
+    ];
 
     public async Task<List<DiscoveredApplication>> ScanAsync()
     {
@@ -75,12 +103,8 @@ internal sealed class ApplicationDiscovery(
         processes.RemoveRange(processes.Count - _omittedCount, _omittedCount);
         var addresses = await resolver.ResolveAsync(processes).ConfigureAwait(false);
         Update([.. processes.Zip(addresses, (process, resolved) => new Instance(process, resolved)).Where(IsServer)]);
-        return
-        [
-            .. _tracked.Where(t => !settings.IgnoredNames.Contains(t.Name) && !ConfiguredTargets.Any(target => IsConfiguredAs(t, target)))
-                .Select(t => new DiscoveredApplication(CreateTarget(t), t.State)),
-            .. PodTargets.Select(target => new DiscoveredApplication(target, ProcessState.Running)),
-        ];
+        SynchronizeStore();
+        return GetApplications();
     }
 
     /// <summary>Describes the endpoint that each scrape target replaces, by target name. Must not be called during a scan.</summary>
@@ -147,20 +171,79 @@ internal sealed class ApplicationDiscovery(
             ? ProcessState.Stopped
             : ProcessState.Exited;
 
+    private static bool HaveSameListener(ImmutableArray<ApplicationAddress> first, ImmutableArray<ApplicationAddress> second) =>
+        first.Any(x => second.Any(y => x.ListenPort == y.ListenPort && x.SocketPath == y.SocketPath));
+
+    private bool IsMonitored(TrackedApplication application) =>
+        !settings.IgnoredNames.Contains(application.Name) && !settings.IgnoredNames.Contains(application.Instance.Type.Name)
+        && !settings.IgnoredNames.Contains(GetBaseName(application.Instance.Found))
+        && !ConfiguredTargets.Any(target => IsConfiguredAs(application, target));
+
+    /// <summary>Restores the saved applications once, drops those that a user has dismissed, and saves the current ones.</summary>
+    private void SynchronizeStore()
+    {
+        if (store is null)
+        {
+            return;
+        }
+
+        try
+        {
+            var saved = store.Read();
+            if (!_isRestored)
+            {
+                _isRestored = true;
+                _tracked.AddRange([.. saved.ExceptBy(_tracked.Select(t => t.Name), a => a.Name).SelectMany(Restore)]);
+            }
+
+            var savedNames = saved.Select(application => application.Name).ToHashSet(StringComparer.Ordinal);
+            _tracked.RemoveAll(t => t.State == ProcessState.Exited && ((t.IsSaved && !savedNames.Contains(t.Name)) || !IsMonitored(t)));
+            var exited = _tracked.FindAll(t => t.State == ProcessState.Exited);
+            if (!savedNames.SetEquals(exited.Select(t => t.Name)))
+            {
+                store.Write(exited.Select(t => t.ToExitedApplication()));
+            }
+
+            foreach (var application in _tracked)
+            {
+                application.IsSaved = application.State == ProcessState.Exited;
+            }
+
+            _storeError = null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _storeError = $"cannot access {store.Path}: {e.Message}";
+        }
+    }
+
+    /// <summary>Returns nothing if the type is unknown.</summary>
+    private IEnumerable<TrackedApplication> Restore(ExitedApplication saved) =>
+        from type in Types
+        where type.Name == saved.Type
+        let process = new DiscoveredProcess(saved.Pid, saved.Program, StartTicks: -1, []) { Container = saved.Container }
+        let instance = new Instance(new RecognizedProcess(type, process, []), new ResolvedAddresses(saved.Addresses))
+        select new TrackedApplication(saved.Name, instance) { State = ProcessState.Exited, IsRestored = true };
+
     private void Update(List<Instance> instances)
     {
         // An application needs a new name if a target of another type has taken its name.
         _tracked.RemoveAll(t => AssignedTargets.Any(target => target.Name == t.Name && target.Type != t.Instance.Type));
         var unmatched = _tracked.ToList();
-        Match((a, b) => a.Found.Process.Pid == b.Found.Process.Pid && a.Found.Process.StartTicks == b.Found.Process.StartTicks);
-        Match((a, b) => a.Addresses.Any(x => b.Addresses.Any(y => x.ListenPort == y.ListenPort && x.SocketPath == y.SocketPath)));
-        Match((_, _) => true);
+        Match((t, instance) => t.Instance.IsSameProcess(instance));
+        Match((t, instance) => HaveSameListener(t.Instance.Addresses, instance.Addresses));
+
+        // After a restart of the agent, a process at another address can be a sibling that was running all along.
+        Match((t, _) => !t.IsRestored || t.Instance.Addresses.IsEmpty);
         foreach (var application in unmatched)
         {
-            application.State = application.State == ProcessState.Stopped ? ProcessState.Stopped : ClassifyExit(application.Instance.Found);
+            var mayBeDown = application.State == ProcessState.Exited
+                || (application.State == ProcessState.Running && ReportedNames.Contains(application.Name));
+            application.State = mayBeDown ? ClassifyExit(application.Instance.Found) : ProcessState.Stopped;
             application.ExitTimestamp ??= time.GetTimestamp();
-            var retention = application.State == ProcessState.Stopped ? StoppedRetention : ExitedRetention;
-            if (time.GetElapsedTime(application.ExitTimestamp.Value) >= retention || _tracked.Count > 2 * MaxApplications)
+            var hasExpired = application.State == ProcessState.Stopped
+                && time.GetElapsedTime(application.ExitTimestamp.Value) >= StoppedRetention;
+            if (hasExpired || _tracked.Count > 2 * MaxApplications)
             {
                 _tracked.Remove(application);
             }
@@ -172,11 +255,11 @@ internal sealed class ApplicationDiscovery(
             _tracked.Add(new TrackedApplication(ChooseName(instance, hasSiblings), instance));
         }
 
-        void Match(Func<Instance, Instance, bool> isSame)
+        void Match(Func<TrackedApplication, Instance, bool> isSame)
         {
             foreach (var instance in instances.ToList())
             {
-                if (unmatched.Find(t => t.Instance.IsSameKind(instance) && isSame(t.Instance, instance)) is { } application)
+                if (unmatched.Find(t => t.Instance.IsSameKind(instance) && isSame(t, instance)) is { } application)
                 {
                     application.MarkRunning(instance);
                     unmatched.Remove(application);
@@ -214,6 +297,9 @@ internal sealed class ApplicationDiscovery(
 
         public bool UsesDefaultPort => Addresses.Any(a => a.ListenPort == Type.DefaultPort);
 
+        public bool IsSameProcess(Instance other) =>
+            Found.Process.Pid == other.Found.Process.Pid && Found.Process.StartTicks == other.Found.Process.StartTicks;
+
         public bool IsSameKind(Instance other) => Type == other.Type && GetBaseName(Found) == GetBaseName(other.Found);
     }
 
@@ -230,6 +316,18 @@ internal sealed class ApplicationDiscovery(
 
         public long? ExitTimestamp { get; set; }
 
+        /// <summary>Gets or sets whether the process was last seen by an earlier run of the agent.</summary>
+        public bool IsRestored { get; set; }
+
+        /// <summary>Gets or sets whether the application was in the store after the last scan.</summary>
+        public bool IsSaved { get; set; }
+
+        public ExitedApplication ToExitedApplication()
+        {
+            var process = Instance.Found.Process;
+            return new ExitedApplication(name, Instance.Type.Name, process.Pid, process.Program, process.Container, LastKnownAddresses);
+        }
+
         public void MarkRunning(Instance current)
         {
             Instance = current;
@@ -240,6 +338,7 @@ internal sealed class ApplicationDiscovery(
 
             State = ProcessState.Running;
             ExitTimestamp = null;
+            IsRestored = false;
         }
     }
 }

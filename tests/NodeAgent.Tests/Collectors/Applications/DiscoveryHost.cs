@@ -24,6 +24,8 @@ internal sealed class DiscoveryHost : IDisposable
 
     public KernelTree Tree => _tree;
 
+    public ExitedApplicationStore ExitedApplications => new($"{Root}/{ExitedApplicationStore.FileName}");
+
     /// <summary>Gets or sets whether the agent can read the open files of other processes.</summary>
     public bool IsPrivileged { get; set; } = true;
 
@@ -37,8 +39,11 @@ internal sealed class DiscoveryHost : IDisposable
     {
         var engines = new EnginePoller(Root, context.Time, _ => Task.FromResult(new EngineReport([.. Containers])));
         var pods = ListPods is null ? null : new PodDiscovery(ListPods, context.Time);
-        return ApplicationDiscovery.Create(settings, types, context, new ContainerNameResolver(Root, engines), directory =>
-            IsPrivileged ? ListeningSockets.ReadOpenInodes(directory) : throw new UnauthorizedAccessException(), pods);
+        var containers = new ContainerNameResolver(Root, engines);
+        return ApplicationDiscovery.Create(settings, types, context, containers, ReadOpenInodes, pods, ExitedApplications);
+
+        HashSet<long> ReadOpenInodes(string directory) =>
+            IsPrivileged ? ListeningSockets.ReadOpenInodes(directory) : throw new UnauthorizedAccessException();
     }
 
     /// <summary>Makes a real server visible, together with the directory that contains its files.</summary>

@@ -227,7 +227,7 @@ public sealed class DiscoveryTests : IDisposable
     }
 
     [Fact]
-    public async Task Unexpected_exit_is_reported_until_a_restart_or_for_an_hour()
+    public async Task Unexpected_exit_is_reported_until_the_application_returns_or_is_dismissed()
     {
         _host.AddProcess(20, "cache-server", "127.0.0.1:7001", cgroup: "system.slice/supervisor.service");
         using var agent = await StartAgentAsync();
@@ -245,9 +245,43 @@ public sealed class DiscoveryTests : IDisposable
         Assert.Equal(1, agent.GetValue("application.up"));
 
         await ExitAsync(agent, 21);
-        await agent.TickAsync(3500);
+        agent.Clock.Advance(TimeSpan.FromDays(2));
+        await agent.TickAsync(30);
         Assert.Equal(ApplicationStopped, agent.Info.State);
-        await agent.TickAsync(120);
+
+        Assert.True(_host.ExitedApplications.Remove("cache"));
+        await agent.TickAsync(13);
+        Assert.Empty(agent.Lines);
+        Assert.Empty(_host.ExitedApplications.Read());
+    }
+
+    [Fact]
+    public async Task Exited_application_stays_down_after_an_agent_restart_although_a_sibling_is_running()
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:6379");
+        _host.AddProcess(21, "cache-server", "127.0.0.1:6380");
+        await RunAgentUntilExitAsync(20);
+
+        using var agent = await StartAgentAsync(seconds: 1);
+        Assert.Equal(0, agent.GetValue("application.up"));
+        await agent.TickAsync(30);
+        Assert.Equal([("cache", "stopped"), ("cache-6380", "ok")], agent.Lines.Select(line => (line.Name, line.State)));
+
+        _host.AddProcess(22, "cache-server", "127.0.0.1:6379");
+        await agent.TickAsync(13);
+        Assert.Equal([("cache", "ok"), ("cache-6380", "ok")], agent.Lines.Select(line => (line.Name, line.State)));
+        Assert.Empty(_host.ExitedApplications.Read());
+    }
+
+    [Fact]
+    public async Task Application_that_is_stopped_while_the_agent_is_not_running_is_not_down()
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:6379");
+        (await StartAgentAsync()).Dispose();
+        _host.RemoveProcess(20);
+
+        using var agent = await StartAgentAsync();
+
         Assert.Empty(agent.Lines);
     }
 
@@ -306,7 +340,14 @@ public sealed class DiscoveryTests : IDisposable
         return agent.TickAsync(20);
     }
 
-    private async Task<ApplicationHarness> StartAgentAsync(string config = "")
+    private async Task RunAgentUntilExitAsync(int pid)
+    {
+        using var agent = await StartAgentAsync();
+        await ExitAsync(agent, pid);
+        _isResponding = true;
+    }
+
+    private async Task<ApplicationHarness> StartAgentAsync(string config = "", int seconds = 3)
     {
         var cache = DelegateReader.CreateType("cache", (target, reading, _) =>
         {
@@ -322,7 +363,7 @@ public sealed class DiscoveryTests : IDisposable
             IsNamedAfterProgram = true,
         };
         var agent = new ApplicationHarness(config, [cache with { MatchesProgram = name => name == "cache-server" }, exporter], _host);
-        await agent.TickAsync(3);
+        await agent.TickAsync(seconds);
         return agent;
     }
 }

@@ -164,6 +164,21 @@ public sealed class RedisReaderTests : IDisposable
     }
 
     [FactRequires(Tools)]
+    public async Task Server_that_dies_after_a_refused_login_is_down_at_the_next_interval()
+    {
+        using var agent = CreateAgent("password = wrong");
+        using (StartServer("--requirepass", "correct"))
+        {
+            await agent.TickAsync(20);
+            Assert.Equal((ApplicationLoginRefused, 1), (agent.Info.State, agent.GetValue("application.up")));
+        }
+
+        await agent.TickAsync(7);
+
+        Assert.Equal((ApplicationUnreachable, 0), (agent.Info.State, agent.GetValue("application.up")));
+    }
+
+    [FactRequires(Tools)]
     public async Task Setup_snippet_grants_a_user_the_missing_permission()
     {
         using var server = StartServer();
