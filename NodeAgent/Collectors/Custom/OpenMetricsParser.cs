@@ -195,7 +195,8 @@ internal static partial class OpenMetricsParser
             return token.Length == 0 ? $"missing value for {name}" : $"invalid number \"{GetExcerpt(token)}\"{hint}";
         }
 
-        value = new CustomMetricValue(CreateDescriptor(name, labels, families), number);
+        var metric = CreateDescriptor(name, labels, families);
+        value = new CustomMetricValue(metric, metric.Kind == MetricKind.Gauge ? ParseInfinity(token) ?? number : number);
         return null;
     }
 
@@ -327,6 +328,17 @@ internal static partial class OpenMetricsParser
         return text.Equals("NaN", StringComparison.OrdinalIgnoreCase) || IsInfinity(text is ['-', .. var rest] ? rest : text)
             ? double.NaN
             : null;
+    }
+
+    /// <summary>Returns the finite value that is stored for an infinite gauge, or null if the text is not infinite.</summary>
+    public static double? ParseInfinity(ReadOnlySpan<char> text)
+    {
+        if (text is ['-', .. var rest])
+        {
+            return IsInfinity(rest) ? -ValueScaler.Infinity : null;
+        }
+
+        return IsInfinity(text) ? ValueScaler.Infinity : null;
     }
 
     /// <summary>Determines whether the text is positive infinity.</summary>

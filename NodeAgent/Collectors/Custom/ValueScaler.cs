@@ -3,6 +3,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 /// <summary>Selects the decimal exponent used to store a floating-point value as a 64-bit integer.</summary>
 internal static class ValueScaler
 {
+    /// <summary>Represents infinity, which cannot be stored, so that it still exceeds thresholds.</summary>
+    public const double Infinity = 1e29;
+
     private const double MaxStoredValue = 1e18;
 
     // Twelve significant digits are sufficient. The threshold prevents values near a boundary from alternating between scales.

@@ -152,6 +152,12 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
             ApplyInput(node, new NodeInput.SampleReceived(sample.Incarnation), now, effects);
             UpdateStaleness(node, now, effects);
+            var hasCollectorErrors = sample.CollectorErrors.Count > 0;
+            if (hasCollectorErrors != node.HasCollectorErrors)
+            {
+                node.HasCollectorErrors = hasCollectorErrors;
+                effects.MarkStatusChanged(sample.NodeId);
+            }
         }
 
         return effects;

@@ -111,6 +111,9 @@ internal sealed class NodeRecord
     /// <summary>Whether the node is up although its latest values are too old to be shown as current.</summary>
     public bool IsStale { get; set; }
 
+    /// <summary>Whether the latest sample reported a collector error.</summary>
+    public bool HasCollectorErrors { get; set; }
+
     /// <inheritdoc cref="NodeStatusChanged.SeedImpairment"/>
     public string SeedImpairment { get; set; } = "";
 
@@ -254,6 +257,7 @@ internal sealed class NodeRecord
         SinceMs = History.FindInterruptedOutage(Observations.StateSinceMs)?.TimeMs ?? Observations.StateSinceMs,
         StartMs = StateStartFinder.Find(History) ?? 0,
         IsStale = IsStale,
+        HasCollectorErrors = HasCollectorErrors && Observations.State == AvailabilityState.AvailabilityUp,
         Reason = GetReason(),
         ClockSkewMs = ClockSkewMs,
         Ephemeral = IsEphemeral,

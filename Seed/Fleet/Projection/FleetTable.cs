@@ -167,9 +167,10 @@ internal sealed class FleetTable
     }
 
     /// <summary>Omits the availability ratios and the clock skew, which change continuously.</summary>
-    private static (AvailabilityState, long, long, string, long, string, bool)? GetStatusKey(NodeStanding? status) => status is null
+    private static (AvailabilityState, long, long, string, long, string, bool, bool)? GetStatusKey(NodeStanding? status) => status is null
         ? null
-        : (status.State, status.SinceMs, status.StartMs, status.Reason, status.MaintenanceUntilMs, status.Pool, status.IsStale);
+        : (status.State, status.SinceMs, status.StartMs, status.Reason, status.MaintenanceUntilMs, status.Pool, status.IsStale,
+            status.HasCollectorErrors);
 
     private static bool IsKubernetesReader(Row row) =>
         row.ApplicationSample is { } latest && KubernetesSeries.ForSchema(latest.Schema).UpMetrics.Count > 0;

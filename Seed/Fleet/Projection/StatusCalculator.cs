@@ -79,6 +79,7 @@ internal static class StatusCalculator
         var staleCount = input.Nodes.Count(node => node.Status.IsStale);
         var firingCount = AlertFormatter.CountFiring(counts);
         var mutedCount = counts.Acknowledged + counts.Silenced + counts.Unknown;
+        var incompleteCount = input.Nodes.Count(node => node.Status.HasCollectorErrors);
 
         // A silenced outage must not hide the alerts that still notify someone.
         var leadsWithOutages = outages.Length > 0 && (firingCount == 0 || problems.Exists(p => p.Kind != ProblemKind.Alert && !p.Silenced));
@@ -87,12 +88,13 @@ internal static class StatusCalculator
             : input.Nodes.Count == 0 ? "no nodes reporting yet"
             : unknownCount > 0 ? $"{unknownCount} of {input.Nodes.Count} nodes {(unknownCount == 1 ? "has" : "have")} not reported yet"
             : staleCount > 0 ? $"{staleCount} of {input.Nodes.Count} nodes {(staleCount == 1 ? "has" : "have")} no current data"
-            : DescribeAvailability(input, isHealthy: input is { Alerts: not null, IsHistorical: false } && mutedCount == 0);
+            : DescribeAvailability(input, isHealthy: input is { Alerts: not null, IsHistorical: false } && mutedCount + incompleteCount == 0);
         status.Detail = Join(
             leadsWithOutages ? Join(counts.Critical > 0 ? $"{counts.Critical} critical" : "", Count(counts.Warning, "warning")) : "",
             Count(counts.Acknowledged, "alert", " acknowledged"),
             Count(counts.Silenced, "alert", " muted"),
             Count(counts.Unknown, "alert", " without data"),
+            firingCount + mutedCount == 0 ? Count(incompleteCount, "node", " with collector errors") : "",
             Count(status.NodesInMaintenance, "node", " in maintenance"),
             mismatchCount switch { 0 => "", 1 => "1 agent version mismatch", _ => $"{mismatchCount} agent version mismatches" });
         var isInDoubt = input.Nodes.Any(node => node.Status.State == AvailabilitySuspect);

@@ -46,6 +46,9 @@ internal sealed class SeriesTarget
 
     public bool IsRetired { get; init; }
 
+    /// <summary>Gets the agent's clock minus the seed's clock.</summary>
+    public long ClockSkewMs { get; init; }
+
     public static SeriesTarget ForNode(FleetNode node, IReadOnlyList<StateInterval> shutdowns)
     {
         var isEphemeral = node.Standing is { Ephemeral: true };
@@ -53,6 +56,7 @@ internal sealed class SeriesTarget
         return new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels)
         {
             IsEphemeral = isEphemeral,
+            ClockSkewMs = node.Standing?.ClockSkewMs ?? 0,
             Shutdowns = mayStop ? shutdowns : [],
             StopTimesMs = mayStop ? [] : [.. shutdowns.Select(period => period.FromMs)],
         };

@@ -284,7 +284,10 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         var scanner = new NodeScanner(node, target, cache, context);
         var matcher = scope is null ? ScopeMatcher.All : new ScopeMatcher(scope);
         var results = new List<Series>?[scans.Length];
-        foreach (var (i, scanned) in indexes.Zip(scanner.Scan(Array.ConvertAll(indexes, i => scans[i]))))
+        var nodeNowMs = scanner.NowMs + NodeClock.GetSkewMs(target);
+        var nodeScans = Array.ConvertAll(
+            indexes, i => NodeClock.Shift(scans[i], NodeClock.GetShiftMs(scans[i], target, scanner.NowMs)));
+        foreach (var (i, scan, scanned) in indexes.Zip(nodeScans, scanner.Scan(nodeScans)))
         {
             if (scanned is null)
             {
@@ -292,10 +295,10 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
                 continue;
             }
 
-            var scan = scans[i];
             var (extended, all) = LookAhead(scanner, scan, scanned, context);
             all = scanner.FillApplicationGaps(extended, all);
-            var series = results[i] = [.. all.Where(s => !s.Source.IsNodeUp && s.Source.IsIn(matcher)).Select(s => s.ToSeries(extended))];
+            List<Series> series =
+                [.. all.Where(s => !s.Source.IsNodeUp && s.Source.IsIn(matcher)).Select(s => s.ToSeries(extended))];
 
             // A node that is down has no schema in the range, but it still has an up series.
             foreach (var up in SeriesMap.ForSchema(MetricSchema.Empty).Select(scan.Matchers, target).Where(s => s.IsNodeUp))
@@ -305,12 +308,13 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
                 if (!target.IsEphemeral)
                 {
                     points = UpSeries.FillGaps(
-                        points, target, node.Context.Gap, scan, scanner.NowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
+                        points, target, node.Context.Gap, scan, nodeNowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
                 }
 
                 series.AddRange(points.Values.IsEmpty ? [] : [points]);
             }
 
+            results[i] = series.ConvertAll(s => NodeClock.Shift(s, scans[i].ToMs - scan.ToMs));
             context.AddSeries(series.Count);
         }
 

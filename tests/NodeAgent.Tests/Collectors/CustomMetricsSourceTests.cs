@@ -18,7 +18,7 @@ public sealed class CustomMetricsSourceTests : IDisposable
     [InlineData("sent_total 9", "sent_total", "", MetricKind.Counter, 9)]
     [InlineData("# TYPE a counter\n# UNIT a seconds\na 9\n# EOF\nbehind it", "a", "s", MetricKind.Counter, 9)]
     [InlineData("# TYPE took histogram\ntook_bucket{le=\"+Inf\"} 3", "took_bucket{le=+Inf}", "", MetricKind.Counter, 3)]
-    [InlineData("\uFEFFtemperature_celsius +Inf", "temperature_celsius", "Cel", MetricKind.Gauge, double.NaN)]
+    [InlineData("\uFEFFtemperature_celsius +Inf", "temperature_celsius", "Cel", MetricKind.Gauge, 1e29)]
     [InlineData("jobs {disk=\"sda\"} 2", "jobs{disk=sda}", "", MetricKind.Gauge, 2)]
     [InlineData("jobs\t{\ta\t=\t\"b\"\t,\tc=\"d\\\"\"\t}\t2\t17", "jobs{a=b,c=d\"}", "", MetricKind.Gauge, 2)]
     [InlineData("#\tTYPE\ttabbed\tcounter\ntabbed 3", "tabbed", "", MetricKind.Counter, 3)]

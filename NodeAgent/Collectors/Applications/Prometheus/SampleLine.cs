@@ -20,8 +20,8 @@ internal readonly ref struct SampleLine
 
     public double Value { get; private init; }
 
-    /// <summary>Gets whether the value is infinite, in which case <see cref="Value"/> is NaN.</summary>
-    public bool IsInfinite { get; private init; }
+    /// <summary>Gets the value to store for a gauge if the sample is infinite, in which case <see cref="Value"/> is NaN.</summary>
+    public double? InfiniteValue { get; private init; }
 
     /// <summary>Gets the Unix time of the sample in milliseconds, or null if the line has no valid timestamp.</summary>
     public long? TimestampMs { get; private init; }
@@ -52,7 +52,7 @@ internal readonly ref struct SampleLine
             Key = line[..^remaining.Length],
             UpperBound = upperBound,
             Value = value,
-            IsInfinite = double.IsNaN(value) && OpenMetricsParser.IsInfinity(valueText.TrimStart('-')),
+            InfiniteValue = double.IsNaN(value) ? OpenMetricsParser.ParseInfinity(valueText) : null,
             TimestampMs = ParseTimestamp(OpenMetricsParser.GetFirstToken(remaining.TrimStart()[valueText.Length..])),
         };
         return true;

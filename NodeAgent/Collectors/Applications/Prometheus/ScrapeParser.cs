@@ -130,7 +130,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             return;
         }
 
-        if (sample.IsInfinite)
+        if (sample.InfiniteValue is not null && !family.IsGauge)
         {
             _infiniteFamilies.Add(family.Name);
         }
@@ -327,6 +327,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     {
         var key = _labelFilter.Apply(sample.Key);
         var series = family.FindSeries(key);
+        var value = family.IsGauge ? sample.InfiniteValue ?? sample.Value : sample.Value;
         if (series?.Value is not null)
         {
             // OpenMetrics allows several points of one series if they have timestamps.
@@ -336,7 +337,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             }
             else if (sample.TimestampMs >= series.TimestampMs)
             {
-                series.Value = sample.Value;
+                series.Value = value;
                 series.TimestampMs = sample.TimestampMs;
             }
 
@@ -359,7 +360,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             family.AddSeries(key.ToString(), series);
         }
 
-        series.Value = sample.Value;
+        series.Value = value;
         series.TimestampMs = sample.TimestampMs;
         if (series.Error is not null)
         {

@@ -25,6 +25,6 @@ internal sealed record ScrapeResult(
     /// <summary>Gets the histograms that have neither summed buckets nor percentiles, because they have too many bounds.</summary>
     public ImmutableArray<string> HistogramsWithTooManyBuckets { get; init; } = [];
 
-    /// <summary>Gets the families that have an infinite value, which is stored as missing.</summary>
+    /// <summary>Gets the families other than gauges that have an infinite value, which is stored as missing.</summary>
     public ImmutableArray<string> InfiniteFamilies { get; init; } = [];
 }

@@ -13,6 +13,8 @@ internal sealed class ScrapedFamily(string name, OpenMetricsParser.MetricFamily 
 
     public bool IsHistogram { get; } = metadata.Type == "histogram";
 
+    public bool IsGauge { get; } = metadata.Type is not ("counter" or "histogram" or "summary");
+
     public FoldedHistogram? Histogram { get; set; }
 
     /// <summary>Gets or sets the size in the current scrape, which is also measured while the family is omitted.</summary>

@@ -234,13 +234,10 @@ internal sealed class LiveInput : RuleInput
             var series = scanned.Slice(scan, scan.ExtendForPolls(scanned.Source.PollIntervalMs).FromMs, SeriesScan.NoEnd).ToSeries(scan);
             if (!series.Values.IsEmpty)
             {
-                result.Add(window.Node.Samples.ClockOffsetMs == 0 ? series : Shift(series, window.Node.Samples.ClockOffsetMs));
+                result.Add(NodeClock.Shift(series, window.Node.Samples.ClockOffsetMs));
             }
         }
     }
-
-    private static Series Shift(Series series, long byMs) =>
-        series with { TimesMs = Array.ConvertAll(series.TimesMs.ToArray(), timeMs => timeMs + byMs) };
 
     /// <summary>Includes the nodes without live series, because the range can contain series that have ended.</summary>
     private void AddWindowsForNewNodes(IReadOnlyList<LiveNode> nodes, long timeMs)

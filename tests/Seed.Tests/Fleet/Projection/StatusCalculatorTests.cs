@@ -66,6 +66,14 @@ public sealed class StatusCalculatorTests
     }
 
     [Fact]
+    public void A_node_with_collector_errors_is_not_called_healthy_before_its_alert_fires()
+    {
+        _nodes[0].Status.HasCollectorErrors = true;
+
+        Assert.Equal(("all 4 nodes are up", "1 node with collector errors"), (Current.Text, Current.Detail));
+    }
+
+    [Fact]
     public void A_node_with_stale_values_is_not_healthy()
     {
         _nodes[0].Status.IsStale = true;

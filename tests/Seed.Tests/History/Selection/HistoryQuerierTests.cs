@@ -189,6 +189,30 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         ];
     }
 
+    [Theory]
+    [InlineData(-20)]
+    [InlineData(-3_000)]
+    [InlineData(20)]
+    public async Task An_instant_query_corrects_the_clock_of_a_node(int skewSeconds)
+    {
+        Harness.Clock.Advance(TimeSpan.FromHours(3));
+        var nowMs = Harness.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var lastSecond = ((nowMs - T0) / 1000) + skewSeconds - 1;
+        Store(lastSecond - 59, 60);
+        SeriesTarget[] nodes = [new("n1", "web-1", []) { ClockSkewMs = skewSeconds * 1000 }];
+
+        Assert.Equal(1, await QueryNowAsync("up"));
+        Assert.Equal(1, await QueryNowAsync("min_over_time(up[1h])"));
+        Assert.Equal((nowMs / 1000) - 1, await QueryNowAsync($"timestamp({Load})"));
+
+        Harness.Clock.Advance(TimeSpan.FromSeconds(15));
+        nowMs += 15_000;
+        Assert.Equal(0, await QueryNowAsync("up"));
+
+        async Task<double> QueryNowAsync(string expression) =>
+            Assert.Single(await QueryAsync(expression, QueryRange.At(nowMs), _cache, nodes)).Values.Span[0];
+    }
+
     [Fact]
     public async Task A_stopped_node_ends_its_series_and_is_down_but_not_before_it_was_added()
     {

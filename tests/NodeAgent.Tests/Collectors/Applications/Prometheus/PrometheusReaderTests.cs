@@ -312,13 +312,14 @@ public sealed class PrometheusReaderTests
     }
 
     [Fact]
-    public async Task Status_names_the_metrics_that_have_infinite_values()
+    public async Task Infinite_gauges_exceed_any_threshold_and_the_status_names_other_infinite_metrics()
     {
-        var body = "lag +Inf\nfloor -Inf\nratio NaN\ngo_limit +Inf\n";
+        var body = "lag +Inf\nfloor -Inf\nratio NaN\n# TYPE sent_total counter\nsent_total +Inf\n";
         await using var server = new FakeHttpServer((_, _) => ("200 OK", body));
         using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
         await harness.TickAsync(2);
-        Assert.Equal("infinite values are not stored: lag, floor", harness.Info.Message);
+        Assert.Equal("infinite values are not stored: sent_total", harness.Info.Message);
+        Assert.True(harness.GetValue("lag") > 1e28 && harness.GetValue("floor") < -1e28);
 
         body = "lag 1\n";
         await harness.TickAsync(Interval);
