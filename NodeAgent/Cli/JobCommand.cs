@@ -164,7 +164,7 @@ internal sealed class JobCommand(ProgramContext context)
             startInfo.Environment[parts[0]] = parts[1];
         }
 
-        using var process = Process.Start(startInfo)!;
+        using var process = ProcessLauncher.Start(startInfo);
         var copyTask = CopyStandardErrorAsync(process.StandardError.BaseStream, stderr);
         await process.WaitForExitAsync().ConfigureAwait(false);
 

@@ -87,7 +87,7 @@ internal sealed record SystemTool(string Path)
             WorkingDirectory = "/",
         };
         startInfo.Environment["LC_ALL"] = "C";
-        var process = Process.Start(startInfo)!;
+        var process = ProcessLauncher.Start(startInfo);
         process.StandardInput.Close();
         return process;
     }

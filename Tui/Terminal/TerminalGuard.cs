@@ -46,7 +46,7 @@ internal sealed class TerminalGuard : IDisposable
 
             try
             {
-                _shell = Process.Start(startInfo);
+                _shell = ProcessLauncher.Start(startInfo);
             }
             catch (Win32Exception)
             {

@@ -57,7 +57,7 @@ internal sealed class WindowsProgramRunner : IProgramRunner
             startInfo.Environment[name] = value;
         }
 
-        var process = Process.Start(startInfo)!;
+        var process = ProcessLauncher.Start(startInfo);
         process.StandardInput.Close();
         var exited = GetExitCodeAsync(process);
         return new RunningProgram(

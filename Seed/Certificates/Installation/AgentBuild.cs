@@ -63,7 +63,7 @@ internal sealed class AgentBuild : IDisposable
         string? error = null;
         try
         {
-            using var process = Process.Start(startInfo)!;
+            using var process = ProcessLauncher.Start(startInfo);
             using var registration = _stopSource.Token.Register(() => process.Kill(entireProcessTree: true));
             process.StandardInput.Close();
             await Task.WhenAll(LogAsync(process.StandardOutput), LogAsync(process.StandardError), process.WaitForExitAsync())

@@ -69,7 +69,7 @@ internal static partial class PostgresDump
 
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = ProcessLauncher.Start(start);
             using var registration = cancellationToken.Register(process.Kill);
             var error = process.StandardError.ReadToEnd();
             process.WaitForExit();

@@ -32,7 +32,7 @@ internal static class BackgroundSeed
         startInfo.RedirectStandardOutput = true;
         startInfo.Environment[EnvironmentVariable] = "1";
         run.Context.WriteError("restarting the seed in the background");
-        using var process = Process.Start(startInfo)!;
+        using var process = ProcessLauncher.Start(startInfo);
         if (await process.StandardOutput.ReadLineAsync().ConfigureAwait(false) is null)
         {
             if (startInfo.RedirectStandardError)

@@ -82,7 +82,7 @@ internal static class InstallSeedCommand
             Environment = { ["CLUSTERMONITOR_SEED_CONF"] = config },
         };
         SourceClone.ShareAssemblies(startInfo, AppContext.BaseDirectory);
-        using var process = Process.Start(startInfo)!;
+        using var process = ProcessLauncher.Start(startInfo);
         await process.WaitForExitAsync().ConfigureAwait(false);
         return process.ExitCode == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }

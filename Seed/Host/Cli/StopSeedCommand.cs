@@ -95,7 +95,7 @@ internal static class StopSeedCommand
         // systemd would restart a service that exits after a signal.
         if (File.ReadAllText($"/proc/{pid}/cgroup").Contains($"/{Unit}\n", StringComparison.Ordinal))
         {
-            using var systemctl = Process.Start("systemctl", ["stop", Unit]);
+            using var systemctl = ProcessLauncher.Start(new ProcessStartInfo("systemctl", ["stop", Unit]));
             await systemctl.WaitForExitAsync().ConfigureAwait(false);
             if (systemctl.ExitCode != 0)
             {

@@ -28,8 +28,8 @@ internal sealed class DashboardProcess : IDisposable
     /// <summary>Starts the process in parallel with the seed. Rendering begins when <see cref="ShowAsync"/> sends the address.</summary>
     public DashboardProcess(MonitorSettings settings)
     {
-        _process = Process.Start(
-            CreateStartInfo(settings, $"{_responsePipe.GetClientHandleAsString()},{_requestPipe.GetClientHandleAsString()}"))!;
+        _process = ProcessLauncher.Start(
+            CreateStartInfo(settings, $"{_responsePipe.GetClientHandleAsString()},{_requestPipe.GetClientHandleAsString()}"));
         _responsePipe.DisposeLocalCopyOfClientHandle();
         _requestPipe.DisposeLocalCopyOfClientHandle();
         _writer = new StreamWriter(_responsePipe) { AutoFlush = true };

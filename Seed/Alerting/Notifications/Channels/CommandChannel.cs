@@ -53,10 +53,10 @@ internal sealed record CommandChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var process = new SystemProcess { StartInfo = CreateStartInfo(notification, redactor) };
+        var startInfo = CreateStartInfo(notification, redactor);
         AmbientCapabilities.DropNetRaw();
         ServiceAccountScope.MakePermanent();
-        process.Start();
+        using var process = ProcessLauncher.Start(startInfo);
         try
         {
             var outputTask = Task.WhenAll(
