@@ -26,7 +26,8 @@ services:
     command: [clustermonitor, agent, run, --seed, "127.0.0.1:4053"]
     network_mode: host
     pid: host
-    volumes: ["state:/var/lib/clustermonitor", "/:/host:ro,rslave"]
+    # Docker uses rslave for this mount by itself. If the option is specified, Podman 4.3 omits nested mounts such as /proc.
+    volumes: ["state:/var/lib/clustermonitor", "/:/host:ro"]
 
 volumes:
   state:

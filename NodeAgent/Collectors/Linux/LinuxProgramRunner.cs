@@ -12,6 +12,8 @@ internal sealed partial class LinuxProgramRunner(string root) : IProgramRunner
 {
     private const UnixFileMode AnyExecute = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
+    private const int AccessDenied = 13; // EACCES
+
     // Makes the OOM killer prefer the child process over the agent. See oom_score_adj in proc(5).
     private const string OomScoreAdjustment = "500";
 
@@ -20,17 +22,24 @@ internal sealed partial class LinuxProgramRunner(string root) : IProgramRunner
     /// <summary>Opens the file in non-blocking mode so that a FIFO without a writer does not block the caller.</summary>
     public SafeFileHandle OpenRead(string path) => NativeMethods.OpenUnlocked(path, nonBlocking: true);
 
-    /// <summary>Returns true for executable files, scripts that lack the execute permission, and broken symbolic links.</summary>
+    /// <summary>
+    /// Returns true for executable files, and for those that may be meant as programs, so that their errors are reported: scripts that lack
+    /// the execute permission, files that the agent cannot read, and broken symbolic links.
+    /// </summary>
     public bool IsExecutable(string path)
     {
         try
         {
             return FileModes.GrantsAnyPermission(path, AnyExecute) || HasShebang(path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
+        catch (Exception e) when (e is UnauthorizedAccessException or IOException { HResult: AccessDenied })
         {
-            // Check explicitly for a broken symbolic link. These exceptions are also thrown for pipes, sockets, unreadable files and files
-            // that were renamed after the directory was listed.
+            return true;
+        }
+        catch (Exception e) when (e is IOException or NotSupportedException)
+        {
+            // Check explicitly for a broken symbolic link. These exceptions are also thrown for pipes, sockets and files that were renamed
+            // after the directory was listed.
             return new FileInfo(path).LinkTarget is not null && FileStamp.FromPath(path).LastWriteTicks <= 0;
         }
     }
