@@ -173,6 +173,8 @@ debian() {
         mv "$root"/etc/systemd/system/* "$root/usr/lib/systemd/system/"
     fi
     if [[ $part == seed ]]; then mv "$root/etc/systemd/system-generators" "$root/usr/lib/systemd/"; fi
+    # Unit files in /usr/lib can be masked, so the agent's package needs no generator.
+    if [[ $part == agent ]]; then sh "$root/etc/systemd/system-generators/clustermonitor-agent-generator" "$root/usr/lib/systemd/system"; fi
     rm -r "${root:?}/etc"
     install -m 0644 "$here/packaging/debian/copyright" "$root/usr/share/doc/$package/copyright"
     printf '%s (%s) unstable; urgency=medium\n\n  * Built from commit %s.\n\n -- ClusterMonitor <clustermonitor@localhost>  %s\n' \

@@ -53,7 +53,8 @@ fi
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 lib=$prefix/lib/clustermonitor bin=$prefix/bin doc=$prefix/share/doc/clustermonitor units=/etc/systemd/system config=/etc/clustermonitor state=/var/lib/clustermonitor
-generator=/etc/systemd/system-generators/clustermonitor-seed-generator
+generators=/etc/systemd/system-generators
+helper_units=(clustermonitor-helper.socket clustermonitor-helper@.service)
 # A staged installation can't run as a service here, so only a real one talks to the system.
 real=false; [[ -z $root ]] && real=true
 systemd() { if $real && [[ -d /run/systemd/system ]]; then systemctl "$@"; fi; }
@@ -65,7 +66,13 @@ fill() {
         -e "s|@PART@|$2|g" -e "s|@PROGRAM@|$3|g" "$here/packaging/$1"
 }
 # units_of PART: the files of systemd that belong to it.
-units_of() { (cd "$here/packaging" && ls "clustermonitor-$1".* $([[ $1 != agent ]] || echo clustermonitor-helper*) 2>/dev/null) || true; }
+units_of() { (cd "$here/packaging" && ls "clustermonitor-$1".* 2>/dev/null) || true; }
+# is_masked UNIT: a mask is a link to /dev/null or an empty file. It belongs to the administrator, and is never replaced or deleted.
+is_masked() { [[ -e $root$units/$1 && ! -s $root$units/$1 ]]; }
+remove_units() {
+    local unit
+    for unit; do is_masked "$unit" || rm -f "$root$units/$unit"; done
+}
 # help_files PART PROGRAM: where man page and completion lie, each with what the program is asked for it.
 help_files() {
     local name
@@ -119,9 +126,28 @@ install_entry_point() {
         echo "install.sh: cannot label $file as bin_t, so SELinux may deny the service network access" >&2
     fi
 }
-# The agent owns the helper's unit files, so the seed provides the same units through a generator. Their directory has the lowest
-# precedence, so the units of an installed agent, overrides and masks all apply. See systemd.generator(7).
+# install_helper_generator PART DIRECTORY SOCKET SERVICE: DIRECTORY is the expression that selects the generator's output directory.
+# `systemctl mask` fails for a unit file in /etc/systemd/system, but takes precedence over a generated unit. See systemd.generator(7).
 # The generator contains the units, because it can run before the prefix is mounted.
+install_helper_generator() {
+    install_entry_point "$generators/clustermonitor-$1-generator" <<GENERATOR
+#!/bin/sh
+# Provides the privileged helper for the ClusterMonitor $1.
+set -e
+cat >"$2/clustermonitor-helper.socket" <<'UNIT'
+$3
+UNIT
+cat >"$2/clustermonitor-helper@.service" <<'UNIT'
+$4
+UNIT
+GENERATOR
+}
+install_agent_helper() {
+    install_helper_generator agent "\$1" "$(fill "${helper_units[0]}" agent NodeAgent)" "$(fill "${helper_units[1]}" agent NodeAgent)"
+    # Releases before 0.7.0 installed the units as files.
+    remove_units "${helper_units[@]}"
+}
+# The seed's units are written to the directory with the lowest precedence, so that those of an installed agent apply.
 install_seed_helper() {
     # The seed includes the agent's executable. A seed host has agent.conf only if someone has added it.
     install_entry_point "$lib/Seed/sbin/helper" <<HELPER
@@ -134,17 +160,7 @@ HELPER
     socket=$(sed -e 's|^PartOf=.*|PartOf=clustermonitor-seed.service|' \
         -e 's|^SocketMode=.*|SocketUser=clustermonitor\nSocketMode=0600\nRemoveOnStop=yes|' "$here/packaging/clustermonitor-helper.socket")
     service=$(sed "s|^ExecStart=.*|ExecStart=$lib/Seed/sbin/helper|" "$here/packaging/clustermonitor-helper@.service")
-    install_entry_point "$generator" <<GENERATOR
-#!/bin/sh
-# Provides the privileged helper for the ClusterMonitor seed, unless the agent is installed.
-set -e
-cat >"\${3:-\$1}/clustermonitor-helper.socket" <<'UNIT'
-$socket
-UNIT
-cat >"\${3:-\$1}/clustermonitor-helper@.service" <<'UNIT'
-$service
-UNIT
-GENERATOR
+    install_helper_generator seed "\${3:-\$1}" "$socket" "$service"
 }
 # `clustermonitor agent uninstall` runs this copy of the script, which needs the names of the units.
 install_uninstaller() {
@@ -155,8 +171,23 @@ install_uninstaller() {
 as_state_owner() {
     if $real; then chroot --userspec="$(stat --dereference --format %u:%g "$state")" / "$@"; else "$@"; fi
 }
+# Without agent.conf, the seed's helper would allow all tasks, so a restriction is turned into a mask. debian/postrm does the same.
+keep_helper_restriction() {
+    local settings
+    if [[ ! -e $root$config/seed.conf || ! -e $root$config/agent.conf ]]; then return; fi
+    settings=$(grep -rhs --include='*.conf' helper "$root$config" | sed -E 's,(#|(^|[[:space:]])//).*,,' |
+        grep -oE '\bhelper"?[[:space:]]*[=:][[:space:]]*[^[:space:],}]*' | grep -vE '[=:][[:space:]]*"?(on|true|yes)"?$' || true)
+    if [[ -z $settings ]]; then return; fi
+    mkdir -p "$root$units"
+    ln -sfn /dev/null "$root$units/clustermonitor-helper.socket"
+    systemd daemon-reload || true
+    systemd stop clustermonitor-helper.socket || true
+    if $real; then rm -f /run/clustermonitor-helper; fi
+    echo "the config restricted the helper, so it is now masked; to allow all of its tasks: systemctl unmask clustermonitor-helper.socket"
+}
 purge_agent() {
     local joined
+    keep_helper_restriction
     rm -f "$root$config"/{agent.conf,agent.env,token}
     if [[ -e $root$config/seed.conf || -e $root$config/tui.conf || -d $root$state/seed ]]; then
         # The agent that is embedded in a seed has not joined.
@@ -205,10 +236,11 @@ if $uninstall; then
         part=${c%%:*} name=${c#*:}
         if [[ -e $root$units/clustermonitor-$part.service ]]; then systemd disable --now "clustermonitor-$part" 2>/dev/null || true; fi
         # A seed also starts the helper's socket.
-        if [[ $part == agent && -e $root$units/clustermonitor-helper.socket ]]; then systemd stop clustermonitor-helper.socket || true; fi
-        if [[ $part == seed ]]; then rm -f "$root$generator"; fi
+        if [[ $part == agent && -d $root$lib/$name ]]; then systemd stop clustermonitor-helper.socket || true; fi
+        if [[ $part == agent ]]; then remove_units "${helper_units[@]}"; fi
+        rm -f "$root$generators/clustermonitor-$part-generator"
         rm -f "$root$bin/$name" "$root$bin/clustermonitor-$part"
-        for unit in $(units_of "$part"); do rm -f "$root$units/$unit"; done
+        for unit in $(units_of "$part"); do remove_units "$unit"; done
         while read -r file _; do rm -f "$root$file"; done < <(help_files "$part" "$name")
         # The program is removed last, because a delivered agent contains this script and the unit files.
         rm -rf -- "$root$lib/$name"
@@ -278,6 +310,7 @@ for c in "${commands[@]}"; do
         printf '#!/bin/sh\nexec %s "$@"\n' "'$lib/$name/$name'" | install_entry_point "$lib/$name/sbin/$name"
     fi
     if [[ $part == seed ]]; then install_seed_helper; fi
+    if [[ $part == agent ]]; then install_agent_helper; fi
     if $real && [[ $part == agent ]]; then install_uninstaller; fi
     ln -sfn "$lib/$name/$name" "$root$bin/$name"
     fill command.sh "$part" "$name" >"$root$bin/clustermonitor-$part"
@@ -305,7 +338,7 @@ for c in "${commands[@]}"; do
         # It may hold a password, such as that of a database.
         if $real && [[ $part != tui ]]; then chgrp clustermonitor "$config/$part.conf" && chmod 0640 "$config/$part.conf"; fi
     fi
-    for unit in $(units_of "$part"); do fill "$unit" "$part" "$name" >"$root$units/$unit"; done
+    for unit in $(units_of "$part"); do is_masked "$unit" || fill "$unit" "$part" "$name" >"$root$units/$unit"; done
 done
 update_links
 install_docs

@@ -182,7 +182,7 @@ from_the_archive() {
         test -f /usr/local/share/doc/clustermonitor/README.md -a -d /usr/local/share/doc/clustermonitor/images
         test ! -e /usr/local/share/doc/clustermonitor/dev
         bash packaging/install.sh --uninstall
-        test -z "$(find /usr/local /etc/systemd/system -iname "*clustermonitor*" -o -name NodeAgent\* -o -name Tui\*)"'
+        test -z "$(find /usr/local /etc/systemd -iname "*clustermonitor*" -o -name NodeAgent\* -o -name Tui\*)"'
 }
 
 # with_sdk COMMAND…: on a plain system that has this machine's .NET SDK and the packages that it has restored.

@@ -133,7 +133,8 @@ internal static class AgentCommand
         var machine = CreateLocalMachine(run.Settings, timeProvider, jobs);
         // Do not open the custom metrics socket, because the running agent owns it.
         var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false);
-        var applications = CreateApplicationCollector(run.Settings, machine, timeProvider, TrustedRootStore.CreateDefault());
+        var helper = new HelperClient(GetHostRoot(run.Settings), timeProvider);
+        var applications = CreateApplicationCollector(run.Settings, machine, timeProvider, TrustedRootStore.CreateDefault(), helper);
         var collectors = CollectorCatalog.CreateAll(
             machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider), applications]);
         await SampleCommand.RunAsync(run.Output, collectors, count, json, stopSource.Token).ConfigureAwait(false);
@@ -165,10 +166,11 @@ internal static class AgentCommand
         TimeProvider timeProvider,
         JobRegistry? jobs = null,
         HardwareInventory? inventory = null,
-        string? crashFile = null) =>
+        string? crashFile = null,
+        HelperClient? helper = null) =>
         OperatingSystem.IsWindows()
             ? new WindowsMachine(new WindowsApi(), new WindowsProgramRunner(), timeProvider)
-            : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory, crashFile)
+            : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory, crashFile, helper)
             {
                 HasHostMetrics = settings.GetBoolean("monitor.agent.host-metrics"),
             };
@@ -187,12 +189,14 @@ internal static class AgentCommand
         IMachine machine,
         TimeProvider timeProvider,
         TrustedRootStore trustedRoots,
+        HelperClient helper,
         Func<ApplicationSettings, AssignedTargets>? createAssignedTargets = null,
         ExitedApplicationStore? exitedApplications = null)
     {
         var applications = ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types);
         var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable)
         {
+            Helper = helper,
             ScrapeBudget = new ScrapeBudget(
                 settings.GetInt32(ScrapeBudget.ConfigKey, ScrapeBudget.DefaultSharedSeries, ScrapeBudget.MaxSeriesPerNode)),
         };
@@ -227,12 +231,14 @@ internal static class AgentCommand
     {
         var directory = options.Data.GetAgentDirectory(identity.Name);
         var jobs = new JobRegistry(Path.Combine(directory, "jobs"), timeProvider, log);
+        var helper = new HelperClient(GetHostRoot(options.Settings), timeProvider) { DisabledTasks = options.DisabledHelperTasks };
         var machine = CreateLocalMachine(
             options.Settings,
             timeProvider,
             jobs,
             new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName)),
-            Path.Combine(directory, CrashTracker.FileName));
+            Path.Combine(directory, CrashTracker.FileName),
+            helper);
         var profile = new AgentProfile(
             identity.NodeId,
             identity.Name,
@@ -263,9 +269,9 @@ internal static class AgentCommand
             machine,
             timeProvider,
             trustedRoots,
+            helper,
             local => new AssignedTargets(local, permissions.Egress, Path.Combine(directory, AssignedTargets.FileName), log),
             new ExitedApplicationStore(Path.Combine(directory, ExitedApplicationStore.FileName)));
-        var helper = new HelperClient(GetHostRoot(options.Settings), timeProvider);
         var logRules = new LogRuleCollector(helper, Path.Combine(directory, "log-rules"), timeProvider);
         var cloneWarning = new CloneWarningCollector(directory, isEnabled: options.Fingerprint is not null);
         ICollector[] additionalCollectors =

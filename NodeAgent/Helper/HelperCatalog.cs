@@ -41,6 +41,10 @@ internal static class HelperCatalog
         new(ReadLogTaskName, ReadLogTask.RunAsync) { Timeout = MaxActionDuration },
     ];
 
+    /// <exception cref="UserError">The setting contains an unknown task name.</exception>
+    public static ImmutableArray<string> GetDisabledTasks(MonitorSettings settings) =>
+        [.. CollectorTasks.Select(task => task.Name).Except(GetAllowedTasks(settings))];
+
     /// <summary>Returns the names of the tasks that are enabled in the configuration.</summary>
     /// <exception cref="UserError">The setting contains an unknown task name.</exception>
     public static ImmutableArray<string> GetAllowedTasks(MonitorSettings settings)

@@ -18,6 +18,9 @@ internal sealed class HelperClient(string root, TimeProvider time)
     /// <summary>Gets whether the helper socket exists. The socket is absent if the helper is not installed.</summary>
     public bool IsAvailable => File.Exists(root + SocketPath);
 
+    /// <summary>Gets the tasks that are refused without asking the helper.</summary>
+    public IReadOnlyCollection<string> DisabledTasks { get; init; } = [];
+
     /// <summary>Runs a task and returns all response lines.</summary>
     /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
     public Task<IReadOnlyList<string>> RequestAsync(string task, params IEnumerable<string> arguments) =>
@@ -54,6 +57,11 @@ internal sealed class HelperClient(string root, TimeProvider time)
     public async IAsyncEnumerable<string> StreamAsync(
         string task, IEnumerable<string> arguments, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        if (DisabledTasks.Contains(task))
+        {
+            throw new HelperException(HelperServer.FormatTaskRefusal(task));
+        }
+
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {

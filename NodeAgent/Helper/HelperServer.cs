@@ -18,6 +18,9 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
     /// <summary>The largest request is that of a log rule with a wildcard, which contains a position for each log.</summary>
     private const int MaxRequestBytes = 32 * 1024;
 
+    public static string FormatTaskRefusal(string task) =>
+        $"{RefusedPrefix}the task is not allowed on this node; add {task} to {HelperCatalog.AllowedTasksKey}";
+
     public async Task HandleRequestAsync(Stream connection, CancellationToken cancellationToken)
     {
         try
@@ -55,7 +58,7 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         if (operatorTask is null && !config.AllowedTasks.Contains(task.Name))
         {
             log($"Refused task {task.Name}: not listed in {HelperCatalog.AllowedTasksKey}");
-            return $"{RefusedPrefix}the task is not allowed on this node; add {task.Name} to {HelperCatalog.AllowedTasksKey}";
+            return FormatTaskRefusal(task.Name);
         }
 
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

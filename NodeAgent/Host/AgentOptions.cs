@@ -11,6 +11,9 @@ internal sealed record AgentOptions(
     DataFolder Data,
     MonitorSettings Settings)
 {
+    /// <summary>Gets the helper tasks that are turned off in a file that the helper itself does not read, such as seed.conf.</summary>
+    public IReadOnlyCollection<string> DisabledHelperTasks { get; init; } = [];
+
     public const int DefaultSeedPort = 4053;
     public const string TokenKey = "monitor.agent.token";
 

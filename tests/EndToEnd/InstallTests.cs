@@ -53,6 +53,7 @@ public sealed class InstallTests : IDisposable
         groupadd clustermonitor
         useradd --groups clustermonitor ann
         dpkg --install /given/*.deb
+        test -s /usr/lib/systemd/system/clustermonitor-helper.socket
         stat -c '> %a %U:%G %n' /etc/clustermonitor/* /var/lib/clustermonitor
         echo "> at boot: seed $(systemctl is-enabled clustermonitor-seed), agent $(systemctl is-enabled clustermonitor-agent)"
         systemctl disable clustermonitor-seed
@@ -158,6 +159,16 @@ public sealed class InstallTests : IDisposable
         "$2/.ci/own-root" "$1/given" bash /given/steps
         """;
 
+    private const string StageScript = """
+        set -eu
+        for p in Seed NodeAgent Tui; do
+            install -D /bin/true "$1/programs/$p/$p"
+        done
+        bash "$2/packaging/install.sh" --root "$1/root" --programs "$1/programs" "${@:3}"
+        """;
+
+    private const string HelperSocket = "etc/systemd/system/clustermonitor-helper.socket";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("clustermonitor-install-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -179,6 +190,39 @@ public sealed class InstallTests : IDisposable
             output);
         Assert.Contains($"removed; configuration stays in /etc/clustermonitor, history and keys in {state}", output);
         Assert.Contains("left: 0 files, 2 own lines, state /var/lib/clustermonitor", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_helper_can_be_masked_and_the_mask_survives_installing_and_uninstalling()
+    {
+        var mask = Path.Combine(_folder, "root", HelperSocket);
+        Directory.CreateDirectory(Path.GetDirectoryName(mask)!);
+        await File.WriteAllTextAsync(mask, "# The unit file of release 0.6.0");
+        await StageAsync();
+        Assert.False(File.Exists(mask));
+
+        File.CreateSymbolicLink(mask, "/dev/null");
+        string[][] steps = [[], ["--uninstall", "--only", "agent"], ["--only", "agent"], ["--purge", "--only", "agent"], ["--uninstall"]];
+        foreach (var arguments in steps)
+        {
+            await StageAsync(arguments);
+            Assert.Equal("/dev/null", new FileInfo(mask).LinkTarget);
+        }
+    }
+
+    [Theory]
+    [InlineData("monitor.agent.helper = off", true)]
+    [InlineData("monitor { agent { helper: [disks], discovery = on } }", true)]
+    [InlineData("monitor { agent { helper = on} }", false)]
+    [InlineData("# monitor.agent.helper = off", false)]
+    public async Task Purging_the_agent_from_a_seed_host_masks_a_restricted_helper(string config, bool isMasked)
+    {
+        await StageAsync();
+        await File.AppendAllTextAsync(Path.Combine(_folder, "root/etc/clustermonitor/agent.conf"), config);
+
+        await StageAsync("--purge", "--only", "agent");
+
+        Assert.Equal(isMasked ? "/dev/null" : null, new FileInfo(Path.Combine(_folder, "root", HelperSocket)).LinkTarget);
     }
 
     [Theory]
@@ -300,6 +344,13 @@ public sealed class InstallTests : IDisposable
             package agent; show 'all replaced' /usr
             left /usr/local/{bin,lib/clustermonitor} /usr/local/share/{doc,man,bash-completion,zsh,fish}
             """));
+
+    private async Task StageAsync(params string[] arguments)
+    {
+        var result = await RunningProgram.RunAsync(
+            "bash", _folder, ["-c", StageScript, "stage-test", _folder, RepositoryPaths.Root, .. arguments]);
+        result.GetOutputOrThrow();
+    }
 
     private static string GetReport(ProgramResult result) => string.Concat(
         result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)).Select(l => l[2..] + "\n"));

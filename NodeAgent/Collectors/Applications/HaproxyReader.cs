@@ -135,7 +135,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
 
     private async Task<string> ReadThroughHelperAsync(DiscoveredProcess process, string accessError, CancellationToken token)
     {
-        var helper = new HelperClient(context.Root, context.Time);
+        var helper = context.Helper;
         var response = new StringBuilder();
         try
         {

@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
@@ -22,6 +23,8 @@ internal sealed record ApplicationContext(
     string Root, TimeProvider Time, TrustedRootStore TrustedRoots, Func<string, string?> GetEnvironmentVariable)
 {
     public ScrapeBudget ScrapeBudget { get; init; } = new();
+
+    public HelperClient Helper { get => field ?? new HelperClient(Root, Time); init; }
 
     /// <summary>Gets the directory in which the kubelet mounts the credentials of a pod.</summary>
     public string ServiceAccountDirectory { get; init; } = "/var/run/secrets/kubernetes.io/serviceaccount";

@@ -11,12 +11,18 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="jobs">The registry that records runs of systemd timers, or null to discard them.</param>
 /// <param name="inventory">The previously detected hardware, or null to start with an empty inventory.</param>
 /// <param name="crashFile">The file that records crashed containers, or null to disable persistence.</param>
+/// <param name="helperClient">The client of the privileged helper, or null to use one that requests any task.</param>
 internal sealed class LinuxMachine(
-    string root, TimeProvider time, JobRegistry? jobs = null, HardwareInventory? inventory = null, string? crashFile = null) : IMachine
+    string root,
+    TimeProvider time,
+    JobRegistry? jobs = null,
+    HardwareInventory? inventory = null,
+    string? crashFile = null,
+    HelperClient? helperClient = null) : IMachine
 {
     private readonly string _procPath = $"{root}/proc";
     private readonly string _sysPath = $"{root}/sys";
-    private readonly ContainerNameResolver _containerNameResolver = ContainerNameResolver.Create(root, time, crashFile);
+    private readonly ContainerNameResolver _containerNameResolver = ContainerNameResolver.Create(root, time, crashFile, helperClient);
     private readonly SystemdWatcher _systemd = new(new SystemdBusClient(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
 
     public IProgramRunner Programs { get; } = new LinuxProgramRunner(root);
@@ -44,7 +50,7 @@ internal sealed class LinuxMachine(
         }
 
         var hardware = inventory ?? new HardwareInventory();
-        var helper = new HelperClient(root, time);
+        var helper = helperClient ?? new HelperClient(root, time);
         var oomKills = new OomKillTracker(root, _systemd);
         var network = new NetDevCollector(_procPath, _sysPath);
         var filesystems = new FilesystemCollector(root, helper, hardware, time);

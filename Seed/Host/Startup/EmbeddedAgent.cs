@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Cli;
+using ClusterMonitor.NodeAgent.Helper;
 using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.NodeAgent.Sampling;
@@ -36,7 +37,10 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
         _topology = topology;
         _services = services;
         _logger = logger;
-        _agentOptions = new AgentOptions([], options.Name, AgentOptions.GetLabels(options.Settings), options.Folder, options.Settings);
+        _agentOptions = new AgentOptions([], options.Name, AgentOptions.GetLabels(options.Settings), options.Folder, options.Settings)
+        {
+            DisabledHelperTasks = HelperCatalog.GetDisabledTasks(options.Settings),
+        };
         _identity = AgentIdentity.Open(options.Folder, options.Name, options.Random);
         _state = AgentCommand.CreateState(_agentOptions, _identity, options.Time, text => logger.LogInformation("{Text}", text));
         _statusSocket = AgentStatusReport.Serve(_state, options.Folder, options.Time, text => logger.LogWarning("{Text}", text));

@@ -1,6 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
-using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 
@@ -68,7 +67,7 @@ internal sealed class ApplicationDiscovery(
     {
         var discovery = new ApplicationDiscovery(
             new ProcessFinder(context.Root, types, containers, context.Time),
-            new AddressResolver(context.Root, new HelperClient(context.Root, context.Time), readOpenInodes),
+            new AddressResolver(context.Root, context.Helper, readOpenInodes),
             pods,
             store,
             settings,

@@ -28,8 +28,8 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
     /// <summary>
     /// Creates a resolver that queries the container engines through the helper, or directly if the current user has access.
     /// </summary>
-    public static ContainerNameResolver Create(string root, TimeProvider time, string? crashFile) =>
-        new(root, EnginePoller.Create(root, time, crashFile));
+    public static ContainerNameResolver Create(string root, TimeProvider time, string? crashFile, HelperClient? helper = null) =>
+        new(root, EnginePoller.Create(root, time, crashFile, helper));
 
     /// <summary>
     /// Returns the container name without deployment-specific suffixes. Returns null while an engine response is pending, and an empty

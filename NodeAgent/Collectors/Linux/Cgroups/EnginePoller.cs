@@ -58,9 +58,9 @@ internal sealed class EnginePoller(
     public EngineSnapshot? Latest => _latest;
 
     /// <summary>Creates a poller that uses the helper, or queries the engines directly if the helper is not installed.</summary>
-    public static EnginePoller Create(string root, TimeProvider time, string? crashFile)
+    public static EnginePoller Create(string root, TimeProvider time, string? crashFile, HelperClient? helper = null)
     {
-        var helper = new HelperClient(root, time);
+        helper ??= new HelperClient(root, time);
         return new EnginePoller(root, time, QueryAsync, crashFile, new EngineChangeMonitor(time, WatchAsync));
 
         async Task<EngineReport> QueryAsync(EngineQuery query) => helper.IsAvailable
