@@ -191,7 +191,7 @@ internal static class AgentCommand
         TrustedRootStore trustedRoots,
         HelperClient helper,
         Func<ApplicationSettings, AssignedTargets>? createAssignedTargets = null,
-        ExitedApplicationStore? exitedApplications = null)
+        ExitedApplicationStore? exitedStore = null)
     {
         var applications = ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types);
         var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable)
@@ -203,7 +203,7 @@ internal static class AgentCommand
         var pods = settings.GetOptionalString(NodePods.ConfigKey) is { } nodeName ? PodDiscovery.Create(nodeName, context) : null;
         var discovery = settings.GetBoolean(ApplicationDiscovery.ConfigKey) && applications.IsEnabled && machine is LinuxMachine linux
             ? ApplicationDiscovery.Create(
-                applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes, pods, exitedApplications)
+                applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes, pods, exitedStore)
             : null;
         return new ApplicationCollector(applications, context, discovery) { AssignedTargets = createAssignedTargets?.Invoke(applications) };
     }

@@ -80,6 +80,7 @@ internal static class StatusCalculator
         var firingCount = AlertFormatter.CountFiring(counts);
         var mutedCount = counts.Acknowledged + counts.Silenced + counts.Unknown;
         var incompleteCount = input.Nodes.Count(node => node.Status.HasCollectorErrors);
+        var isHealthy = input is { Alerts: not null, IsHistorical: false } && mutedCount + incompleteCount == 0;
 
         // A silenced outage must not hide the alerts that still notify someone.
         var leadsWithOutages = outages.Length > 0 && (firingCount == 0 || problems.Exists(p => p.Kind != ProblemKind.Alert && !p.Silenced));
@@ -88,7 +89,7 @@ internal static class StatusCalculator
             : input.Nodes.Count == 0 ? "no nodes reporting yet"
             : unknownCount > 0 ? $"{unknownCount} of {input.Nodes.Count} nodes {(unknownCount == 1 ? "has" : "have")} not reported yet"
             : staleCount > 0 ? $"{staleCount} of {input.Nodes.Count} nodes {(staleCount == 1 ? "has" : "have")} no current data"
-            : DescribeAvailability(input, isHealthy: input is { Alerts: not null, IsHistorical: false } && mutedCount + incompleteCount == 0);
+            : DescribeAvailability(input, isHealthy);
         status.Detail = Join(
             leadsWithOutages ? Join(counts.Critical > 0 ? $"{counts.Critical} critical" : "", Count(counts.Warning, "warning")) : "",
             Count(counts.Acknowledged, "alert", " acknowledged"),

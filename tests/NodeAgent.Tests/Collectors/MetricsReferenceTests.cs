@@ -164,6 +164,8 @@ public sealed class MetricsReferenceTests : IDisposable
             ("disk-stall", [MetricDescriptor.Of("hw.status", "1", MetricKind.Gauge, 0, ("type", "disk"), ("device", "x"), ("state", "x"))]),
             ("filesystem-health", [MetricDescriptor.Of(
                 "system.filesystem.hung", "1", MetricKind.Gauge, 0, ("device", "x"), ("mountpoint", "x"), ("type", "x"))]),
+            ("filesystem-health", [MetricDescriptor.Of(
+                "system.filesystem.unmeasured", "1", MetricKind.Gauge, 0, ("device", "x"), ("mountpoint", "x"), ("type", "x"))]),
             ("overheating", [MetricDescriptor.Of(
                 "hw.temperature.overheated", "Cel", MetricKind.Gauge, -3, ("device", "x"), ("sensor", "x"))]),
             ("jobs", JobCollector.CreateDescriptors("x")),

@@ -73,6 +73,16 @@ public sealed class MissingHardwareTests : IDisposable
     }
 
     [Fact]
+    public async Task Forget_command_dismisses_an_exited_application()
+    {
+        _tree.WithFile("agents/web/exited-applications", "redis\tredis\t812\tredis-server\t\ttcp 127.0.0.1 6379 6379\n");
+
+        Assert.Equal((ExitCodes.Success, "application redis\n"), await RunAsync("hardware"));
+        Assert.Equal((ExitCodes.Success, "Removed from the inventory: application redis\n"), await RunAsync("hardware", "forget", "redis"));
+        Assert.Equal((ExitCodes.Success, ""), await RunAsync("hardware"));
+    }
+
+    [Fact]
     public void ZFS_pool_is_failed_when_missing_after_a_reboot_but_not_when_exported()
     {
         _tree.WithFile("proc/spl/kstat/zfs/tank/state", "ONLINE\n").WithFile("proc/spl/kstat/zfs/backup/state", "ONLINE\n");

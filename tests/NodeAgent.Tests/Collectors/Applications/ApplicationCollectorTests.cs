@@ -111,6 +111,19 @@ public sealed class ApplicationCollectorTests
     }
 
     [Fact]
+    public async Task Availability_is_unknown_between_refused_logins_if_the_connection_must_not_be_tested()
+    {
+        var type = DelegateReader.CreateType("db", (_, _, _) => throw new ApplicationStatusException(ApplicationStatus.LoginRefused("no")));
+        using var agent = new ApplicationHarness("app { db = \"127.0.0.1:1\" }", [type with { BlocksConnectionTests = true }]);
+        await agent.TickAsync(2);
+        Assert.Equal((ApplicationLoginRefused, 1), (agent.Info.State, agent.GetValue("application.up")));
+
+        await agent.TickAsync(10);
+
+        Assert.Equal((ApplicationLoginRefused, double.NaN), (agent.Info.State, agent.GetValue("application.up")));
+    }
+
+    [Fact]
     public async Task Status_message_does_not_hide_a_series_error()
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", "pg_up 0\nhuge 1e300\n");

@@ -26,7 +26,7 @@ public sealed class ScrapeParserTests
                 ("sent_bytes_total{application=shop,code=200,path=/a} \"b\"}", MetricKind.Counter, "By", 1500),
                 ("jobs_total{application=shop}", MetricKind.Counter, "", 7),
                 ("queue_depth{application=shop,exported_application=billing}", MetricKind.Gauge, "", 4),
-                ("temperature_celsius{application=shop}", MetricKind.Gauge, "Cel", double.NaN),
+                ("temperature_celsius{application=shop}", MetricKind.Gauge, "Cel", -1e29),
             ],
             result.Values.Select(v => (v.Metric.ToString(), v.Metric.Kind, v.Metric.Unit, v.Value)));
         Assert.Null(result.InvalidLines);
@@ -197,7 +197,7 @@ public sealed class ScrapeParserTests
     {
         var result = await ScrapeAsync("a -Infinity\n{\"温\"} 1\n{\"湿\"} 2\nb 3 10.5\nb 4 11\n");
 
-        Assert.Equal([("a", double.NaN), ("_6e29_", 1), ("_6e7f_", 2), ("b", 4)], result.Values.Select(v => (v.Metric.Name, v.Value)));
+        Assert.Equal([("a", -1e29), ("_6e29_", 1), ("_6e7f_", 2), ("b", 4)], result.Values.Select(v => (v.Metric.Name, v.Value)));
         Assert.Null(result.InvalidLines);
     }
 
