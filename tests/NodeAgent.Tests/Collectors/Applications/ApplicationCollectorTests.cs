@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications;
 using static ClusterMonitor.Messages.ApplicationState;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;

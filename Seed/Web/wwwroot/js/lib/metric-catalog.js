@@ -36,6 +36,7 @@ export const FLAG_METRICS = new Set([
   'system.filesystem.hung',
   'system.filesystem.missing',
   'system.filesystem.read_only',
+  'system.filesystem.unmeasured',
   'system.linux.clock.synchronized',
   'system.linux.link.carrier',
   'system.linux.link.up',
