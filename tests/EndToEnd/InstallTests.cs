@@ -72,6 +72,10 @@ public sealed class InstallTests : IDisposable
         echo "> installed after that: $(left)"
         dpkg --purge clustermonitor-agent
         echo "> purged at last, user: $(getent passwd clustermonitor || echo none)"
+        dpkg --install /given/*.deb
+        echo 'monitor.agent.helper = off' >>/etc/clustermonitor/agent.conf
+        dpkg --purge clustermonitor-agent
+        echo "> helper off, agent purged: $(systemctl is-enabled clustermonitor-helper.socket)"
         STEPS
         "$2/.ci/own-root" "$1/packages" bash /given/steps
         """;
@@ -261,6 +265,7 @@ public sealed class InstallTests : IDisposable
             both purged, left: nothing
             installed after that: agent.conf
             purged at last, user: none
+            helper off, agent purged: masked
 
             """,
             GetReport(result));
