@@ -221,7 +221,7 @@ internal sealed record FilesystemUsage(string Mount, double SpaceUtilization, do
     public bool IsUnmeasured { get; init; }
 
     /// <summary>The fault or the reason why there are no values, or an empty string if there is neither.</summary>
-    public string Remark => Fault.Length == 0 && IsUnmeasured ? "not measured" : Fault;
+    public string Remark => Fault.Length == 0 && IsUnmeasured ? "unmeasured" : Fault;
 }
 
 /// <summary>Disk throughput in bytes per second and the fraction of time for which the disk was busy.</summary>

@@ -74,7 +74,7 @@ public sealed class PlatformCoverageTests : IDisposable
     }
 
     [Fact]
-    public void A_share_on_a_laptop_and_a_file_system_without_a_capacity_are_shown_as_not_measured()
+    public void A_share_on_a_laptop_and_a_file_system_without_a_capacity_are_unmeasured()
     {
         _tree.WithFile("sys/class/power_supply/BAT0/type", "Battery").WithFile("sys/class/power_supply/BAT0/status", "Discharging")
             .WithFile("proc/self/mountinfo", $"""

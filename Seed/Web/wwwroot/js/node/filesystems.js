@@ -60,7 +60,7 @@ function renderRow({ mountpoint, device, type, percent, limitedBy, fault, isUnme
       ' ',
       h('button', { class: 'btn sm', 'aria-label': `Scan ${mountpoint}`, onclick: scan }, 'Scan'),
       limitedBy ? h('div', { class: 'quiet' }, `${formatPercent(percent)} of ${limitedBy} used`) : '',
-      isUnmeasured ? h('div', { class: 'quiet' }, 'Not measured') : '',
+      isUnmeasured ? h('div', { class: 'quiet' }, 'Unmeasured') : '',
       fault ? h('div', { class: 'tone crit' }, fault) : ''),
     h('td', { class: 'p3 wrap quiet' }, device && `${device} · ${type}`),
     h('td', { class: 'gauge' },
