@@ -16,6 +16,10 @@ internal sealed record IncidentDto(
     DateTimeOffset? To,
     IEnumerable<IncidentUpdateDto> Updates)
 {
+    /// <summary>Gets the status pages that show the incident, or null if all of them do.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Pages { get; init; }
+
     public static IncidentDto Create(StatusIncident incident, DateTimeOffset now)
     {
         var start = DateTimeOffset.FromUnixTimeMilliseconds(incident.FromMs);
@@ -35,7 +39,10 @@ internal sealed record IncidentDto(
             incident.Components,
             start,
             end,
-            incident.Updates.Select(u => new IncidentUpdateDto(DateTimeOffset.FromUnixTimeMilliseconds(u.TimeMs), u.Text)));
+            incident.Updates.Select(u => new IncidentUpdateDto(DateTimeOffset.FromUnixTimeMilliseconds(u.TimeMs), u.Text)))
+        {
+            Pages = incident.IsLimitedToPages ? incident.Pages : null,
+        };
     }
 }
 
@@ -137,4 +144,14 @@ internal sealed record MaintenanceDto(
 /// A request to create an incident. If <c>from</c> and <c>for</c> are set, a maintenance announcement is created instead.
 /// </summary>
 internal sealed record IncidentRequest(
-    string? Title, string? Text, IReadOnlyList<string?>? Services, string? Alert, string? From, string? For);
+    string? Title,
+    string? Text,
+    IReadOnlyList<string?>? Services,
+    IReadOnlyList<string?>? Pages,
+    IReadOnlyList<PageComponentRequest?>? Components,
+    string? Alert,
+    string? From,
+    string? For);
+
+/// <summary>A component of one status page.</summary>
+internal sealed record PageComponentRequest(string? Page, string? Name);

@@ -78,6 +78,35 @@ public sealed class StatusPageBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
     }
 
+    [FactRequires("chromium")]
+    public async Task An_incident_stays_on_the_selected_page_when_its_component_is_renamed()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        await SendAsync("PUT", "config/status-pages/bigcorp", """{"groups": {"All": {"Website": {"check": "shop"}}}}""");
+        await NavigateAsync("status-pages");
+        await WaitForTextAsync("#pages", "/status/bigcorp");
+
+        await ClickAsync("#post");
+        await TypeAsync("[name=title]", "Slow portal");
+        await ClickAsync("dialog [aria-label='Page bigcorp'] [value=Website]");
+        await AssertAccessibleAsync();
+        await SaveAsync();
+        await WaitForTextAsync("#incidents", "Shown on bigcorp");
+
+        await SendAsync("PUT", "config/status-pages/bigcorp", """{"groups": {"All": {"Portal": {"check": "shop"}}}}""");
+        await NavigateAsync("status-pages");
+        await ClickAsync("[aria-label='Edit Slow portal']");
+        await WaitForExpressionAsync("document.querySelector('dialog [value=Portal]').checked");
+        await FillAsync(("title", "Portal outage"));
+        await SaveAsync();
+
+        await WaitForExpressionAsync(
+            "fetch('status/bigcorp').then(r => r.text()).then(t => t.includes('Portal outage') && t.includes('Affected: <bdi>Portal'))");
+        await WaitForExpressionAsync("fetch('status.atom').then(r => r.text()).then(t => t.includes('<feed') && !t.includes('<entry'))");
+        AssertNoBrowserErrors();
+    }
+
     private async Task TypeAsync(string selector, string text) =>
         await (await Page.WaitForSelectorAsync($"dialog {selector}")).TypeAsync(text);
 }

@@ -25,6 +25,7 @@ internal static class ComponentUptimeCalculator
             .ToList();
         foreach (var (index, component) in query.Services.Index())
         {
+            history.Services[index].IsPaused = pausedChecks.Contains(component.Check);
             if (UnmatchedNameWarnings.ForComponent(component, currentNodes, currentChecks) is { } warning)
             {
                 history.Unmatched[index] = pausedChecks.Contains(component.Check) ? $"check \"{component.Check}\" is paused" : warning;

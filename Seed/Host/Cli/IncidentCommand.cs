@@ -24,16 +24,7 @@ internal static class IncidentCommand
 
     private static int Open(CommandInvocation run, OpenIncident request)
     {
-        var now = run.Context.Time.GetUtcNow();
-        var incident = new Incident(
-            0,
-            request.Title,
-            StatusPageSettings.ValidateComponentNames(request.Components, GetComponentNames(run)),
-            request.Alert,
-            DateTimeOffset.FromUnixTimeMilliseconds(request.FromMs),
-            request.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(request.UntilMs) : null,
-            null,
-            [new IncidentUpdate(now, request.Text, GetUserName(run))]);
+        var incident = IncidentRequestHandler.Create(request, GetPages(run), GetUserName(run), run.Context.Time.GetUtcNow());
         var retentionTime = ClockFile.Load(run.GetDataFolder(), run.Context.Time).GetRetentionTime();
         var opened = OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, retentionTime));
         run.Audit(CommandDescriptions.Describe(new OpenIncident(request) { Title = opened.Title }));
@@ -62,26 +53,32 @@ internal static class IncidentCommand
         return ExitCodes.Success;
     }
 
-    /// <summary>
-    /// Returns the component names from the settings, falling back to the names that the running seed saved in its data directory.
-    /// </summary>
-    private static ImmutableArray<string> GetComponentNames(CommandInvocation run) =>
-        StatusPageSettings.From(run.Settings)?.ComponentNames
-        ?? GetSharedComponentNames(run)
-        ?? throw new UserError(
-            "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
-                + "the same option to this command");
-
-    private static string GetUserName(CommandInvocation run) => CurrentUser.GetLoginName(run.Context.Environment.GetValueOrDefault);
-
-    /// <summary>Returns the component names. Falls back to the legacy file if no seed has published its settings yet.</summary>
-    private static ImmutableArray<string>? GetSharedComponentNames(CommandInvocation run)
+    /// <summary>Returns the enabled pages. Falls back to <c>incidents.json</c> if no seed has published its settings yet.</summary>
+    private static ImmutableArray<StatusPageSettings> GetPages(CommandInvocation run)
     {
         var settings = run.ReadSharedSettings();
-        return StatusPageSettings.ParseAll(settings).Pages is { IsEmpty: false } pages
-            ? pages.SelectMany(page => page.ComponentNames).Distinct().ToImmutableArray()
-            : settings.Seeds.Length == 1 ? OpenLegacyFile(run).Read().Page?.Services : null;
+        var pages = StatusPageSettings.ParseAll(settings).Pages;
+        if (StatusPageSettings.From(run.Settings) is { } configured)
+        {
+            return [configured, .. pages.Where(page => !page.IsDefault)];
+        }
+
+        if (!pages.IsEmpty)
+        {
+            return pages;
+        }
+
+        if (settings.Seeds.Length == 1 && OpenLegacyFile(run).Read().Page is { } saved)
+        {
+            return [new("", [new ComponentGroup("", [.. saved.Services.Select(name => new StatusComponent(name, new ServiceParts()))])])];
+        }
+
+        throw new UserError(
+            "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
+                + "the same option to this command");
     }
+
+    private static string GetUserName(CommandInvocation run) => CurrentUser.GetLoginName(run.Context.Environment.GetValueOrDefault);
 
     private static string? GetTimeZone(CommandInvocation run) =>
         run.ReadSharedSettings().Seeds.Skip(1).Select(seed => seed.TimeZone).FirstOrDefault(zone => zone.Length > 0)

@@ -41,7 +41,7 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
             return current;
         }
 
-        var merged = legacy.Clone();
+        var merged = new ServicePast(legacy) { IsPaused = current.IsPaused };
         var laterPeriods = new List<ServiceSpell>();
         if (current.SinceMs > UntilMs)
         {

@@ -28,11 +28,21 @@ internal sealed record Incident(
     [JsonIgnore]
     public string? FeedEntryId { get; init; }
 
+    /// <summary>
+    /// Gets the pages and components of the incident. Null if it is on all pages, or if a release before 0.7.0 stored only
+    /// <see cref="Services"/>. Use <see cref="IncidentPlacer.GetCurrent"/> to display it.
+    /// </summary>
+    [JsonIgnore]
+    public IncidentPlacement? Placement { get; init; }
+
     /// <summary>Gets the actual or planned end time, or null if the end is unknown.</summary>
     [JsonIgnore]
     public DateTimeOffset? EndTime => Ended ?? Until;
 
     public IncidentPhase GetPhase(DateTimeOffset now) => IncidentTimes.GetPhase(From, EndTime, now);
+
+    public Incident WithPlacement(IncidentPlacement? placement) =>
+        this with { Placement = placement, Services = placement?.ComponentNames ?? [] };
 }
 
 /// <summary>Uniquely identifies the Atom feed of this installation (RFC 4287, section 4.2.6).</summary>
@@ -91,19 +101,16 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
     /// <param name="id">A globally unique ID.</param>
     public IncidentsDocument EnsureFeedId(string id) => Feed is null ? this with { Feed = new FeedIdentity(id, Last) } : this;
 
-    /// <summary>
-    /// Returns the incidents to show on a page: those that affect one of the page's components or list no components. Components of other
-    /// pages are omitted. The default page also shows incidents whose components no longer exist.
-    /// </summary>
-    public IncidentsDocument ForPage(StatusPageSettings page, IEnumerable<StatusPageSettings> allPages)
+    /// <summary>Returns the incidents to show on a page, each with only the components of that page.</summary>
+    /// <param name="allPages">All pages, including those that are paused.</param>
+    public IncidentsDocument ForPage(StatusPageSettings page, IReadOnlyList<StatusPageSettings> allPages)
     {
-        var own = page.ComponentNames;
-        var foreign = allPages.SelectMany(p => p.ComponentNames).Except(own).ToHashSet(StringComparer.Ordinal);
         var visible =
             from incident in Incidents
-            let services = incident.Services.RemoveAll(name => page.IsDefault ? foreign.Contains(name) : !own.Contains(name))
-            where incident.Services.IsEmpty || !services.IsEmpty
-            select incident with { Services = services };
+            let placement = IncidentPlacer.GetCurrent(incident, allPages)
+            where placement is null || placement.Pages.Contains(page.Name)
+            let names = (placement?.Components ?? []).Where(component => component.Page == page.Name).Select(component => component.Name)
+            select incident with { Services = [.. names], Placement = null };
         return this with { Incidents = [.. visible] };
     }
 

@@ -30,6 +30,8 @@ internal sealed class IncidentEndpoints(TimeProvider time)
             Title = body.Title ?? "",
             Text = body.Text ?? "",
             Components = { (body.Services ?? []).Select(s => s ?? "") },
+            Pages = { (body.Pages ?? []).Select(page => page ?? "") },
+            PageComponents = { (body.Components ?? []).Select(c => new PageComponent { Page = c?.Page ?? "", Name = c?.Name ?? "" }) },
             Alert = body.Alert ?? "",
             FromMs = start.ToUnixTimeMilliseconds(),
         };

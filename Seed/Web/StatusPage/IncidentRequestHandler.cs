@@ -25,15 +25,14 @@ internal sealed class IncidentRequestHandler(SharedSettingsSource settings, Inci
             UpdateIncident update => [Update(update, caller)],
             _ => store.Current.Incidents.Reverse(),
         };
-        return new IncidentList { Incidents = { incidents.Select(StatusPageMapper.ToMessage) } };
+        var allPages = StatusPageSettings.ParseAll(settings.Current, includePaused: true).Pages;
+        var placed = incidents.Select(incident => incident.WithPlacement(IncidentPlacer.GetCurrent(incident, allPages)));
+        return new IncidentList { Incidents = { placed.Select(StatusPageMapper.ToMessage) } };
     }
 
-    private static DateTimeOffset ToTime(long unixMs) =>
-        unixMs >= 0 && unixMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-            ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
-            : throw new UserError($"the start and end must be {IncidentTimes.ExpectedStart}");
-
-    private Incident Open(OpenIncident request, ImmutableArray<StatusPageSettings> pages, Caller caller)
+    /// <summary>Creates an incident that has no ID yet.</summary>
+    /// <exception cref="UserError">The request is invalid.</exception>
+    public static Incident Create(OpenIncident request, IReadOnlyList<StatusPageSettings> pages, string author, DateTimeOffset now)
     {
         var from = ToTime(request.FromMs);
         DateTimeOffset? until = request.HasUntilMs ? ToTime(request.UntilMs) : null;
@@ -43,16 +42,20 @@ internal sealed class IncidentRequestHandler(SharedSettingsSource settings, Inci
                 $"the start must be {IncidentTimes.ExpectedStart}, and the duration must be {IncidentTimes.ExpectedDuration}");
         }
 
-        var now = time.GetUtcNow();
-        var incident = new Incident(
-            0,
-            request.Title,
-            StatusPageSettings.ValidateComponentNames(request.Components, [.. pages.SelectMany(p => p.ComponentNames).Distinct()]),
-            request.Alert,
-            from,
-            until,
-            null,
-            [new IncidentUpdate(now, request.Text, caller.Name)]);
+        var incident = new Incident(0, request.Title, [], request.Alert, from, until, null, [new(now, request.Text, author)]);
+        var selected = new IncidentPlacement(
+            [.. request.Pages], [.. request.PageComponents.Select(component => new AffectedComponent(component.Page, component.Name))]);
+        return IncidentPlacer.Place(incident, selected, request.Components, pages);
+    }
+
+    private static DateTimeOffset ToTime(long unixMs) =>
+        unixMs >= 0 && unixMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
+            : throw new UserError($"the start and end must be {IncidentTimes.ExpectedStart}");
+
+    private Incident Open(OpenIncident request, ImmutableArray<StatusPageSettings> pages, Caller caller)
+    {
+        var incident = Create(request, pages, caller.Name, time.GetUtcNow());
         return store.Update(caller.Name, incidents => incidents.Open(incident, time.GetRetentionTime()));
     }
 

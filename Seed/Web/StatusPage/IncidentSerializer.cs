@@ -32,6 +32,7 @@ internal static class IncidentSerializer
             [.. block.GetSections("updates").Select(ParseUpdate)])
         {
             FeedEntryId = block.GetOptionalString("feed-id"),
+            Placement = ParsePlacement(block),
         };
         block.RejectUnknownKeys();
         return incident;
@@ -45,9 +46,24 @@ internal static class IncidentSerializer
         }
     }
 
+    /// <summary>Returns null for an invalid entry, which the status page reports as a warning.</summary>
+    public static Incident? TryParse(ConfigEntry entry)
+    {
+        try
+        {
+            return Parse(entry.Name, entry.ParseBody(), DateTimeOffset.FromUnixTimeMilliseconds(entry.UpdatedMs));
+        }
+        catch (HoconException)
+        {
+            return null;
+        }
+    }
+
     public static ConfigChange ToChange(Incident incident) => new(Kind, GetName(incident.Id), CreateObject(
         ("title", CreateString(incident.Title)),
         ("services", CreateArray(incident.Services.Select(CreateString))),
+        ("pages", incident.Placement is { } placement ? CreateArray(placement.Pages.Select(CreateString)) : null),
+        ("components", incident.Placement is { Components: [_, ..] components } ? CreateArray(components.Select(CreateComponent)) : null),
         ("alert", incident.Alert.Length > 0 ? CreateString(incident.Alert) : null),
         ("from", CreateTime(incident.From)),
         ("until", CreateTime(incident.Until)),
@@ -55,6 +71,25 @@ internal static class IncidentSerializer
         ("updates", CreateArray(incident.Updates.Select(
             u => CreateObject(("time", CreateTime(u.Time)), ("text", CreateString(u.Text)), ("who", CreateString(u.Who)))))),
         ("feed-id", incident.FeedEntryId is { } feedId ? CreateString(feedId) : null)).ToHocon());
+
+    private static IncidentPlacement? ParsePlacement(ConfigBlock block)
+    {
+        var placement = new IncidentPlacement(block.GetStrings("pages"), [.. block.GetSections("components").Select(ParseComponent)]);
+        return block.Contains("pages") || !placement.Components.IsEmpty ? placement : null;
+    }
+
+    private static AffectedComponent ParseComponent(ConfigBlock fields)
+    {
+        var component = new AffectedComponent(
+            fields.GetString("page"), fields.GetString("name"), fields.GetOptionalString("selector") ?? "");
+        fields.RejectUnknownKeys();
+        return component;
+    }
+
+    private static HoconObject CreateComponent(AffectedComponent component) => CreateObject(
+        ("page", CreateString(component.Page)),
+        ("name", CreateString(component.Name)),
+        ("selector", component.Selector.Length > 0 ? CreateString(component.Selector) : null));
 
     private static HoconScalar? CreateTime(DateTimeOffset? time) =>
         time is { } value ? CreateString(value.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", CultureInfo.InvariantCulture)) : null;

@@ -28,7 +28,13 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
         }
 
         var incident = IncidentSerializer.Parse(name, body, time.GetUtcNow());
-        var previous = FindValid(name, snapshot);
+        if (body.Find("services") is null)
+        {
+            incident = incident.WithPlacement(incident.Placement);
+        }
+
+        // An invalid entry counts as missing, so that it can be overwritten.
+        var previous = snapshot.Find(Name, name) is { } entry ? IncidentSerializer.TryParse(entry) : null;
         var times = incident.Updates.Select(u => (DateTimeOffset?)u.Time).Concat([incident.From, incident.Until, incident.Ended]);
         if (times.Any(value => value is { } start && !IncidentTimes.IsValidStart(start)))
         {
@@ -41,19 +47,13 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
             throw new ConfigBlock(body, $"{Name}.{name}").CreateInvalidValueError("until", "later than \"from\"");
         }
 
-        var components = StatusPageSettings.ParseAll(settings.Resolve(snapshot)).Pages.SelectMany(p => p.ComponentNames).Distinct();
-        if (incident.Services.Except(previous?.Services ?? []).Except(components).FirstOrDefault() is { } unknown)
-        {
-            throw new ConfigBlock(body, $"{Name}.{name}").CreateError(
-                "services", $"contains the unknown status page component \"{unknown}\"; available: {string.Join(", ", components)}");
-        }
-
         // Attribute new and edited updates to the authenticated caller, ignoring any author in the request body.
         var updates = incident.Updates.Select(u =>
             u with { Who = previous?.Updates.FirstOrDefault(p => p.Time == u.Time && p.Text == u.Text)?.Who ?? caller.Name });
         try
         {
-            var normalized = IncidentsDocument.Normalize(incident with { Updates = [.. updates], FeedEntryId = previous?.FeedEntryId });
+            var placed = Place(incident, previous, snapshot);
+            var normalized = IncidentsDocument.Normalize(placed with { Updates = [.. updates], FeedEntryId = previous?.FeedEntryId });
             return new PreparedChange([IncidentSerializer.ToChange(normalized)]);
         }
         catch (UserError e)
@@ -62,16 +62,23 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
         }
     }
 
-    private Incident? FindValid(string name, ConfigSnapshot snapshot)
+    /// <summary>
+    /// <c>services</c> lists the affected components, and <c>components</c> only assigns those names to pages. A body without pages keeps
+    /// the previous assignments.
+    /// </summary>
+    private Incident Place(Incident incident, Incident? previous, ConfigSnapshot snapshot)
     {
-        try
+        if (previous is not null && incident.Services.SequenceEqual(previous.Services)
+            && (incident.Placement is null || previous.Placement?.HasSameItems(incident.Placement) == true))
         {
-            return snapshot.Find(Name, name) is { } entry ? IncidentSerializer.Parse(name, entry.ParseBody(), time.GetUtcNow()) : null;
+            return incident with { Placement = previous.Placement };
         }
-        catch (HoconException)
-        {
-            // Treat an invalid entry as missing so that it can be overwritten.
-            return null;
-        }
+
+        var shared = settings.Resolve(snapshot);
+        var allPages = StatusPageSettings.ParseAll(shared, includePaused: true).Pages;
+        var current = previous is null ? null : IncidentPlacer.GetCurrent(previous, allPages);
+        var components = (incident.Placement ?? current)?.Components.RemoveAll(c => !incident.Services.Contains(c.Name));
+        var selected = new IncidentPlacement(incident.Placement?.Pages ?? [], components ?? []);
+        return IncidentPlacer.Place(incident, selected, incident.Services, StatusPageSettings.ParseAll(shared).Pages, current);
     }
 }

@@ -9,18 +9,48 @@ internal static class StatusPageFeedWriter
     {
         var feed = state.Incidents.Feed ?? FeedIdentity.Unassigned;
         var incidents = state.Incidents.Incidents;
-        var lastUpdated = incidents.SelectMany(i => i.Updates).Select(u => u.Time).DefaultIfEmpty(DateTimeOffset.UnixEpoch).Max();
+        var lastUpdated = incidents.SelectMany(i => GetUpdates(i, state.Now)).Select(u => u.Time).DefaultIfEmpty(DateTimeOffset.UnixEpoch);
         return AtomFeedWriter.Write(
             $"urn:clustermonitor:feed:incidents:{feed.Id}{(state.Settings.IsDefault ? "" : $":{state.Settings.Name}")}",
             state.Settings.Title,
-            lastUpdated,
-            incidents.Reverse().Select(i => CreateEntry(feed, i)));
+            lastUpdated.Max(),
+            incidents.Reverse().Select(i => CreateEntry(feed, i, state.Now)));
     }
 
-    private static XElement CreateEntry(FeedIdentity feed, Incident incident) => AtomFeedWriter.CreateEntry(
-        feed.GetEntryId(incident),
-        incident.Title,
-        incident.Updates is [.., var last] ? last.Time : incident.From,
-        string.Join("\n\n", incident.Updates.Reverse().Select(u => $"{u.Time.UtcDateTime:yyyy-MM-dd HH:mm} UTC: {u.Text}")),
-        incident.Until is null ? "incident" : "maintenance");
+    private static XElement CreateEntry(FeedIdentity feed, Incident incident, DateTimeOffset now)
+    {
+        var updates = GetUpdates(incident, now);
+        var paragraphs = updates.Reverse().Select(update => $"{Format(update.Time)}: {update.Text}");
+        if (incident.Until is { } until)
+        {
+            paragraphs = paragraphs.Append($"Scheduled from {Format(incident.From)} to {Format(until)}.");
+        }
+
+        return AtomFeedWriter.CreateEntry(
+            feed.GetEntryId(incident),
+            incident.Title,
+            updates.IsEmpty ? incident.From : updates.Max(update => update.Time),
+            string.Join("\n\n", paragraphs),
+            incident.Until is null ? "incident" : "maintenance");
+    }
+
+    /// <summary>Adds the end of an incident as its last update, so that feed readers show the entry as changed.</summary>
+    private static ImmutableArray<IncidentUpdate> GetUpdates(Incident incident, DateTimeOffset now)
+    {
+        if (incident.EndTime is not { } end || end > now)
+        {
+            return incident.Updates;
+        }
+
+        var outcome = (IsMaintenance: incident.Until is not null, IsCanceled: end < incident.From) switch
+        {
+            (true, true) => "Maintenance canceled.",
+            (true, false) => "Maintenance completed.",
+            (false, true) => "Canceled.",
+            (false, false) => "Resolved.",
+        };
+        return incident.Updates.Add(new IncidentUpdate(end, outcome, Who: ""));
+    }
+
+    private static string Format(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm} UTC";
 }

@@ -26,6 +26,12 @@ internal static class StatusPageMapper
             FromMs = incident.From.ToUnixTimeMilliseconds(),
             Updates = { incident.Updates.Select(u => new IncidentUpdateInfo { TimeMs = u.Time.ToUnixTimeMilliseconds(), Text = u.Text }) },
         };
+        if (incident.Placement is { } placement)
+        {
+            message.IsLimitedToPages = true;
+            message.Pages.Add(placement.Pages);
+        }
+
         if (incident.Until is { } until)
         {
             message.UntilMs = until.ToUnixTimeMilliseconds();

@@ -32,12 +32,6 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 
     public ImmutableArray<string> ComponentNames => [.. Components.Select(s => s.Name)];
 
-    /// <summary>Returns the component names of an incident, and throws if any of them is not on the status page.</summary>
-    public static ImmutableArray<string> ValidateComponentNames(IEnumerable<string> components, ImmutableArray<string> configuredNames) =>
-        [.. components.Select(name => configuredNames.Contains(name)
-            ? name
-            : throw new UserError($"unknown status page component \"{name}\"; available: {string.Join(", ", configuredNames)}"))];
-
     /// <summary>Reads the page in <c>seed.conf</c>, or returns null if it is disabled.</summary>
     /// <exception cref="UserError">The definition is invalid.</exception>
     public static StatusPageSettings? From(MonitorSettings settings)
@@ -189,4 +183,13 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 internal sealed record ComponentGroup(string Name, IReadOnlyList<StatusComponent> Components);
 
 /// <param name="Selector">The nodes or check that determine the component's state. This value is never published.</param>
-internal sealed record StatusComponent(string Name, ServiceParts Selector);
+internal sealed record StatusComponent(string Name, ServiceParts Selector)
+{
+    /// <summary>Gets the selector as text, such as <c>check=shop</c>.</summary>
+    public string SelectorText => Selector switch
+    {
+        { Check.Length: > 0 } => $"check={Selector.Check}",
+        { Node.Length: > 0 } => $"node={Selector.Node}",
+        _ => $"nodes={Selector.Nodes}",
+    };
+}

@@ -47,18 +47,23 @@ internal sealed record StatusPageSnapshot(
     public IEnumerable<Incident> GetIncidents(IncidentPhase phase) =>
         Incidents.Incidents.Where(i => i.GetPhase(Now) == phase).OrderByDescending(i => i.From);
 
-    /// <summary>Returns the worst component state and a headline that describes it.</summary>
+    /// <summary>Returns the overall state and a headline that describes it. An open incident takes precedence over missing data.</summary>
     /// <param name="formatName">An optional formatter for component names.</param>
     public (ServiceState State, string Text) GetHeadline(Func<string, string>? formatName = null)
     {
-        var components = Settings.Components.Select(s => (Name: formatName?.Invoke(s.Name) ?? s.Name, State: GetState(s))).ToList();
+        var components = GetMonitoredComponents().Select(s => (Name: formatName?.Invoke(s.Name) ?? s.Name, State: GetState(s))).ToList();
         var worstState = components.Select(s => s.State).DefaultIfEmpty(ServiceState.Unknown).Max();
+        var openIncidentCount = GetIncidents(IncidentPhase.Open).Count(i => i.Until is null);
+        if (worstState <= ServiceState.Unknown && openIncidentCount > 0)
+        {
+            return (ServiceState.Limited, Quantity.FormatCount(openIncidentCount, "active incident"));
+        }
+
+        var hasPaused = components.Count < Settings.Components.Count();
+        var systems = hasPaused ? "monitored systems" : "systems";
         if (worstState == ServiceState.Works)
         {
-            var openIncidentCount = GetIncidents(IncidentPhase.Open).Count(i => i.Until is null);
-            return openIncidentCount == 0
-                ? (worstState, "All systems operational")
-                : (ServiceState.Limited, openIncidentCount == 1 ? "1 active incident" : $"{openIncidentCount} active incidents");
+            return (worstState, $"All {systems} operational");
         }
 
         var names = components.Where(s => s.State == worstState).Select(s => s.Name).ToList();
@@ -69,23 +74,23 @@ internal sealed record StatusPageSnapshot(
             : $"{subject} {(names.Count == 1 ? "is" : "are")} {GetDisplayInfo(worstState).Label}";
         var otherComponents = components.Where(s => s.State != worstState).ToList();
         return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works)
-            ? $"{text}. All other systems operational"
+            ? $"{text}. All other {systems} operational"
             : text);
     }
 
     /// <summary>Returns the overall status in standard status page terminology, such as <c>Partial outage</c>.</summary>
-    public string GetOverallStatus() => GetHeadline().State switch
+    public string GetOverallStatus() => GetHeadline() switch
     {
-        ServiceState.Works => "All systems operational",
-        ServiceState.Down when Settings.Components.Any(c => GetState(c) != ServiceState.Down) => "Partial outage",
-        var state => GetDisplayInfo(state).Title,
+        (ServiceState.Works, var text) => text,
+        (ServiceState.Down, _) when GetMonitoredComponents().Any(c => GetState(c) != ServiceState.Down) => "Partial outage",
+        var (state, _) => GetDisplayInfo(state).Title,
     };
 
     /// <summary>Returns a short summary such as <c>2 of 7 down</c>.</summary>
     public (ServiceState State, string Text) GetShortSummary()
     {
         var worstState = GetHeadline().State;
-        var states = Settings.Components.Select(GetState).ToList();
+        var states = GetMonitoredComponents().Select(GetState).ToList();
         var count = states.Count(s => s == worstState);
         var label = GetDisplayInfo(worstState).Label;
         return (worstState, count == states.Count ? label : count == 0 ? "incident" : $"{count} of {states.Count} {label}");
@@ -100,6 +105,13 @@ internal sealed record StatusPageSnapshot(
         ServiceState.Maintenance => ("under maintenance", "Under maintenance", "maint"),
         _ => ("no data", "No data", "off"),
     };
+
+    /// <summary>Leaves out the components that have no data because their check is paused, unless no other component remains.</summary>
+    private IEnumerable<StatusComponent> GetMonitoredComponents()
+    {
+        var monitored = Settings.Components.Where(c => !GetHistory(c).IsPaused || GetState(c) != ServiceState.Unknown).ToList();
+        return monitored.Count > 0 ? monitored : Settings.Components;
+    }
 
     private static List<(DateOnly Day, long FromMs, long ToMs)> BuildDayRanges(DateTimeOffset now, TimeZoneInfo zone)
     {

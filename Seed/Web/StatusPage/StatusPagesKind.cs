@@ -20,6 +20,7 @@ internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : I
 
     public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
     {
+        StatusPageSettings? page = null;
         if (body is not null)
         {
             // Disallow dots because they would be ambiguous in /status/NAME.json.
@@ -31,10 +32,24 @@ internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : I
                     $"1 to 64 ASCII letters, digits, '-' or '_'; {EntryName.TitleHint}");
             }
 
-            StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false));
+            page = StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false), includePaused: true);
         }
 
-        return new PreparedChange([new ConfigChange(Name, name, body?.ToHocon())]);
+        return new PreparedChange([new ConfigChange(Name, name, body?.ToHocon()), .. GetIncidentChanges(name, page, snapshot)]);
+    }
+
+    /// <param name="page">The page after the change, or null if it is deleted.</param>
+    private IEnumerable<ConfigChange> GetIncidentChanges(string name, StatusPageSettings? page, ConfigSnapshot snapshot)
+    {
+        if (GetFileEntries(snapshot).ContainsKey(name))
+        {
+            return []; // The file overrides the stored entry, so the published page does not change.
+        }
+
+        var before = StatusPageSettings.ParseAll(settings.Resolve(snapshot), includePaused: true).Pages;
+        var others = before.RemoveAll(other => other.Name == name);
+        var incidents = snapshot.GetAll(IncidentSerializer.Kind).Values.Select(IncidentSerializer.TryParse).OfType<Incident>();
+        return IncidentPlacer.FollowChange(incidents, before, page is null ? others : others.Add(page)).Select(IncidentSerializer.ToChange);
     }
 
     [GeneratedRegex(@"^[A-Za-z0-9_-]{1,64}\z")]

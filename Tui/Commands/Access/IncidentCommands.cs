@@ -16,8 +16,9 @@ internal static class IncidentCommands
             "List incidents from the last three months",
             "no incidents in the last three months",
             async run => await SendAsync(run, new ListIncidents()).ConfigureAwait(false),
-            [Value("ID"), Status("STATE"), Value("FROM", 1), Value("UNTIL", 2), Text("TITLE")],
-            (i, output) => [$"{i.Id}", FormatState(i.State), FormatNearTime(i.From, output), FormatNearTime(i.To, output), i.Title]);
+            [Value("ID"), Status("STATE"), Value("FROM", 1), Value("UNTIL", 2), Text("TITLE"), Text("PAGES", 3)],
+            (i, output) =>
+                [$"{i.Id}", FormatState(i.State), FormatNearTime(i.From, output), FormatNearTime(i.To, output), i.Title, FormatPages(i)]);
     }
 
     /// <param name="getTime">Provides the time zone in which <c>--from</c> is interpreted.</param>
@@ -33,6 +34,11 @@ internal static class IncidentCommands
             HelpName = "NAME",
             Description = "Affected status page component (repeatable)",
         };
+        var pages = new Option<string[]>("--page")
+        {
+            HelpName = "NAME",
+            Description = "Status page that shows the incident (repeatable) [default: the pages of its components, or all]",
+        };
         var from = new Option<string>("--from")
         {
             HelpName = "TIME",
@@ -41,7 +47,7 @@ internal static class IncidentCommands
         };
         var durationOption = new Option<string?>("--for") { HelpName = "TIME", Description = "Maintenance duration, such as 30m or 2h" };
         var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Resolve the incident when this alert resolves" };
-        command.Add(title, text, components, from, durationOption, alert);
+        command.Add(title, text, components, pages, from, durationOption, alert);
         command.SetHandler(async run =>
         {
             var arguments = run.Arguments;
@@ -66,6 +72,7 @@ internal static class IncidentCommands
                 Title = arguments.GetRequiredValue(title),
                 Text = arguments.GetRequiredValue(text),
                 Components = { arguments.GetValue(components) ?? [] },
+                Pages = { arguments.GetValue(pages) ?? [] },
                 Alert = arguments.GetValue(alert) ?? "",
                 FromMs = start.ToUnixTimeMilliseconds(),
             };
@@ -112,6 +119,13 @@ internal static class IncidentCommands
         var response = await AskAsync<IncidentList>(run, request).ConfigureAwait(false);
         return [.. response.Incidents.Select(incident => IncidentDto.Create(incident, run.Context.Time.GetUtcNow()))];
     }
+
+    private static string FormatPages(IncidentDto incident) => incident.Pages switch
+    {
+        null => "all",
+        [] => "none",
+        var pages => string.Join(',', pages),
+    };
 
     private static string FormatState(string state) => state switch
     {

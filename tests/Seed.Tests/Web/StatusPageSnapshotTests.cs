@@ -137,6 +137,46 @@ public sealed class StatusPageSnapshotTests
         return EmptyHistory.Add("Website", new ServicePast { SinceMs = 1, Spells = { outage } });
     }
 
+    [Theory]
+    [InlineData(null, null, "2026-11-09T08:00:00Z", "2026-11-09 08:00 UTC: Posted.")]
+    [InlineData(null, "10T09", "2026-11-10T09:00:00Z", "2026-11-10 09:00 UTC: Resolved.")]
+    [InlineData("11T06", null, "2026-11-09T08:00:00Z", "2026-11-09 08:00 UTC: Posted.")]
+    [InlineData("11T06", "09T12", "2026-11-09T12:00:00Z", "2026-11-09 12:00 UTC: Maintenance canceled.")]
+    [InlineData("10T07", null, "2026-11-10T07:00:00Z", "2026-11-10 07:00 UTC: Maintenance completed.")]
+    public void A_feed_entry_gives_the_window_and_changes_when_it_ends(string? until, string? ended, string updated, string firstLine)
+    {
+        var incident = new Incident(
+            0, "Title", [], "", At("2026-11-10T06:00Z"), Parse(until), Parse(ended), [new(At("2026-11-09T08:00Z"), "Posted.", "ann")]);
+
+        var feed = RenderFeed(CreateState(OpenIncident(incident), EmptyHistory));
+
+        var lines = feed.Descendants(AtomFeedWriter.AtomNamespace + "content").Single().Value.Split("\n\n");
+        Assert.Equal([updated, updated], feed.Descendants(AtomFeedWriter.AtomNamespace + "updated").Select(element => element.Value));
+        Assert.Equal(firstLine, lines[0]);
+        Assert.Equal(until is not null, lines[^1] == $"Scheduled from 2026-11-10 06:00 UTC to 2026-11-{until?.Replace('T', ' ')}:00 UTC.");
+
+        static DateTimeOffset? Parse(string? dayAndHour) => dayAndHour is null ? null : At($"2026-11-{dayAndHour}:00Z");
+    }
+
+    [Theory]
+    [InlineData(true, false, "All monitored systems operational", "operational")]
+    [InlineData(true, true, "1 active incident", "incident")]
+    [InlineData(false, false, "No data for Backup. All other systems operational", "1 of 2 no data")]
+    [InlineData(false, true, "1 active incident", "incident")]
+    public void Neither_a_paused_check_nor_missing_data_hides_an_incident(bool isPaused, bool hasIncident, string headline, string badge)
+    {
+        var start = At("2026-11-10T06:00Z");
+        var backup = ComponentUptimeCalculator.CreateUnknownHistory(start.ToUnixTimeMilliseconds());
+        backup.IsPaused = isPaused;
+        var incidents = hasIncident ? OpenIncident(new Incident(0, "Title", [], "", start, null, null, [])) : IncidentsDocument.Empty;
+        var state = CreateState(incidents, EmptyHistory.Add("Website", new ServicePast()).Add("Backup", backup)) with
+        {
+            Settings = new("Nordhafen", [new("Shop", [Website, new("Backup", new() { Check = "backup" })])]),
+        };
+
+        Assert.Equal((headline, badge), (state.GetHeadline().Text, state.GetShortSummary().Text));
+    }
+
     private static JsonElement RenderJson(StatusPageSnapshot state) =>
         JsonDocument.Parse(Client.Dtos.Json.Serialize(StatusPageMapper.ToDto(state))).RootElement;
 

@@ -11,7 +11,7 @@ import { initShell } from '../lib/shell.js';
 import { formatDateTime, now } from '../lib/time.js';
 import { currentUser } from '../lib/user.js';
 import * as dialogs from '../status/incidents.js';
-import { INCIDENTS, PAGES, STATES, getComponentNames, getPagePath, sortIncidents } from '../status/model.js';
+import { INCIDENTS, PAGES, STATES, getComponentNames, getPagePath, getPlacement, sortIncidents } from '../status/model.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {{ name: string, state: string, summary: string, warnings: string[] }} PageSummary */
@@ -24,8 +24,6 @@ const RENDER_DELAY_MS = 2500;
 /** @type {ConfigEntry[]} */
 let pages = [];
 let reload = async () => {};
-
-const getPublishedComponents = () => getComponentNames(pages.filter(isEnabled));
 
 /** @param {() => Promise<unknown>} action Resolves to a truthy value if it changed something. */
 async function run(action) {
@@ -55,11 +53,11 @@ function renderPage({ entry, summary }) {
   const title = String(body.title ?? 'Status');
   const isLive = isEnabled(entry);
   const remove = () => confirmDelete(PAGES, 'status page', entry,
-    'The page URL, badges and feed will stop working. Incidents will be kept and shown on the default page, if one exists.');
+    'The page URL, badges and feed will stop working. Its incidents will be kept, but will not move to another page.');
   return h('tr', {},
     h('td', { class: 'wrap' },
       isLive ? h('a', { href: getPagePath(name), target: '_blank' }, h('b', {}, title)) : h('b', {}, title),
-      h('span', { class: 'sub' }, `/${getPagePath(name)} · ${pluralize(getComponentNames([entry]).length, 'component')}`)),
+      h('span', { class: 'sub' }, `/${getPagePath(name)} · ${pluralize(getComponentNames(entry).length, 'component')}`)),
     h('td', { class: 'wrap' },
       isLive && summary ? h('span', { class: `status ${STATES[summary.state].tone}` }, summary.summary)
         : h('span', { class: 'status off' }, isLive ? 'Publishing…' : 'Paused'),
@@ -71,6 +69,15 @@ function renderPage({ entry, summary }) {
         renderButton('Edit', name, () => editPage(entry)),
         renderButton(isLive ? 'Pause' : 'Publish', name, () => toggleEnabled(PAGES, entry)),
         renderButton('Delete', name, remove))));
+}
+
+/** @param {import('../lib/config.js').ConfigBody} incident */
+function describePages(incident) {
+  const names = getPlacement(incident, pages).pages;
+  if (names.length > 0) {
+    return `Shown on ${names.join(', ')}`;
+  }
+  return incident.pages || incident.services?.length ? 'Not shown on any page' : 'Shown on all pages';
 }
 
 /** @param {{ entry: ConfigEntry, phase: import('../status/model.js').Phase, canPost: boolean }} row */
@@ -86,6 +93,7 @@ function renderIncident({ entry, phase, canPost }) {
   return h('tr', {},
     h('td', { class: 'wrap' },
       h('b', {}, title), ' ', h('span', { class: 'small quiet' }, [`#${entry.name}`, ...services].join(' · ')),
+      h('span', { class: 'sub' }, describePages(entry.body)),
       alert && phase === 'open' && h('span', { class: 'sub' }, `Resolves with alert ${alert}`),
       updates.length > 0 && h('details', { class: 'small', open: phase === 'open' },
         h('summary', {}, pluralize(updates.length, 'update')),
@@ -98,7 +106,7 @@ function renderIncident({ entry, phase, canPost }) {
         renderButton('Update', title, () => dialogs.openUpdateDialog(entry)),
         renderButton(verb, title, () => dialogs.openResolveDialog(entry, verb)),
       ],
-      renderButton('Edit', title, () => dialogs.openCorrectionDialog(entry, getPublishedComponents())),
+      renderButton('Edit', title, () => dialogs.openCorrectionDialog(entry, pages)),
       renderButton('Delete', title, () => dialogs.openDeleteDialog(entry)))));
 }
 
@@ -115,8 +123,8 @@ function setEmptyText(card, text) {
 initShell('status-pages');
 subscribe(() => 'time', () => {});
 find('#add-page').addEventListener('click', () => run(() => editPage()));
-find('#post').addEventListener('click', () => run(() => dialogs.openIncidentDialog(getPublishedComponents())));
-find('#announce').addEventListener('click', () => run(() => dialogs.openAnnouncementDialog(getPublishedComponents())));
+find('#post').addEventListener('click', () => run(() => dialogs.openIncidentDialog(pages)));
+find('#announce').addEventListener('click', () => run(() => dialogs.openAnnouncementDialog(pages)));
 
 const updatePages = createList(find('#pages tbody'), row => row.entry.name, renderPage);
 const updateIncidents = createList(find('#incidents tbody'), row => row.entry.name, renderIncident);

@@ -1,28 +1,17 @@
 // The dialogs that post, update, resolve, correct and delete incidents and maintenance announcements.
 import { post } from '../lib/api.js';
-import { find, findAll, h } from '../lib/dom.js';
+import { find, h } from '../lib/dom.js';
 import { confirmDelete, openEditor } from '../lib/editor.js';
 import { readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
 import { HOUR, formatDateTime, now, toLocalInputValue } from '../lib/time.js';
-import { INCIDENTS } from './model.js';
+import { INCIDENTS, getPlacement } from './model.js';
+import { createPlacementPicker } from './placement.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('../lib/config.js').ConfigBody} ConfigBody */
 
-/**
- * @param {string[]} names
- * @param {string[]} selected
- * @param {string} hint
- */
-function createComponentPicker(names, selected, hint) {
-  const element = h('fieldset', { class: 'stack tight' },
-    h('legend', {}, 'Affected components'),
-    h('div', { class: 'row jump' }, [...new Set([...names, ...selected])].map(name =>
-      h('label', {}, h('input', { type: 'checkbox', value: name, checked: selected.includes(name) }), ' ', name))),
-    h('p', { class: 'hint' }, `${hint} If none is selected, the post appears on every status page.`));
-  return { element, read: () => /** @type {HTMLInputElement[]} */ (findAll(':checked', element)).map(input => input.value) };
-}
+const ALL_PAGES_HINT = 'If nothing is selected, the post appears on every status page.';
 
 /**
  * Renders a date and time picker in the browser's time zone. If the value is not edited, `read` returns the original timestamp.
@@ -36,10 +25,10 @@ function createTimeField(spec, time) {
   return { element, read: () => input.value === initial ? time : input.value ? new Date(input.value).toISOString() : undefined };
 }
 
-/** @param {string[]} components */
-export function openIncidentDialog(components) {
-  const picker = createComponentPicker(components, [],
-    'Selected components are shown as at least degraded until the incident is resolved.');
+/** @param {ConfigEntry[]} pages */
+export function openIncidentDialog(pages) {
+  const picker = createPlacementPicker(pages,
+    `Selected components are shown as at least degraded until the incident is resolved. ${ALL_PAGES_HINT}`);
   return openDialog({
     title: 'Post incident',
     content: [
@@ -48,13 +37,14 @@ export function openIncidentDialog(components) {
       picker.element,
     ],
     submitLabel: 'Post incident',
-    submit: form => post(INCIDENTS, { ...readFields(form), services: picker.read() }),
+    submit: form => post(INCIDENTS, { ...readFields(form), ...picker.read() }),
   });
 }
 
-/** @param {string[]} components */
-export function openAnnouncementDialog(components) {
-  const picker = createComponentPicker(components, [], 'Selected components are shown as under maintenance. Alerts are not suppressed.');
+/** @param {ConfigEntry[]} pages */
+export function openAnnouncementDialog(pages) {
+  const picker = createPlacementPicker(pages,
+    `Selected components are shown as under maintenance. Alerts are not suppressed. ${ALL_PAGES_HINT}`);
   const nextHour = new Date(Math.ceil(now() / HOUR) * HOUR).toISOString();
   const start = createTimeField({ path: 'from', label: 'Start', required: true }, nextHour);
   return openDialog({
@@ -69,7 +59,7 @@ export function openAnnouncementDialog(components) {
       picker.element,
     ],
     submitLabel: 'Schedule maintenance',
-    submit: form => post(INCIDENTS, { ...readFields(form), from: start.read(), services: picker.read() }),
+    submit: form => post(INCIDENTS, { ...readFields(form), from: start.read(), ...picker.read() }),
   });
 }
 
@@ -98,11 +88,12 @@ export function openResolveDialog({ name, body }, verb) {
 
 /**
  * @param {ConfigEntry} entry
- * @param {string[]} components
+ * @param {ConfigEntry[]} pages
  */
-export function openCorrectionDialog(entry, components) {
+export function openCorrectionDialog(entry, pages) {
   const { body } = entry;
-  const picker = createComponentPicker(components, body.services ?? [], '');
+  const hint = body.pages?.length === 0 ? 'The pages of this post were deleted. Select a page to publish it again.' : ALL_PAGES_HINT;
+  const picker = createPlacementPicker(pages, hint, getPlacement(body, pages));
   const times = Object.entries({
     from: { label: 'Start', required: true },
     until: { label: 'Planned end', required: true },
@@ -122,7 +113,7 @@ export function openCorrectionDialog(entry, components) {
       ...updates.map(({ time }, index) =>
         renderField({ path: `updates.${index}.text`, label: `Message (${formatDateTime(time)})`, type: 'textarea', required: true }, body)),
     ],
-    transform: values => ({ ...values, ...Object.fromEntries(times.map(({ path, read }) => [path, read()])), services: picker.read() }),
+    transform: values => ({ ...values, ...Object.fromEntries(times.map(({ path, read }) => [path, read()])), ...picker.read() }),
   });
 }
 

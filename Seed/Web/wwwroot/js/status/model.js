@@ -6,6 +6,8 @@ import { getEntries } from '../lib/json.js';
 /** @typedef {'check' | 'nodes' | 'node'} SelectorType */
 /** @typedef {{ name: string, type: SelectorType, target: string, minUp?: number }} Component */
 /** @typedef {{ name: string, components: Component[] }} Group */
+/** @typedef {{ page: string, name: string }} PageComponent */
+/** @typedef {{ pages: string[], components: PageComponent[] }} Placement */
 /** @typedef {'open' | 'scheduled' | 'resolved'} Phase */
 
 export const PAGES = 'status-pages';
@@ -50,9 +52,29 @@ export function serializeGroups(groups) {
     group.components.map(({ name, type, target, minUp }) => [name, { [type]: target, 'min-up': minUp }]))]));
 }
 
-/** @param {ConfigEntry[]} pages */
-export function getComponentNames(pages) {
-  return [...new Set(pages.flatMap(page => parseGroups(page.body)).flatMap(group => group.components).map(({ name }) => name))];
+/** @param {ConfigEntry} page */
+export function getComponentNames(page) {
+  return parseGroups(page.body).flatMap(group => group.components).map(({ name }) => name);
+}
+
+/**
+ * Returns the pages and components of an incident. One that was posted before version 0.7.0 has only component names. It belongs to the
+ * pages that have those names, or else to the default page.
+ * @param {ConfigBody} incident
+ * @param {ConfigEntry[]} pages
+ * @returns {Placement}
+ */
+export function getPlacement(incident, pages) {
+  if (incident.pages) {
+    return { pages: incident.pages, components: incident.components ?? [] };
+  }
+  /** @type {string[]} */
+  const names = incident.services ?? [];
+  const components = names.flatMap(name => {
+    const owners = pages.filter(page => getComponentNames(page).includes(name)).map(page => page.name);
+    return (owners.length > 0 ? owners : [DEFAULT_PAGE]).map(page => ({ page, name }));
+  });
+  return { pages: pages.map(({ name }) => name).filter(name => components.some(({ page }) => page === name)), components };
 }
 
 /**

@@ -33,7 +33,7 @@ function renderSnippets(name, { component, availability, theme }) {
 /** @param {import('../lib/config.js').ConfigEntry} entry */
 export function openShareDialog(entry) {
   const fields = h('div', { class: 'fields' },
-    renderField({ path: 'component', label: 'Badge for', type: 'select', options: [['', 'Whole page'], ...getComponentNames([entry])] }),
+    renderField({ path: 'component', label: 'Badge for', type: 'select', options: [['', 'Whole page'], ...getComponentNames(entry)] }),
     renderField({
       path: 'availability', label: 'Badge shows', type: 'select',
       options: [['', 'Current status'], ['7d', '7-day uptime'], ['30d', '30-day uptime'], ['90d', '90-day uptime']],
