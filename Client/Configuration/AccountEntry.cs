@@ -7,6 +7,8 @@ namespace ClusterMonitor.Client.Configuration;
 internal static class AccountEntry
 {
     public const string SecondFactorsKind = "second-factors";
+    public const string TokensKind = "tokens";
+    public const string CreatedByKey = "created-by";
 
     public static AccountDto Read(ConfigItem item, bool isToken)
     {
@@ -22,6 +24,16 @@ internal static class AccountEntry
             block.GetOptionalString("expires") is { } expires ? DateTimeOffset.Parse(expires, CultureInfo.InvariantCulture) : null,
             isToken || block.Contains("issuer") ? null : block.Contains("two-factor"));
     }
+
+    /// <summary>Returns the names of the API tokens that a user created. For older tokens, only the last author is known.</summary>
+    public static List<string> FindTokensCreatedBy(ConfigList tokens, string userName) =>
+    [
+        .. from token in tokens.Items
+           let block = new ConfigBlock(HoconReader.Read(token.Body, token.Name), "")
+           where !block.Contains("origin")
+           where userName.Equals(block.GetOptionalString(CreatedByKey) ?? token.Author, StringComparison.OrdinalIgnoreCase)
+           select token.Name,
+    ];
 
     public static string FormatTwoFactor(AccountDto user) => user.TwoFactor switch { true => "on", false => "off", null => "-" };
 

@@ -47,6 +47,10 @@ internal static class ConfigKeys
         {
             state.Form = EntrySelectionForm.ForDelete(kind, marked.ConvertAll(entry => entry.Name));
         }
+        else if (selectedName is not null && kind == SettingsKinds.Users)
+        {
+            DeleteUserForm.Open(state, selectedName);
+        }
         else if (selectedName is not null)
         {
             ConfigEditor.Delete(state, kind, selectedName);

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Tui.Commands.Access;
 internal static class AccountCommands
 {
     private const string UsersKind = "users";
-    private const string TokensKind = "tokens";
+    private const string TokensKind = AccountEntry.TokensKind;
 
     public static void AddTo(ProgramCommand root)
     {
@@ -23,11 +23,7 @@ internal static class AccountCommands
             [Value("NAME"), Value("ROLE"), Value("SIGN-IN", 2), Value("2FA", 2), Value("EXPIRES", 3), Text("SCOPE", 1)],
             u => [u.Name, u.Role, u.SignIn!, AccountEntry.FormatTwoFactor(u), FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
         ConfigureEdit(user.AddCommand("edit", "Change the role, scope or expiration date of a user"));
-        AddWithArgument(
-            user.AddCommand("remove", "Remove a user and end their sessions"),
-            "NAME",
-            "User name",
-            (run, name) => DeleteAsync(run, UsersKind, name, $"Removed user {name}"));
+        ConfigureRemove(user.AddCommand("remove", "Remove a user and end their sessions"));
         ConfigureRequireTwoFactor(user.AddCommand("require-2fa", "Require two-factor authentication for a role, or show the requirement"));
         AddWithArgument(
             user.AddCommand("reset-2fa", "Delete a user's second factor and recovery codes, and end their sessions"),
@@ -112,6 +108,50 @@ internal static class AccountCommands
             await PutAsync(run, UsersKind, name, body, new ConfigPrecondition { IfMatch = { entry.Revision } }).ConfigureAwait(false);
             return await run.PrintAsync($"Updated user {name} (role {body["role"]})").ConfigureAwait(false);
         });
+    }
+
+    private static void ConfigureRemove(ProgramCommand command)
+    {
+        var revoke = new Option<bool>("--revoke-tokens") { Description = "Also revoke the API tokens that the user created" };
+        var keep = new Option<bool>("--keep-tokens") { Description = "Keep those tokens without asking, as when input is not a terminal" };
+        command.Add(revoke, keep);
+        AddWithArgument(command, "NAME", "User name", async (run, name) =>
+        {
+            if (run.Arguments.GetValue(revoke) && run.Arguments.GetValue(keep))
+            {
+                throw new UsageError("--revoke-tokens and --keep-tokens are mutually exclusive");
+            }
+
+            var asks = !run.Arguments.GetValue(revoke) && !run.Arguments.GetValue(keep) && run.Context.Terminals.IsInputTerminal;
+            if (asks || run.Arguments.GetValue(revoke))
+            {
+                await RevokeTokensAsync(run, name, asks).ConfigureAwait(false);
+            }
+
+            return await DeleteAsync(run, UsersKind, name, $"Removed user {name}").ConfigureAwait(false);
+        });
+    }
+
+    private static async Task RevokeTokensAsync(CommandInvocation run, string userName, bool asks)
+    {
+        // Nothing is revoked if the user cannot be removed.
+        await AskAsync<ConfigResult>(run, new DeleteConfig { Kind = UsersKind, Name = userName, DryRun = true }).ConfigureAwait(false);
+        var tokens = await AskAsync<ConfigList>(run, new ListConfig { Kind = TokensKind }).ConfigureAwait(false);
+        var names = AccountEntry.FindTokensCreatedBy(tokens, userName);
+        if (asks && names.Count > 0)
+        {
+            var question = $"Also revoke the API tokens that {userName} created ({string.Join(", ", names)})?";
+            run.Context.Error.Write(ControlCharEscaper.Escape($"{question} [y/N] "));
+            if (run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+            {
+                return;
+            }
+        }
+
+        foreach (var name in names)
+        {
+            await DeleteAsync(run, TokensKind, name, $"Revoked token {name}").ConfigureAwait(false);
+        }
     }
 
     private static void ConfigureRequireTwoFactor(ProgramCommand command)

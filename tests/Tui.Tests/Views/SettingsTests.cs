@@ -229,6 +229,29 @@ public sealed class SettingsTests : ViewTestBase
         Assert.Equal(("second-factors", "ann"), (reset.Kind, reset.Name));
     }
 
+    [Theory]
+    [InlineData("Delete and revoke", "tokens/old", "tokens/edited", "users/ann")]
+    [InlineData("Delete only", "users/ann")]
+    public void Deleting_a_user_offers_to_revoke_the_tokens_that_they_created(string action, params string[] expected)
+    {
+        Open("users");
+        Type("D");
+        ConfigItem[] tokens =
+        [
+            new() { Name = "old", Body = "{}", Author = "ann" },
+            new() { Name = "edited", Body = """{"created-by":"Ann"}""", Author = "bob" },
+            new() { Name = "other", Body = """{"created-by":"bob"}""", Author = "ann" },
+        ];
+        Respond<ListConfig>(new ConfigList { Items = { tokens } });
+        Respond<GetConfig>(SampleSettings.Find("users", "ann"));
+
+        _state.Form!.Actions.Single(candidate => candidate.Name == action).Run(_state);
+
+        var requests = expected.Select(_ => Respond<DeleteConfig>(new ConfigResult())).ToList();
+        Assert.Equal(expected, requests.Select(request => $"{request.Kind}/{request.Name}"));
+        Assert.Null(_state.Form);
+    }
+
     [Fact]
     public void An_invitation_does_not_replace_the_role_of_an_existing_user()
     {

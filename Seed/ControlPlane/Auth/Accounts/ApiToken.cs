@@ -20,6 +20,9 @@ internal sealed record ApiToken(string Key, string Name, AccessRights Rights, st
     /// <summary>Gets the token's origin: <see cref="GuestOrigin"/>, <see cref="ImportOrigin"/>, or null for a regular API token.</summary>
     public string? Origin { get; init; }
 
+    /// <summary>Gets the name of the caller who created the token. Releases before 0.7.0 recorded only the author of the entry.</summary>
+    public string? CreatedBy { get; init; }
+
     /// <summary>Gets the hash of the guest link that created this token, or null if this is not a guest token.</summary>
     public string? LinkHash { get; init; }
 
@@ -45,14 +48,17 @@ internal sealed record ApiToken(string Key, string Name, AccessRights Rights, st
         EntryBody.ReadRequiredTime(block, "expires"))
     {
         Origin = block.GetOptionalString(OriginKey),
+        CreatedBy = block.GetOptionalString(AccountEntry.CreatedByKey),
         LinkHash = block.GetOptionalString(LinkHashKey),
     };
+
+    public string? GetCreator(ConfigSnapshot snapshot) => CreatedBy ?? snapshot.Find(Kind, Key)?.Author;
 
     public ConfigChange ToChange() => new(
         Kind,
         Key,
         Rights.ToBody().Add("name", Name == Key ? null : Name).Add("expires", ExpiresAt).Add(OriginKey, Origin).Add(HashKey, Hash)
-            .Add(LinkHashKey, LinkHash).ToString(),
+            .Add(LinkHashKey, LinkHash).Add(AccountEntry.CreatedByKey, CreatedBy).ToString(),
         ExpiresAt.ToUnixTimeMilliseconds());
 
     /// <summary>

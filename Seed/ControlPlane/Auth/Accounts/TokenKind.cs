@@ -41,6 +41,7 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         EnsureUnchanged(block, ApiToken.HashKey, stored?.Hash, "to get a new secret, delete the token and create it again");
         EnsureUnchanged(block, ApiToken.OriginKey, stored?.Origin, "remove it");
         EnsureUnchanged(block, ApiToken.LinkHashKey, stored?.LinkHash, "remove it");
+        EnsureUnchanged(block, AccountEntry.CreatedByKey, stored?.CreatedBy, "remove it");
         block.RejectUnknownKeys();
         EnsureAdminRemains(current, caller, existing, rights, now);
 
@@ -49,6 +50,7 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         var change = new ApiToken(name, displayName, rights, hash, expiresAt)
         {
             Origin = existing?.Origin,
+            CreatedBy = existing?.GetCreator(snapshot) ?? caller.Name,
             LinkHash = existing?.LinkHash,
         }.ToChange();
 

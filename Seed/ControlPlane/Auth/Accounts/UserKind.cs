@@ -41,14 +41,10 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         {
             EnsureAdminRemains(current, caller, existing, updated: null, now);
             var deletions = existing is null ? [new ConfigChange(Name, name, null)] : current.GetDeletions(existing);
+            var remainingTokens = current.Tokens.Values.Where(token => token.ExpiresAt > now);
             return new PreparedChange([.. deletions, .. current.GetGuestDeletions(name)])
             {
-                Warnings =
-                [
-                    .. current.Tokens.Values
-                        .Where(token => token.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && token.ExpiresAt > now)
-                        .Select(token => $"tokens/{token.Key} has the same name and remains valid"),
-                ],
+                Warnings = [.. remainingTokens.Select(token => DescribeRelatedToken(token, name, snapshot)).OfType<string>()],
             };
         }
 
@@ -75,6 +71,19 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         }
 
         return new PreparedChange([user.ToChange(), .. signOutChanges]) { Warnings = [.. warnings] };
+    }
+
+    private static string? DescribeRelatedToken(ApiToken token, string userName, ConfigSnapshot snapshot)
+    {
+        if (token.Origin is null && userName.Equals(token.GetCreator(snapshot), StringComparison.OrdinalIgnoreCase))
+        {
+            return $"tokens/{token.Key} was created by {userName} and remains valid; "
+                + $"to revoke it, run `clustermonitor token revoke {ShellQuoting.QuoteIfNeeded(token.Key)}`";
+        }
+
+        return token.Name.Equals(userName, StringComparison.OrdinalIgnoreCase)
+            ? $"tokens/{token.Key} has the same name and remains valid"
+            : null;
     }
 
     private static User Read(string name, ConfigBlock block, User? existing, DateTimeOffset now)

@@ -180,6 +180,26 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Removing_a_user_can_revoke_the_tokens_that_they_created()
+    {
+        var accounts = TestAccounts.Open(Folder);
+        foreach (var name in new[] { "ann", "bob" })
+        {
+            accounts.AddUser(name, Role.Operator);
+            accounts.CreateToken($"script-of-{name}", new AccessRights(Role.Viewer, null, null), DateTimeOffset.UtcNow.AddDays(1), name);
+        }
+
+        // Any change reloads the store, so that the seed sees the entries above.
+        await RunSuccessfullyAsync("token", "create", "other");
+
+        await RunSuccessfullyAsync("user", "remove", "ann", "--revoke-tokens");
+        var (_, _, warning) = await RunAsync("user", "remove", "bob");
+
+        Assert.Contains("`clustermonitor token revoke script-of-bob`", warning, StringComparison.Ordinal);
+        Assert.Equal(["other", "script-of-bob"], (await ListAsync("token")).Select(token => (string?)token["name"]));
+    }
+
+    [Fact]
     public async Task Two_factor_authentication_can_be_required_and_reset_for_the_last_admin()
     {
         var accounts = TestAccounts.Open(Folder);

@@ -1,10 +1,11 @@
 import { get, post } from '../lib/api.js';
 import { deleteEntry, listEntries, putEntry } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
-import { confirmDelete, openEditor } from '../lib/editor.js';
+import { openEditor } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog, showFormError } from '../lib/form.js';
 import { pluralize } from '../lib/format.js';
+import { showConfigWarnings } from '../lib/notices.js';
 import { formatDateTime } from '../lib/time.js';
 import {
   LIFETIMES, capitalize, createExpiryField, describeScope, renderExpiry, renderRoleField, renderScopeFields, showSecret,
@@ -109,6 +110,31 @@ async function resetTwoFactor({ name }) {
   });
 }
 
+/** @param {Row} row */
+async function deleteUser(row) {
+  const { name } = row;
+  const tokens = (await listEntries('tokens'))
+    .filter(({ body, author }) => !body.origin && String(body['created-by'] ?? author).toLowerCase() === name.toLowerCase());
+  const revoke = /** @type {HTMLInputElement} */ (h('input', { type: 'checkbox', checked: true }));
+  const tokenNames = tokens.map(token => token.name).join(', ');
+  return openDialog({
+    title: `Delete user ${name}?`,
+    submitLabel: 'Delete user',
+    content: [
+      h('p', {}, `${name} will be signed out everywhere. This cannot be undone.`),
+      tokens.length > 0 && h('label', {}, revoke, ` Also revoke the API tokens that ${name} created: ${tokenNames}`),
+    ],
+    submit: async () => {
+      // Tokens come first, because admins who delete their own user can send no further request.
+      while (revoke.checked && tokens.length > 0) {
+        await deleteEntry('tokens', tokens[0]);
+        tokens.shift();
+      }
+      showConfigWarnings('users', (await deleteEntry('users', row)).warnings);
+    },
+  });
+}
+
 /** @param {Session} session */
 function renderSession({ id, created, address, user_agent: userAgent, current }) {
   const button = h('button', { type: 'button', class: 'btn sm' }, 'End session');
@@ -150,7 +176,7 @@ function renderRow(row) {
         ['Sessions', () => showSessions(row)],
         !body.issuer && ['Create reset link', () => createResetLink(row)],
         Boolean(body['two-factor']) && ['Reset two-factor', () => resetTwoFactor(row)],
-        ['Delete', () => confirmDelete('users', 'user', row, `${name} will be signed out everywhere. This cannot be undone.`)],
+        ['Delete', () => deleteUser(row)],
       ]))));
 }
 
