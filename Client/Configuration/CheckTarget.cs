@@ -39,22 +39,24 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
     public static string AddDefaultScheme(CheckKind kind, string url) =>
         SchemeOrPortRegex().IsMatch(url) ? url : GetSecureScheme(kind) + url;
 
-    /// <summary>Masks the values of query parameters whose names suggest a credential, such as <c>token</c> or <c>api_key</c>.</summary>
-    public static string RedactTokens(string url) => TokenParameterRegex().Replace(url, "${name}***");
+    /// <summary>Masks every query value of a check's URL, because any parameter can be a credential.</summary>
+    public static string RedactUrl(string url) => url.Split('?', 2) is [var path, var query]
+        ? $"{RedactCredentials(path)}?{string.Join('&', query.Split('&').Select(RedactParameter))}"
+        : RedactCredentials(url);
 
     /// <summary>
-    /// Masks the secrets in a valid target. A valid target has no user info, but its query string can contain a URL with user info.
+    /// Masks only the parameters whose names suggest a credential, such as <c>api_key</c>, and the user info of a URL in a parameter.
     /// </summary>
-    public static string Redact(string target) => target.AsSpan().IndexOfAny('?', ';') is var query and >= 0
+    public static string RedactCredentials(string target) => target.AsSpan().IndexOfAny('?', ';') is var query and >= 0
         ? target[..query] + HiddenLogin.In(RedactTokens(target[query..]))
         : target;
 
     /// <summary>Masks the secrets in an invalid target. Everything before the last "@" is treated as user info.</summary>
-    public static string RedactInvalid(string target) => UserInfoRegex().Replace(RedactTokens(target), "${scheme}***@");
+    public static string RedactInvalid(string target) => RedactUrl(UserInfoRegex().Replace(RedactTokens(target), "${scheme}***@"));
 
-    /// <summary>Masks tokens in the URLs in an error message.</summary>
-    public static string RedactMessage(string message) =>
-        QuotedQueryRegex().Replace(message, query => RedactTokens(query.Value));
+    /// <summary>Masks the query values of the URLs in an error message or in JSON.</summary>
+    public static string RedactMessage(string message) => QuotedQueryRegex().Replace(
+        message, query => query.Value.Contains('=', StringComparison.Ordinal) ? RedactUrl(query.Value) : query.Value);
 
     public static CheckTarget Read(ConfigBlock fields)
     {
@@ -137,6 +139,16 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
             ? $"On each agent, {Host} refers to the agent's own host. To select an agent, {howToSelectAgent}"
         : Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{Host}/; for TCP, use {Host}:PORT"
         : null;
+
+    private static string RedactTokens(string url) => TokenParameterRegex().Replace(url, "${name}***");
+
+    /// <summary>A parameter without a value is masked completely, because it can be a token that ends with base64 padding.</summary>
+    private static string RedactParameter(string parameter) => parameter.TrimEnd('=').Split('=', 2) switch
+    {
+        [var name, _] => $"{name}=***",
+        [""] => parameter,
+        _ => "***",
+    };
 
     private static string GetSecureScheme(CheckKind kind) => kind == CheckKind.Websocket ? "wss://" : "https://";
 

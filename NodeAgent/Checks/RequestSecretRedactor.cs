@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Redacts the headers, password and body of a request from check results, because the server may echo them back.</summary>
+/// <summary>Redacts the query, headers, password and body of a request from check results, because the server may echo them.</summary>
 internal static partial class RequestSecretRedactor
 {
     private const string RedactedPlaceholder = "***";
@@ -33,6 +33,15 @@ internal static partial class RequestSecretRedactor
             .Concat(CredentialRegex().Matches(body).Select(match => match.Groups["value"].Value)))
         {
             yield return secret;
+        }
+
+        // A value alone, as in "view=status", could match unrelated text.
+        if (task.Kind is CheckKind.Http or CheckKind.Websocket && task.Target.Split('?', 2) is [_, var query])
+        {
+            foreach (var parameter in query.Split('&'))
+            {
+                yield return parameter;
+            }
         }
 
         if (task.Http is not { } http)

@@ -82,6 +82,15 @@ internal static class CommandDescriptions
     public static AuditEvent Describe(ImportConfig request) =>
         new("config.import", request.Format, FreeTextTruncator.Truncate(string.Join(", ", request.Files.Select(file => file.Name))));
 
+    /// <summary>The counts precede the names, because the detail of a large import is truncated.</summary>
+    public static string AddImportedEntries(string files, ImportReport report)
+    {
+        var changes = report.Entries.Where(entry => entry.Change is "created" or "updated").GroupBy(entry => entry.Change).ToList();
+        var counts = changes.Select(entries => $"{entries.Count()} {entries.Key}").DefaultIfEmpty("nothing changed");
+        var lists = changes.Select(entries => $"{entries.Key} {string.Join(", ", entries.Select(entry => $"{entry.Kind}/{entry.Name}"))}");
+        return Join("; ", [$"{files}: {string.Join(", ", counts)}", .. lists]);
+    }
+
     /// <summary>Describes a request that is audited only if it is denied.</summary>
     public static AuditEvent DescribeQuery(IMessage request) => request switch
     {

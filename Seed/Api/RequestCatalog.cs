@@ -69,7 +69,7 @@ internal static class RequestCatalog
         Command<LogSearch>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Query<LogPoll>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
         Command<DiskUsageQuery>(
-            r => r.Start ? Operate : Read,
+            Operate,
             RequestTarget.Actions,
             r => r.Start ? new("disk.scan", r.Node, r.Path) { Node = r.Node } : null,
             NodeScopeRules.ApplyAsync),

@@ -88,5 +88,8 @@ internal sealed record RequestDefinition(
         request is MakeToken { Role: PeerRoles.Operator or PeerRoles.Admin or PeerRoles.Seed } or MakeToken { Fleet: true };
 }
 
+/// <summary>Asks the <see cref="RequestPipeline"/> for the <see cref="Permission"/> that changes to a config kind require.</summary>
+internal sealed record WritePermissionQuery(string Kind);
+
 /// <summary>Asks the <see cref="RequestPipeline"/> to audit a request that the link filter or the web server denied.</summary>
 internal sealed record RequestDenied(Caller Caller, AuditEvent Event);

@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerting.Alerts.State;
 using ClusterMonitor.Seed.Api.Scopes;
+using ClusterMonitor.Seed.Clustering;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
@@ -42,11 +43,16 @@ internal sealed class RequestPipeline : ReceiveActor
     /// <summary>The connected clients that have started a query.</summary>
     private readonly HashSet<Address> _queryOwners = [];
 
+    private readonly Dictionary<IActorRef, IActorRef> _viewerProxies = [];
+    private long _nextProxyId;
+
     public RequestPipeline(RequestPipelineDependencies dependencies)
     {
         _dependencies = dependencies;
         Receive<CallerRequest>(envelope => Handle(envelope.Caller, envelope.Request));
         Receive<RequestDenied>(RecordDenial);
+        Receive<ProxyTerminated>(terminated => _viewerProxies.Remove(terminated.Dashboard));
+        Receive<WritePermissionQuery>(query => Sender.Tell(dependencies.FindConfigKind(query.Kind)?.WritePermission ?? Permission.None));
         Receive<BackgroundAuditEvent>(
             e => dependencies.AuditLog.Append(e.Event.ToEntry(e.User, AuditLog.SystemName, dependencies.Time.GetUtcNow())));
         Receive<DisassociatedEvent>(e =>
@@ -99,9 +105,13 @@ internal sealed class RequestPipeline : ReceiveActor
         return (copy, remark);
     }
 
-    /// <summary>Binds a log cursor to the caller who started the search, because polls consume lines and are not audited.</summary>
-    private static IMessage ApplyOwner(IMessage request, Caller caller) => request switch
+    private static IMessage ApplyCaller(IMessage request, Caller caller) => request switch
     {
+        // A match would reveal the text that the response omits.
+        AlertsQuery query when ViewerRedactor.AppliesTo(caller) => new AlertsQuery(query) { IgnoreJobOutput = true },
+        AlertsPull pull when ViewerRedactor.AppliesTo(caller) => new AlertsPull(pull) { IgnoreJobOutput = true },
+
+        // A log cursor belongs to the caller who started the search, because polls consume lines and are not audited.
         LogSearch search => new LogSearch(search) { Owner = caller.Id },
         LogPoll poll => new LogPoll(poll) { Owner = caller.Id },
         _ => request,
@@ -145,7 +155,7 @@ internal sealed class RequestPipeline : ReceiveActor
             return;
         }
 
-        var request = ApplyOwner((IMessage)message, caller);
+        var request = ApplyCaller((IMessage)message, caller);
         definition = definition.ApplyConfigKind(request, _dependencies.FindConfigKind);
         if (definition.GetDenialReason(caller, request) is { } denialReason)
         {
@@ -156,15 +166,45 @@ internal sealed class RequestPipeline : ReceiveActor
         {
             ExecuteCommandAsync(definition, caller, request, auditEvent).PipeTo(Sender, Self);
         }
-        else if (caller.Scope is not null || definition.Target == RequestTarget.Local)
+        else
         {
-            ExecuteAsync(definition, caller, request, QueryTimeout).PipeTo(Sender, Self, result => result.Response);
+            ExecuteQuery(definition, caller, request);
+        }
+    }
+
+    private void ExecuteQuery(RequestDefinition definition, Caller caller, IMessage request)
+    {
+        // Metrics contain nothing to redact.
+        var isRedacted = ViewerRedactor.AppliesTo(caller) && definition.GetPermission(request) != Permission.ReadMetrics;
+        if (caller.Scope is not null || definition.Target == RequestTarget.Local || (isRedacted && !Sender.Path.Address.HasGlobalScope))
+        {
+            ExecuteAsync(definition, caller, request, QueryTimeout)
+                .PipeTo(Sender, Self, result => isRedacted ? ViewerRedactor.Redact(result.Response) : result.Response);
+        }
+        else if (isRedacted)
+        {
+            GetViewerProxy(Sender).Forward(request);
         }
         else
         {
             // Forward to preserve the sender, which identifies viewers, long polls and history streams. Responses bypass this actor.
             _dependencies.Router.Forward(request);
         }
+    }
+
+    private IActorRef GetViewerProxy(IActorRef client)
+    {
+        if (!_viewerProxies.TryGetValue(client, out var proxy))
+        {
+            var router = _dependencies.Router;
+            proxy = Context.ActorOf(
+                Props.Create(() => new DashboardProxy(client, router, QueryTimeout, ViewerRedactor.Redact)),
+                ClientProxyName.Create(client.Path.Address, _nextProxyId++));
+            Context.WatchWith(proxy, new ProxyTerminated(client));
+            _viewerProxies.Add(client, proxy);
+        }
+
+        return proxy;
     }
 
     private void RecordDenial(RequestDenied denial) =>
@@ -180,6 +220,17 @@ internal sealed class RequestPipeline : ReceiveActor
         if (request is PutConfig && item is not null)
         {
             auditEvent = auditEvent with { Detail = item.Body };
+        }
+
+        if (request is PutConfig && response is ConfigResult { IsToggled: true, Item: { } toggled })
+        {
+            var isEnabled = HoconReader.Read(toggled.Body, toggled.Name).IsEnabled();
+            auditEvent = auditEvent with { Action = isEnabled ? "config.resume" : "config.pause" };
+        }
+
+        if (response is ImportReport report)
+        {
+            auditEvent = auditEvent with { Detail = CommandDescriptions.AddImportedEntries(auditEvent.Detail, report) };
         }
 
         if (response is OperatorDone done && done.Node.Length + done.Check.Length > 0)

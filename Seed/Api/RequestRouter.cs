@@ -91,7 +91,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Receive<RemediationStarted>(actions.Forward);
         Receive<ReceiverTested>(tested => dependencies.Alerts.Tell(new AlertsSaid { Tested = tested }));
         Receive<RefusedPeer>(refused => membership.Tell(new PeerRejected(refused.Name, refused.Who, refused.Reason)));
-        Receive<AlertsQuery>(_ => Sender.Path.Address.HasGlobalScope, QueryAlertsForRemote);
+        Receive<AlertsQuery>(_ => ClientAddress.HasGlobalScope, QueryAlertsForRemote);
         var checks = dependencies.Checks;
         var seed = dependencies.Seed;
         var clock = dependencies.Clock;

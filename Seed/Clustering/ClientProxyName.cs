@@ -13,7 +13,7 @@ internal static class ClientProxyName
 
     /// <summary>Returns the address of the client that sent a request, either directly or through a proxy.</summary>
     public static Address GetClientAddress(IActorRef sender) =>
-        sender.Path.Elements is ["user", SeedPaths.Router, var name] && name.Split('.') is [Prefix, var encoded, _]
+        sender.Path.Elements is ["user", SeedPaths.Router or SeedPaths.Dashboards, var name] && name.Split('.') is [Prefix, var encoded, _]
         && Base64Url.IsValid(encoded) && Address.TryParse(Encoding.UTF8.GetString(Base64Url.DecodeFromChars(encoded)), out var client)
             ? client
             : sender.Path.Address;

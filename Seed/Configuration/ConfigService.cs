@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
@@ -394,6 +395,15 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             entries.Values.Sum(entry => (long)Encoding.UTF8.GetByteCount(entry.Body!));
     }
 
+    /// <param name="before">The stored body, or null for a built-in entry that has no stored changes.</param>
+    private static bool IsToggled(HoconObject? before, HoconObject? after)
+    {
+        before ??= HoconObject.Empty;
+        return after is not null
+            && before.IsEnabled() != after.IsEnabled()
+            && ConfigJson.Serialize(before.WithoutEnabledKey()) == ConfigJson.Serialize(after.WithoutEnabledKey());
+    }
+
     private static ConfigSnapshot Apply(PreparedChange prepared, ConfigSnapshot snapshot, string author, long nowMs) =>
         prepared.Changes.Aggregate(snapshot, (current, change) => current.With(current.CreateEntry(change, author, nowMs)));
 
@@ -408,6 +418,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         IConfigKind kind, string name, bool isDryRun, string author, Func<ConfigItem?, ConfigSnapshot, PreparedChange> prepare)
     {
         ConfigItem? previous = null;
+        HoconObject? previousBody = null;
         var prepared = new PreparedChange([]);
         try
         {
@@ -417,6 +428,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             {
                 Item = item,
                 Created = previous is null && item is not null,
+                IsToggled = previous is not null && IsToggled(previousBody, ReadStored(kind, name, updated)),
                 Warnings = { store.PeerWarning is { Length: > 0 } warning ? [.. prepared.Warnings, warning] : prepared.Warnings },
                 FieldWarnings = { prepared.FieldWarnings },
                 GeneratedSecret = isDryRun ? "" : prepared.GeneratedSecret ?? "",
@@ -439,6 +451,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         PreparedChange PrepareFor(ConfigSnapshot snapshot)
         {
             previous = Find(kind, name, snapshot);
+            previousBody = ReadStored(kind, name, snapshot);
             return prepared = prepare(previous, snapshot);
         }
     }

@@ -72,6 +72,7 @@ public sealed class ChecksPageTests : WebUiTestBase
         await NavigateAsync("checks");
         await ClickButtonAsync("Add check");
         await FillAsync(("check-type", "push"), ("$name", "backup"), ("every", "1d"));
+        await WaitForExpressionAsync("![...document.querySelectorAll('dialog button')].some(b => b.textContent === 'Test' && !b.hidden)");
         await ClickAsync("dialog summary");
         await FillAsync(("group", "Nightly jobs"));
         await ClickAsync("dialog .primary");

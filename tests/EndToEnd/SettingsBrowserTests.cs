@@ -31,6 +31,31 @@ public sealed class SettingsBrowserTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
+    public async Task Deleting_a_user_revokes_their_tokens_and_the_audit_log_names_the_changes()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        await SendAsync("PUT", "config/users/bob", """{"role": "admin", "password": "correct horse"}""");
+        await SendAsync("PUT", "config/tokens/script");
+        await SendAsync("PUT", "config/checks/nightly", """{"push": "on", "every": "1d"}""");
+        await SendAsync("PUT", "config/checks/nightly", """{"push": "on", "every": "1d", "enabled": false}""");
+        await NavigateAsync("audit?node=nightly");
+        await WaitForTextAsync("tbody", "Paused check nightly");
+
+        await NavigateAsync("settings#users");
+        await ClickAsync("[aria-label='More actions for ann']");
+        await ClickAsync("#users-tab :popover-open button:last-child");
+        await WaitForTextAsync("dialog", "Also revoke the API tokens that ann created: script");
+        await AssertAccessibleAsync();
+        await ClickAsync("dialog .primary");
+
+        await Wait.ForAsync("the deletion of ann", () => ListAsync("user"), users => !users.Contains("ann", StringComparison.Ordinal));
+        Assert.DoesNotContain("script", await ListAsync("token"), StringComparison.Ordinal);
+
+        Task<string> ListAsync(string noun) => Wait.ForSuccessAsync(() => Fleet.RunCommandAsync(noun, "list", "--json"));
+    }
+
+    [FactRequires("chromium")]
     public async Task An_admin_manages_receivers_routes_users_tokens_and_retention()
     {
         await using var webhook = FakeHttpServer.WithResponse("200 OK");

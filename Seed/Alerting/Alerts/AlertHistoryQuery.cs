@@ -31,7 +31,8 @@ internal static class AlertHistoryQuery
         }
 
         var names = suppressions.Rules.NodeNames;
-        var matches = view.Filter(candidates.Select(alert => WithCurrentName(alert, names)), new AlertFilter(query.Node, query.Filter))
+        var filter = new AlertFilter(query.Node, query.Filter);
+        var matches = view.Filter(candidates.Select(alert => WithCurrentName(alert, names)), filter, query.IgnoreJobOutput)
             .OrderBy(a => query.ChangedOnly ? GetLastChangeMs(a, query.ToMs) : a.FiredMs)
             .ToList();
         var newestFirst = matches.TakeLast(limit).Reverse().Select(view.ToView).ToList();

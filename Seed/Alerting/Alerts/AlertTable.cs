@@ -99,7 +99,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
             frame.Warnings.Add(_summary.Warnings);
         }
 
-        frame.Alerts.Add(AlertRows.Truncate(view.Filter(alerts, new AlertFilter(pull.Node, pull.Filter)), frame));
+        frame.Alerts.Add(AlertRows.Truncate(view.Filter(alerts, new AlertFilter(pull.Node, pull.Filter), pull.IgnoreJobOutput), frame));
         return frame;
     }
 

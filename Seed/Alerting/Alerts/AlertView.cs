@@ -24,10 +24,15 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
         suppressions.State.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= sinceMs).Where(scope.ContainsAlert);
 
     /// <summary>Searches the redacted text, because a match would otherwise reveal the name of a node outside the scope.</summary>
-    public IEnumerable<AlertInfo> Filter(IEnumerable<AlertInfo> alerts, AlertFilter filter)
+    public IEnumerable<AlertInfo> Filter(IEnumerable<AlertInfo> alerts, AlertFilter filter, bool ignoreJobOutput)
     {
-        Func<string, string>? redact = scope.IsUnlimited ? null : text => ReasonRedactor.Redact(text, scope);
-        return alerts.Where(alert => filter.Matches(alert, redact));
+        return alerts.Where(alert => filter.Matches(alert, Redact));
+
+        string Redact(string text)
+        {
+            var visible = ignoreJobOutput ? JobOutputRedactor.Redact(text) : text;
+            return scope.IsUnlimited ? visible : ReasonRedactor.Redact(visible, scope);
+        }
     }
 
     public AlertInfo ToView(AlertInfo alert) => RemoveHiddenReferences(suppressions.ToView(alert));

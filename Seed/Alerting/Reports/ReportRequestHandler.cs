@@ -3,10 +3,9 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <summary>Renders reports for the command line, which has neither the report writers nor the secrets of the receivers.</summary>
-internal sealed class ReportRequestHandler(ICanTell router, ChannelDependencies channels)
+/// <param name="readReport">Sends a query on behalf of the caller.</param>
+internal sealed class ReportRequestHandler(Func<ReportQuery, Task<IMessage>> readReport, ChannelDependencies channels)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
-
     public async Task<IMessage> HandleAsync(RenderReport message, Receiver? receiver, HoconObject? receiverConfig)
     {
         ReportRequest request;
@@ -20,7 +19,7 @@ internal sealed class ReportRequestHandler(ICanTell router, ChannelDependencies 
         }
 
         ReportRequest.ValidateReceiver(receiver);
-        var response = await router.Ask<IMessage>(request.Query, Timeout).ConfigureAwait(false);
+        var response = await readReport(request.Query).ConfigureAwait(false);
         if (response is not ReportAnswer report)
         {
             return response;

@@ -91,7 +91,7 @@ internal static class AuditScopeRules
     /// <summary>Filters the recorded body of a check. Returns null if that version of the check is out of scope.</summary>
     private static AuditEntry? Filter(AuditEntry entry, ScopeContext context)
     {
-        if (entry.Action != "config.set")
+        if (entry.Action is not ("config.set" or "config.pause" or "config.resume"))
         {
             return entry;
         }

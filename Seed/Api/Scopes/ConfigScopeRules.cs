@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
@@ -11,8 +10,6 @@ internal static class ConfigScopeRules
 {
     private const string Kind = ChecksFile.Kind;
     private const string WallsKind = WallLinkDto.Kind;
-    private const string LocationsKey = "from";
-    private const string HostNodeKey = "runs-on";
     private const string AnyRevision = "*";
 
     public static Task<IMessage> ApplyAsync(ListConfigKinds request, ScopeContext context) => context.SendAsync<ConfigKindList>(
@@ -43,28 +40,26 @@ internal static class ConfigScopeRules
         : WithCheckAsync(request.Kind, request.Name, context, async item =>
         {
             var body = HoconReader.Read(request.Body, $"{Kind}/{request.Name}");
-            var hasLocations = body.Find([CheckKind.Push.Word()]) is not HoconScalar { IsNull: false };
-            var error = !IsInScope(request.Name, body, context) || (item is not null && !IsInScope(item, context))
-                    ? "the name and labels of the check must be in your scope"
-                : hasLocations && !NamesVisibleNodes(body.Find([LocationsKey]), context)
-                    ? $"\"{LocationsKey}\" must list the names of nodes in your scope"
-                : body.Find([HostNodeKey]) is { } hostNode && !NamesVisibleNodes(hostNode, context)
-                    ? $"\"{HostNodeKey}\" must be the name of a node in your scope"
-                : null;
-            if (error is not null)
-            {
-                return new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = error };
-            }
-
             var current = item is null ? null : HoconReader.Read(item.Body, item.Name);
-            var scoped = new PutConfig(request) { Precondition = Pin(request.Precondition, item) };
-
-            // Responses omit a hidden host node, so the caller cannot send it back.
-            if (current?.Find([HostNodeKey]) is { } hidden && !NamesVisibleNodes(hidden, context) && body.Find([HostNodeKey]) is null)
+            if (!IsInScope(request.Name, body, context) || (item is not null && !IsInScope(item, context)))
             {
-                scoped.Body = ConfigJson.Serialize(new HoconObject([.. body.Fields, new(HostNodeKey, hidden)], body.Origin));
+                return new QueryRefused
+                {
+                    Reason = QueryRefusal.NotAuthorized,
+                    Text = "the name and labels of the check must be in your scope",
+                };
             }
 
+            if (CheckNodeRules.Validate(body, current, context) is { } error)
+            {
+                return error;
+            }
+
+            var scoped = new PutConfig(request)
+            {
+                Precondition = Pin(request.Precondition, item),
+                Body = CheckNodeRules.RestoreHidden(request.Body, body, current, context),
+            };
             return await CheckNameRules.ValidateAsync(request.Name, body, current, context).ConfigureAwait(false)
                 ?? await ChangeAsync(scoped, context).ConfigureAwait(false);
         });
@@ -74,13 +69,20 @@ internal static class ConfigScopeRules
     {
         var dryRun = new PutConfig { Kind = Kind, Name = request.Name, Body = request.Body, DryRun = true };
         return await ApplyAsync(dryRun, context).ConfigureAwait(false) as QueryRefused
-            ?? await context.SendAsync<CheckTried>(request, context.Responses.Filter).ConfigureAwait(false);
+            ?? await WithCheckAsync(Kind, request.Name, context, TestAsync).ConfigureAwait(false);
+
+        Task<IMessage> TestAsync(ConfigItem? item)
+        {
+            var current = item is null ? null : HoconReader.Read(item.Body, item.Name);
+            var body = CheckNodeRules.RestoreHidden(request.Body, HoconReader.Read(request.Body, request.Name), current, context);
+            return context.SendAsync<CheckTried>(new TestCheckDraft(request) { Body = body }, context.Responses.Filter);
+        }
     }
 
     /// <summary>Removes the hidden nodes from the JSON body of a check. Returns null if the check is out of scope.</summary>
     /// <exception cref="HoconException">The body is malformed.</exception>
     public static string? FilterIfInScope(string name, string body, ScopeContext context) =>
-        IsInScope(name, HoconReader.Read(body, name), context) ? FilterBody(name, body, context) : null;
+        IsInScope(name, HoconReader.Read(body, name), context) ? CheckNodeRules.RemoveHidden(name, body, context) : null;
 
     private static Task<IMessage> RejectKindAsync(string kind) => ScopeContext.RejectAsync(
         QueryRefusal.NotAuthorized,
@@ -102,7 +104,13 @@ internal static class ConfigScopeRules
         };
 
     private static Task<IMessage> ChangeAsync(IMessage request, ScopeContext context) => context.SendAsync<ConfigResult>(
-        request, result => new ConfigResult { Created = result.Created, Item = result.Item is { } item ? Filter(item, context) : null });
+        request,
+        result => new ConfigResult
+        {
+            Created = result.Created,
+            IsToggled = result.IsToggled,
+            Item = result.Item is { } item ? Filter(item, context) : null,
+        });
 
     /// <summary>Returns a precondition that fails if the entry is created or replaced after the scope check.</summary>
     private static ConfigPrecondition Pin(ConfigPrecondition? requested, ConfigItem? current)
@@ -137,30 +145,10 @@ internal static class ConfigScopeRules
         }
     }
 
-    /// <summary>Returns false for patterns, labels and the keyword <c>all</c>, which can select hidden nodes.</summary>
-    private static bool NamesVisibleNodes(HoconValue? value, ScopeContext context) => value switch
-    {
-        HoconScalar name => name is { IsNull: false, Text: not "all" } && context.Matcher.ContainsNodeName(name.Text),
-        HoconArray names => names.Items.Any() && names.Items.All(name => NamesVisibleNodes(name, context)),
-        _ => false,
-    };
-
-    private static string FilterBody(string name, string text, ScopeContext context)
-    {
-        var body = HoconReader.Read(text, name);
-        var json = JsonNode.Parse(text)!.AsObject();
-        foreach (var key in new[] { LocationsKey, HostNodeKey }.Where(key => !NamesVisibleNodes(body.Find([key]), context)))
-        {
-            json.Remove(key);
-        }
-
-        return json.ToJsonString();
-    }
-
     private static ConfigItem Filter(ConfigItem item, ScopeContext context) => new()
     {
         Name = item.Name,
-        Body = FilterBody(item.Name, item.Body, context),
+        Body = CheckNodeRules.RemoveHidden(item.Name, item.Body, context),
         Source = item.Source,
         Revision = item.Revision,
         File = item.File,

@@ -9,6 +9,9 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// </summary>
 internal sealed class RequestRouterProxy : ReceiveActor
 {
+    /// <summary>An active dashboard polls for changes at least every 10 seconds.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
+
     private readonly Dictionary<IActorRef, IActorRef> _proxies = [];
     private long _nextProxyId;
 
@@ -27,45 +30,16 @@ internal sealed class RequestRouterProxy : ReceiveActor
                 var dashboard = Sender;
 
                 // Commands use Ask. They are not identified, because the singleton cannot see them disconnect and would count each one.
-                var name = dashboard.Path is { Address: { HasGlobalScope: true } client, Elements: not ["temp", ..] }
+                var client = ClientProxyName.GetClientAddress(dashboard);
+                var name = client.HasGlobalScope && dashboard.Path.Elements is not ["temp", ..]
                     ? ClientProxyName.Create(client, _nextProxyId++)
                     : null;
-                proxy = Context.ActorOf(Props.Create(() => new DashboardProxy(dashboard, singleton)), name);
+                proxy = Context.ActorOf(Props.Create(() => new DashboardProxy(dashboard, singleton, IdleTimeout, null)), name);
                 Context.WatchWith(proxy, new ProxyTerminated(dashboard));
                 _proxies.Add(dashboard, proxy);
             }
 
             proxy.Forward(request is ReportJob { Node.Length: 0 } job ? new ReportJob(job) { Node = defaultJobNode } : request);
-        });
-    }
-
-    private sealed record ProxyTerminated(IActorRef Dashboard);
-}
-
-/// <summary>Relays requests and responses between a dashboard and the singleton.</summary>
-internal sealed class DashboardProxy : ReceiveActor
-{
-    /// <summary>The idle time after which the proxy stops. An active dashboard polls for changes at least every 10 seconds.</summary>
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
-
-    public DashboardProxy(IActorRef dashboard, IActorRef singleton)
-    {
-        var isSingleRequest = dashboard.Path.Elements is ["temp", ..];
-        Context.SetReceiveTimeout(IdleTimeout);
-        Receive<ReceiveTimeout>(_ => Context.Stop(Self));
-        ReceiveAny(message =>
-        {
-            if (Sender.Equals(dashboard))
-            {
-                singleton.Tell(message, Self);
-                return;
-            }
-
-            dashboard.Tell(message, Self);
-            if (isSingleRequest)
-            {
-                Context.Stop(Self);
-            }
         });
     }
 }

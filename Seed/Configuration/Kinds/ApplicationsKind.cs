@@ -60,7 +60,7 @@ internal sealed class ApplicationsKind : IConfigKind
     public ScrapeTargetSet GetTargets(ConfigSnapshot snapshot) => Load(snapshot).Targets;
 
     private static bool HasSecretUrl(HoconObject body) =>
-        body.Find([UrlKey]) is HoconScalar url && CheckTarget.Redact(url.Text) != url.Text;
+        body.Find([UrlKey]) is HoconScalar url && CheckTarget.RedactCredentials(url.Text) != url.Text;
 
     private static ScrapeTarget Read(string name, HoconObject body)
     {

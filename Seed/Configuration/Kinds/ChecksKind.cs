@@ -37,7 +37,7 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
     {
         ["headers", "Accept"] => false,
         [var key] when CheckCatalog.Find(key)?.Syntax == TargetSyntax.Url =>
-            body.Find(path) is HoconScalar url && CheckTarget.RedactTokens(url.Text) != url.Text,
+            body.Find(path) is HoconScalar url && CheckTarget.RedactUrl(url.Text) != url.Text,
         _ => !PublicKeys.Contains(path[0]) && LegacyKeyMap.ChecksFile.Upgrade(body, [Name]).TryGet(path[0], out _),
     };
 
@@ -61,6 +61,13 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
         }
 
         var stored = snapshot.GetAll(Name);
+        if (!stored.ContainsKey(name) && FindNameInOtherCase(name, stored.Keys) is { } similar)
+        {
+            throw caller.Scope is null
+                ? new ConfigError(QueryRefusal.Conflict, $"the name differs only in case from the check {similar}; choose a different name")
+                : new ConfigError(QueryRefusal.NotAuthorized, ControlPlane.Auth.Scope.NameInUseError);
+        }
+
         var warnings = GetWarnings(check).ToList();
         if (warnings.Count > 0 && snapshot.Find(Name, name) is { } previous)
         {
@@ -116,6 +123,9 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
             return null;
         }
     }
+
+    private string? FindNameInOtherCase(string name, IEnumerable<string> storedNames) => storedNames.Concat(files.ReadCheckEntries().Keys)
+        .FirstOrDefault(other => other != name && other.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>A device that is down or in maintenance suppresses the alerts of the checks that run on it.</summary>
     private bool BecomesHostOfHiddenCheck(Check device, ControlPlane.Auth.Scope scope, ConfigSnapshot snapshot)

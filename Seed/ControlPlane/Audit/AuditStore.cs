@@ -108,6 +108,12 @@ internal sealed class AuditStore(ControlDatabase database)
 
                 var entry = ReadEntry(reader);
                 entry.Node = renames.GetCurrentName(entry.Node, entry.TimeMs);
+                if (entry.Target.StartsWith("checks/", StringComparison.Ordinal))
+                {
+                    // Releases before 0.7.0 recorded the query values of URLs.
+                    entry.Detail = CheckTarget.RedactMessage(entry.Detail);
+                }
+
                 entries.Add(entry);
             }
 
@@ -160,8 +166,12 @@ internal sealed class AuditStore(ControlDatabase database)
         List<object> values = [];
         conditions.Add($"time_ms >= {Bind(query.FromMs)} AND time_ms < {Bind(query.ToMs)}");
         AddText(query.User, p => $"lower(user_name) = lower({p})");
-        AddText(query.Target, p => $"target = {p}");
-        AddText(query.Node, p => $"(check_name = {p} OR {string.Join(" OR ", renames.GetPeriods(query.Node).Select(MatchPeriod))})");
+
+        // The target of a config.* entry is KIND/NAME, and the name alone matches too.
+        AddText(query.Target, p => $"(target = {p} OR (action LIKE 'config.%' AND "
+            + $"substr(target, length(target) - length({p})) = '/' || {p}))");
+        AddText(query.Node, p => $"(check_name = {p} OR (action LIKE 'config.%' AND target = 'checks/' || {p}) "
+            + $"OR {string.Join(" OR ", renames.GetPeriods(query.Node).Select(MatchPeriod))})");
 
         // An action filter such as "token" also matches config.* entries whose target starts with "tokens/".
         AddText(query.Action, p => $"(action = {p} OR substr(action, 1, length({p}) + 1) = {p} || '.' OR (action LIKE 'config.%' AND "

@@ -6,6 +6,8 @@ internal static class DiskFindings
     /// <summary>An alert starts its scan just after it fires. A later scan can show the state after a cleanup.</summary>
     public const long MaxDelayMs = 5_000;
 
+    private const string NotePrefix = "Disk scan of ";
+
     /// <summary>Returns null if the query is for an alert about something else.</summary>
     public static DiskUsageQuery? CreateQuery(MetricSelector? alertSeries, long maxAgeMs)
     {
@@ -53,7 +55,7 @@ internal static class DiskFindings
         }
 
         AddTo(changes, lines, alertSeries);
-        changes.Notes.Add(usage.Notes.Select(note => $"Disk scan of {usage.Path}: {note}."));
+        changes.Notes.Add(usage.Notes.Select(note => $"{NotePrefix}{usage.Path}: {note}."));
     }
 
     public static void AddTo(NodeChanges changes, IReadOnlyList<string> lines, MetricSelector? alertSeries)
@@ -67,6 +69,22 @@ internal static class DiskFindings
                 changes.Summary.Insert(index, line);
             }
         }
+    }
+
+    public static void RemoveFrom(NodeChanges changes)
+    {
+        foreach (var line in changes.DiskUsage)
+        {
+            changes.Consumers.Remove(line);
+            changes.Summary.Remove(line);
+        }
+
+        foreach (var note in changes.Notes.Where(note => note.StartsWith(NotePrefix, StringComparison.Ordinal)).ToList())
+        {
+            changes.Notes.Remove(note);
+        }
+
+        changes.DiskUsage.Clear();
     }
 
     public static List<string> Summarize(DiskUsage usage, MetricSelector? alertSeries)

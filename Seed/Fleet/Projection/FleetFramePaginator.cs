@@ -45,6 +45,17 @@ internal static class FleetFramePaginator
         TimeMs = frame.TimeMs,
     };
 
+    /// <summary>Copies a frame so that its status can be set. The copy shares the nodes of the original.</summary>
+    public static FleetFrame CopyWithoutStatus(FleetFrame frame)
+    {
+        var copy = CopyHeader(frame);
+        copy.Nodes.Add(frame.Nodes);
+        copy.Removed.Add(frame.Removed);
+        copy.Members.Add(frame.Members);
+        copy.More = frame.More;
+        return copy;
+    }
+
     /// <summary>Returns the nodes of the next page and the continuation ID, which is empty for the last page.</summary>
     /// <param name="extraBytesPerNode">The number of bytes that will be added to each node later.</param>
     public static (IReadOnlyList<FleetNode> Nodes, string NextCursor) Paginate(

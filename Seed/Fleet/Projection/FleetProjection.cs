@@ -183,11 +183,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             return frame;
         }
 
-        var copy = FleetFramePaginator.CopyHeader(frame);
-        copy.Nodes.Add(frame.Nodes);
-        copy.Removed.Add(frame.Removed);
-        copy.Members.Add(frame.Members);
-        copy.More = frame.More;
+        var copy = FleetFramePaginator.CopyWithoutStatus(frame);
         copy.Status = status;
         return copy;
     }

@@ -66,7 +66,7 @@ internal static class ChecksFileCommand
         if (existingChecks.Enabled.FirstOrDefault(c => c.Name == name) is { } duplicate)
         {
             throw new UserError(
-                $"check {name} already exists in {path} (target {duplicate.Task.Target}); use --name to choose a different name");
+                $"check {name} already exists in {path} (target {duplicate.DisplayTarget}); use --name to choose a different name");
         }
 
         Append(

@@ -20,6 +20,8 @@ namespace ClusterMonitor.Seed.Host.Startup;
 /// <summary>Registers the handlers of the requests in access.proto.</summary>
 internal static class AccessServiceCollectionExtensions
 {
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromMinutes(5);
+
     public static IServiceCollection AddAccessRequests(this IServiceCollection services, SeedOptions options)
     {
         var enrollmentStore = new EnrollmentStore(options.Folder, options.Time);
@@ -53,7 +55,7 @@ internal static class AccessServiceCollectionExtensions
                 new OutputListReader(options.Folder, options.Settings, CreateChannels(options)).Read(
                     provider.GetRequiredService<SharedSettingsSource>().Current.Outputs,
                     provider.GetRequiredService<IConfigSource>().Current)))
-            .AddRequestHandler<RenderReport>((provider, request, _) => RenderReportAsync(provider, options, request));
+            .AddRequestHandler<RenderReport>((provider, request, caller) => RenderReportAsync(provider, options, request, caller));
     }
 
     private static ChannelDependencies CreateChannels(SeedOptions options) =>
@@ -64,11 +66,11 @@ internal static class AccessServiceCollectionExtensions
         : new WebUrlFile(options.Folder).Read()
             ?? throw new UserError("the web UI is not running on this seed; check monitor.seed.web.enabled and the seed log");
 
-    private static Task<IMessage> RenderReportAsync(IServiceProvider provider, SeedOptions options, RenderReport request)
+    private static Task<IMessage> RenderReportAsync(IServiceProvider provider, SeedOptions options, RenderReport request, Caller caller)
     {
         var channels = CreateChannels(options);
-        var router = provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router);
-        var handler = new ReportRequestHandler(router, channels);
+        var pipeline = provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Dashboards);
+        var handler = new ReportRequestHandler(query => pipeline.Ask<IMessage>(new CallerRequest(caller, query), ReportTimeout), channels);
         if (!request.HasReceiver)
         {
             return handler.HandleAsync(request, receiver: null, receiverConfig: null);

@@ -38,7 +38,7 @@ internal static class ActionEndpoints
         MapRollouts(routes);
         MapRetiredNodes(routes);
         routes.Get(
-            Permission.Read,
+            Permission.Operate,
             "/nodes/{name}/disk-usage",
             "Get the progress or result of the latest scan of a directory",
             request => GetDiskUsageAsync(request, new DiskUsageQuery { Path = request.GetQueryValue("path") }),

@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Web.Endpoints;
 namespace ClusterMonitor.Seed.Web.Live;
 
 /// <summary>Polls and serializes fleet changes once for all web clients of a scope. Polling stops while no client is connected.</summary>
-/// <param name="caller">The caller whose scope limits the feed, or null for the whole fleet.</param>
+/// <param name="caller">The caller whose role and scope limit the feed, or null for a viewer of the whole fleet.</param>
 internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? caller)
 {
     /// <summary>

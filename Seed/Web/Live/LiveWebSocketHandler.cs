@@ -67,7 +67,7 @@ internal sealed class LiveWebSocketHandler(
 
         // The scope is fixed for the lifetime of the socket because the socket is closed if the caller's permissions change.
         var caller = context.Features.GetRequiredFeature<Caller>();
-        using var lease = feeds.Acquire(caller.Scope);
+        using var lease = feeds.Acquire(caller);
         LiveFrame? lastFrame = null;
         var sentMetrics = new List<MetricDescriptorProto>();
         var request = context.Request.Query["ask"].ToString() is { Length: > 0 } initialRequest

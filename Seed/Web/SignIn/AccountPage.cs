@@ -24,6 +24,7 @@ internal sealed class AccountPage(WebSettings settings, AccountService accounts)
     {
         "password" => """<p class="notice ok" role="status">Your password has been changed, and your other sessions were signed out.</p>""",
         "session" => """<p class="notice ok" role="status">The session has ended.</p>""",
+        "enrolled" => """<p class="notice ok" role="status">Two-factor authentication is on. Recovery codes are shown only once.</p>""",
         "two-factor" => """<p class="notice ok" role="status">Two-factor authentication is off.</p>""",
         _ => "",
     };
@@ -106,9 +107,16 @@ internal sealed class AccountPage(WebSettings settings, AccountService accounts)
 
     private async Task EnrollAsync(HttpContext context, Credential credential, IFormCollection form)
     {
-        if (credential.User is not { PasswordHash: not null } user || accounts.CountRecoveryCodes(user) is not null)
+        if (credential.User is not { PasswordHash: not null } user)
         {
-            throw new BadHttpRequestException("To set up two-factor authentication, you must have a password and no second factor.");
+            throw new BadHttpRequestException("To set up two-factor authentication, you must have a password.");
+        }
+
+        // Reloading the page with the recovery codes repeats the request.
+        if (accounts.CountRecoveryCodes(user) is not null)
+        {
+            SignInEndpoints.Redirect(context, "account?done=enrolled");
+            return;
         }
 
         var key = form["key"].ToString();

@@ -1,6 +1,8 @@
 using System.Security.Claims;
+using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.Web.Endpoints;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
@@ -61,7 +63,7 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
     {
         var request = _context.Request;
         _context.Response.Headers.WWWAuthenticate = "Bearer realm=\"ClusterMonitor\"";
-        return request.Path.StartsWithSegments("/api") || Endpoints.PrometheusEndpoints.Handles(request)
+        return request.Path.StartsWithSegments("/api") || PrometheusEndpoints.Handles(request)
             ? ErrorMiddleware.WriteErrorAsync(
                 _context,
                 StatusCodes.Status401Unauthorized,
@@ -70,21 +72,34 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
                 .SendAsync(_context, StatusCodes.Status401Unauthorized);
     }
 
-    public Task ForbidAsync(AuthenticationProperties? properties)
+    public async Task ForbidAsync(AuthenticationProperties? properties)
     {
         var caller = _context.Features.GetRequiredFeature<Caller>();
         var unmet = _context.GetEndpoint()!.Metadata.GetOrderedMetadata<AuthorizationPolicy>()
             .SelectMany(policy => policy.Requirements.OfType<PermissionRequirement>())
             .First(requirement => !requirement.IsMetBy(caller));
-        var reason = PermissionMessages.FormatDenial(caller, unmet.MinPermission);
+        var permission = await FindKindPermissionAsync(caller).ConfigureAwait(false) ?? unmet.MinPermission;
+        var reason = PermissionMessages.FormatDenial(caller, permission);
         var target = $"{_context.Request.Method} {_context.Request.Path}";
         audit.Append(caller, new AuditEvent("request.send", target) { Outcome = AuditOutcome.Denied, Error = reason });
-        if (caller.Role == Role.Viewer && Role.All.First(role => role.Permissions.HasFlag(unmet.MinPermission)) == Role.Operator)
+        if (caller.Role == Role.Viewer && Role.All.First(role => role.Permissions.HasFlag(permission)) == Role.Operator)
         {
             router.Tell(
                 new RefusedPeer { Name = caller.Name, Who = "web UI viewer", Reason = "operator role required" }, ActorRefs.NoSender);
         }
 
-        return ErrorMiddleware.WriteErrorAsync(_context, StatusCodes.Status403Forbidden, reason);
+        await ErrorMiddleware.WriteErrorAsync(_context, StatusCodes.Status403Forbidden, reason).ConfigureAwait(false);
+    }
+
+    /// <summary>The routes that change configuration entries require only the lowest permission of any kind.</summary>
+    private async Task<Permission?> FindKindPermissionAsync(Caller caller)
+    {
+        if (HttpMethods.IsGet(_context.Request.Method) || _context.Request.RouteValues["kind"] is not string kind)
+        {
+            return null;
+        }
+
+        var permission = await router.AskAsync<Permission>(new WritePermissionQuery(kind), _context.RequestAborted).ConfigureAwait(false);
+        return caller.Has(permission) ? null : permission;
     }
 }

@@ -61,6 +61,7 @@ internal sealed class DiskUsageView : IView
         new('F', "what fills it", position, state => Open(state, getAlert(state)))
         {
             ShortLabel = "disk",
+            RequiresOperator = true,
             IsVisible = state => FindMountpoint(getAlert(state)) is not null,
         };
 
@@ -73,18 +74,19 @@ internal sealed class DiskUsageView : IView
             var (nodeId, alert) = (getNodeId(state), getAlert(state));
             Open(state, nodeId, FindMountpoint(alert) is null ? FindNodeAlert(state, nodeId) : alert);
         })
-        { ShortLabel = "disk" };
+        { ShortLabel = "disk", RequiresOperator = true };
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
     public string? ApplyArgument(AppState state, string argument) => NodeView.OpenByName(state, argument);
 
-    public bool IsReady(AppState state) => state.Node.Id is null || _response is not (null or DiskUsage { State: DiskScanStates.Running });
+    public bool IsReady(AppState state) =>
+        state.Node.Id is null || !state.IsOperator || _response is not (null or DiskUsage { State: DiskScanStates.Running });
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        if (state.Node.Id is not { } nodeId)
+        if (state.Node.Id is not { } nodeId || !state.IsOperator)
         {
             yield break;
         }
@@ -96,7 +98,7 @@ internal sealed class DiskUsageView : IView
 
         // A rejected start stays on the screen until the user scans again.
         var scanNumber = _scanNumber;
-        var query = new DiskUsageQuery { Node = nodeId, Path = _path, Start = _needsStart && state.IsOperator };
+        var query = new DiskUsageQuery { Node = nodeId, Path = _path, Start = _needsStart };
         var interval = _response is null or DiskUsage { State: DiskScanStates.Running } ? PollInterval : IdlePollInterval;
         yield return new SeedRequest($"{Name} {scanNumber} {query.Start}", query, response => OnResponse(scanNumber, response))
         {
@@ -107,7 +109,7 @@ internal sealed class DiskUsageView : IView
 
     public void OnMouse(AppState state, Mouse mouse)
     {
-        if (_list.OnMouse(mouse) && state.IsOperator)
+        if (_list.OnMouse(mouse))
         {
             OpenSelected(state);
         }
@@ -123,6 +125,7 @@ internal sealed class DiskUsageView : IView
             {
                 QueryRefused error => error.Text,
                 RequestFailed failure => failure.Reason,
+                _ when !state.IsOperator => "disk scans require the operator role",
                 _ => state.Node.Id is null ? "no node selected; select one in the nodes view (1)" : "loading",
             };
             Panel.DrawMessage(screen, inner, message, theme);

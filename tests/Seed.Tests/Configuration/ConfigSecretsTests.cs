@@ -31,6 +31,8 @@ public sealed class ConfigSecretsTests : ConfigTestBase
     [InlineData("receivers", $"type = irc, server = a, to = ann, password = {Secret}, sasl-password = {Secret}, channel-key = {Secret}")]
     [InlineData("checks", $$"""http = "https://a.example/", headers { Authorization = {{Secret}} }""")]
     [InlineData("checks", $"""http = "https://a.example/?a=1&api_key={Secret}" """)]
+    [InlineData("checks", $"""http = "https://a.example/?k={Secret}" """)]
+    [InlineData("checks", $"""websocket = "wss://a.example/?{Secret}" """)]
     [InlineData("checks", $"""http = "https://a.example/?a=1;token={Secret}" """)]
     [InlineData("checks", $"""http = "https://a.example/health;key={Secret}" """)]
     [InlineData("receivers", $"""type = telegram, chat = 1, token = a, url = "https://a.example/bot123:{Secret}/sendMessage" """)]
@@ -75,8 +77,9 @@ public sealed class ConfigSecretsTests : ConfigTestBase
     }
 
     [Theory]
-    [InlineData($"https://a.example:8443/@ann?a=1&token={Secret}", "https://a.example:8443/@ann?a=1&token=***")]
-    [InlineData($"https://a.example/?url=https://ann:{Secret}@b.example/", "https://a.example/?url=https://***@b.example/")]
+    [InlineData($"https://a.example:8443/@ann?a=1&token={Secret}", "https://a.example:8443/@ann?a=***&token=***")]
+    [InlineData($"https://a.example/?k={Secret}&{Secret}&{Secret}==", "https://a.example/?k=***&***&***")]
+    [InlineData($"https://a.example/?url=https://ann:{Secret}@b.example/", "https://a.example/?url=***")]
     public void Target_of_a_check_in_the_file_is_shown_without_secrets(string url, string expected)
     {
         File.WriteAllText(Folder.ChecksFile, $"a = \"{url}\"");

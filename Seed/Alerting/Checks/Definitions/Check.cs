@@ -43,7 +43,9 @@ internal sealed record Check(string Name, CheckTask Task)
     public PushSettings? Push { get; init; }
 
     /// <summary>The target for display, with URL secrets redacted.</summary>
-    public string DisplayTarget { get; init; } = CheckTarget.Redact(Task.Target);
+    public string DisplayTarget { get; init; } = Task.Kind is CheckKind.Http or CheckKind.Websocket
+        ? CheckTarget.RedactUrl(Task.Target)
+        : CheckTarget.RedactCredentials(Task.Target);
 
     public string Host { get; init; } = "";
 

@@ -74,6 +74,7 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
             reason = $"the job started but did not finish within its grace period of {Durations.Say(push.GraceMs)}";
         }
 
+        // JobOutputRedactor recognizes the message by the words that precede it.
         var suffix = result is { Message.Length: > 0 } ? $": {result.Message}" : "";
         (var state, reason) = result switch
         {

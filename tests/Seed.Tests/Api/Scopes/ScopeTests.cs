@@ -249,6 +249,103 @@ public sealed class ScopeTests : DataFolderTestBase
     }
 
     [Fact]
+    public async Task Scoped_operator_can_pause_a_check_on_hidden_nodes_but_not_change_its_request()
+    {
+        var allNodes = new ClusterMonitor.Seed.ControlPlane.Auth.Scope(["*"], ["team=apple"]);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        var allNodesOperator = TestAccounts.CreateToken(Folder, Role.Operator, allNodes, name: "fay");
+        await using var seed = await StartAsync();
+        foreach (var (name, from) in new[] { ("anywhere", ""), ("hidden", "from = zebra-1") })
+        {
+            Assert.Equal(201, await PutAsync(_operator, name, $"ping = a.invalid, {from}"));
+            Assert.Equal(200, await PutAsync(_scopedOperator, name, "ping = a.invalid, enabled = off"));
+            Assert.Equal(200, await PutAsync(_scopedOperator, name, "ping = a.invalid, every = 5m, title = Site"));
+            Assert.Equal(403, await PutAsync(_scopedOperator, name, "ping = b.invalid"));
+            Assert.Equal(403, await PutAsync(_scopedOperator, name, "ping = a.invalid, from = all"));
+            Assert.Equal(403, await PutAsync(_scopedOperator, name, "ping = a.invalid, locations = all"));
+        }
+
+        Assert.Equal("zebra-1", (string?)(await GetAsync(_viewer, "config/checks/hidden"))["from"]);
+        Assert.Equal(403, await PutAsync(_scopedOperator, "new", "ping = a.invalid"));
+        Assert.Equal(201, await PutAsync(allNodesOperator, "new", "ping = a.invalid"));
+        Assert.Equal(409, await PutAsync(_operator, "NEW", "ping = a.invalid"));
+        foreach (var filter in new[] { "target=hidden", "node=hidden", "target=checks/hidden" })
+        {
+            var entries = (await GetAsync(_scopedViewer, $"audit?{filter}")).AsArray();
+            Assert.Equal(["config.set", "config.pause", "config.set"], entries.Select(entry => (string?)entry!["action"]));
+            Assert.DoesNotContain("zebra", entries.ToJsonString());
+        }
+
+        Assert.Contains("requires the admin role", (await SendAsync(_viewer, HttpMethod.Put, "config/users/ann", "{}")).Body);
+        Assert.Contains("requires the operator role", (await SendAsync(_viewer, HttpMethod.Delete, "config/checks/new")).Body);
+        await seed.StopAsync();
+
+        async Task<int> PutAsync(string token, string name, string settings)
+        {
+            var json = ConfigJson.Serialize(HoconReader.Read($"labels.team = apple, {settings}", name));
+            return (await SendAsync(token, HttpMethod.Put, $"config/checks/{name}", json)).Status;
+        }
+    }
+
+    [Fact]
+    public async Task Only_operators_find_job_output_in_any_route_and_nobody_finds_a_query_value()
+    {
+        const string Output = "mysqldump -pHunter2";
+        const string Token = "0123456789abcdef0123456789abcdef";
+        await using var seed = await StartAsync();
+        await PutCheckAsync(_operator, "site", "apple", "http = \"http://a.invalid/?k=Swordfish\"", 201);
+        var job = $$"""{"push": "on", "every": "1d", "token": "{{Token}}", "labels": {"team": "apple"} }""";
+        Assert.Equal(201, (await SendAsync(_operator, HttpMethod.Put, "config/checks/dump", job)).Status);
+        await WaitUntilAsync(async () => (await SendAsync(_operator, HttpMethod.Get, $"/ping/{Token}/fail?msg={Output}")).Status == 200);
+        await WaitUntilAsync(async () => (await GetAsync(_operator, "alerts")).ToJsonString() is var alerts
+            && alerts.Contains(Output, StringComparison.Ordinal) && alerts.Contains("a.invalid", StringComparison.Ordinal));
+
+        string[] parameters = ["metric=system.cpu.utilization", $"period={TimeProvider.System.GetUtcNow():yyyy-MM}", "check=dump"];
+        var documented = (await GetAsync(_viewer, "openapi.json"))["paths"]!.AsObject().Where(p => p.Value!["get"] is not null)
+            .ToDictionary(p => p.Key, p => p.Value!["get"]!["parameters"]?.AsArray().Select(item => (string)item!["name"]!).ToList() ?? []);
+        var revealing = new HashSet<string>();
+        foreach (var route in documented.Keys.Concat(["/metrics", "/report", "/report.csv"]))
+        {
+            var declared = documented.GetValueOrDefault(route);
+            var query = string.Join('&', parameters.Where(parameter => declared?.Contains(parameter.Split('=')[0]) ?? parameter[0] == 'p'));
+            foreach (var name in new[] { "apple-1", "dump", "site" })
+            {
+                var url = Regex.Replace(route.Replace("{kind}", "checks", StringComparison.Ordinal), @"\{\w+\}", name) + $"?{query}";
+                foreach (var token in new[] { _viewer, _scopedViewer })
+                {
+                    var (status, body) = await SendAsync(token, HttpMethod.Get, url);
+                    Assert.False(status >= 500 || Regex.IsMatch(body, "Hunter2|Swordfish"), $"{url}: {status} {body}");
+                }
+
+                var forOperator = (await SendAsync(_operator, HttpMethod.Get, url)).Body;
+                Assert.DoesNotContain("Swordfish", forOperator);
+                if (forOperator.Contains("Hunter2", StringComparison.Ordinal))
+                {
+                    revealing.Add(route.Replace("/api/v1", "", StringComparison.Ordinal));
+                }
+            }
+        }
+
+        Assert.Superset(new HashSet<string>(["/alerts", "/alerts/history", "/checks", "/events", "/jobs", "/status"]), revealing);
+        foreach (var route in new[] { "alerts", "alerts/history" })
+        {
+            Assert.Contains("the job failed", (await GetAsync(_viewer, $"{route}?filter=dump")).ToJsonString());
+            Assert.DoesNotContain("the job failed", (await GetAsync(_viewer, $"{route}?filter=Hunter2")).ToJsonString());
+        }
+
+        Assert.Equal(403, (await SendAsync(_viewer, HttpMethod.Get, "nodes/apple-1/disk-usage")).Status);
+        foreach (var token in new[] { _viewer, _operator, _scopedViewer, _scopedOperator })
+        {
+            using var socket = await ConnectAsync(token);
+            var messages = await AskAsync(socket, "alerts 0") + await AskAsync(socket, "fleet 0") + await AskAsync(socket, $"past {NowMs}");
+            Assert.Contains("the job failed", messages);
+            Assert.Equal(token == _operator || token == _scopedOperator, messages.Contains("Hunter2", StringComparison.Ordinal));
+        }
+
+        await seed.StopAsync();
+    }
+
+    [Fact]
     public async Task Device_does_not_inherit_the_audit_entries_of_a_removed_node()
     {
         await using var seed = await StartAsync();

@@ -83,6 +83,7 @@ export function openCheckEditor(entry, template) {
   const getFields = () => (getType(typeSelect.value) ?? initialType).fields;
   const main = h('div', { class: 'stack' });
   const advanced = h('div', { class: 'stack' });
+  const testButton = h('button', { type: 'button', class: 'btn' }, 'Test');
 
   /** @type {Map<string, HTMLElement>} Types share the elements of identical fields, so that input survives a change of the type. */
   const elements = new Map();
@@ -108,6 +109,7 @@ export function openCheckEditor(entry, template) {
       h('h3', {}, section),
       h('div', { class: 'halves' }, fields.filter(field => isAdvanced(field) && field.section === section).map(getElement)),
     ]));
+    testButton.hidden = typeSelect.value === 'push';
     showApplicableFields();
   };
   typeSelect.addEventListener('change', showType);
@@ -135,10 +137,10 @@ export function openCheckEditor(entry, template) {
       main,
       h('details', {}, h('summary', {}, 'More options'), advanced),
     ],
-    actions: (form, read) => [
-      entry?.source !== 'file'
-        && h('button', { type: 'button', class: 'btn', onclick: () => runFormAction(form, () => testDraft(form, read())) }, 'Test'),
-    ],
+    actions(form, read) {
+      testButton.addEventListener('click', () => runFormAction(form, () => testDraft(form, read())));
+      return entry?.source === 'file' ? [] : [testButton];
+    },
     transform(body) {
       const partial = getFields().find(({ key, secret }) =>
         secret && typeof body[key] === 'string' && body[key] !== SECRET_PLACEHOLDER && body[key].includes(SECRET_PLACEHOLDER));

@@ -10,5 +10,6 @@ export function renderDiskUsageButton({ metric, node_id: nodeId, attributes: { m
     .then(dialog => dialog.openDiskUsageDialog(nodeId, mountpoint, metric.includes('.inodes.') ? 'files' : 'bytes'))
     .catch(showErrorToast);
   const isFull = mountpoint && /^system\.filesystem\.(inodes\.)?(usage|utilization)$/.test(metric);
-  return isFull ? [' ', h('button', { type: 'button', 'data-path': true, onclick }, resolved ? 'What fills it now' : 'What fills it')] : [];
+  const label = resolved ? 'What fills it now' : 'What fills it';
+  return isFull ? [' ', h('button', { type: 'button', 'data-path': true, 'data-needs': 'operate', onclick }, label)] : [];
 }

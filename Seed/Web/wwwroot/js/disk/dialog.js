@@ -2,7 +2,6 @@ import { get, getErrorMessage, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { openDialog } from '../lib/form.js';
 import { formatSize } from '../lib/format.js';
-import { currentUser } from '../lib/user.js';
 
 /**
  * @typedef {object} DiskEntry
@@ -37,11 +36,11 @@ const COLUMNS = [['bytes', 'Size'], ['recent_bytes', 'Last hour'], ['files', 'It
 
 /**
  * @param {DiskEntry} entry
- * @param {((path: string) => void) | null} scan
+ * @param {(path: string) => void} scan
  */
 function renderRow({ path, name, kind, size_text: sizeText, recent_bytes: recentBytes, files }, scan) {
   return h('tr', {},
-    h('td', { class: 'wrap' }, kind === 'file' || !scan ? name
+    h('td', { class: 'wrap' }, kind === 'file' ? name
       : h('button', { type: 'button', 'data-path': true, onclick: () => scan(path) }, name)),
     h('td', { class: 'num' }, sizeText),
     h('td', { class: 'num' }, recentBytes ? formatSize(recentBytes) : ''),
@@ -51,7 +50,7 @@ function renderRow({ path, name, kind, size_text: sizeText, recent_bytes: recent
 /**
  * @param {DiskUsage} usage
  * @param {Order} order
- * @param {((path: string) => void) | null} scan Null if the user may not start scans.
+ * @param {(path: string) => void} scan
  * @param {(order: Order) => void} sort
  */
 function renderUsage({ node, path, parent, text, summary, notes, entries }, order, scan, sort) {
@@ -60,7 +59,7 @@ function renderUsage({ node, path, parent, text, summary, notes, entries }, orde
     h('p', { role: 'status' }, h('b', {}, `${path} on ${node}`), `: ${text}`),
     summary.length > 0 && h('ul', { class: 'stack tight summary' }, summary.map(line => h('li', {}, line))),
     notes.length > 0 && h('ul', { class: 'quiet' }, notes.map(note => h('li', {}, note))),
-    scan && h('p', {},
+    h('p', {},
       parent !== null && h('button', { type: 'button', class: 'btn sm', onclick: () => scan(parent) }, 'Up'), ' ',
       h('button', { type: 'button', class: 'btn sm', onclick: () => scan(path) }, 'Scan again')),
     sorted.length > 0 && h('table', {},
@@ -79,13 +78,12 @@ function renderUsage({ node, path, parent, text, summary, notes, entries }, orde
 export async function openDiskUsageDialog(node, firstPath, order = 'bytes') {
   const url = `nodes/${encodeURIComponent(node)}/disk-usage`;
   const panel = h('div', { class: 'changes', tabindex: 0, role: 'region', 'aria-label': 'Disk usage' }, 'Loading…');
-  const canScan = (await currentUser).permissions.includes('operate');
   let scanNumber = 0;
 
   /** @param {DiskUsage} usage */
   function show(usage) {
     const hasFocus = panel.contains(document.activeElement);
-    panel.replaceChildren(renderUsage(usage, order, canScan ? scan : null, key => {
+    panel.replaceChildren(renderUsage(usage, order, scan, key => {
       order = key;
       show(usage);
     }));
@@ -98,7 +96,7 @@ export async function openDiskUsageDialog(node, firstPath, order = 'bytes') {
   async function scan(path) {
     const number = ++scanNumber;
     try {
-      let usage = await (canScan ? post(url, { path }) : get(url, { path }));
+      let usage = await post(url, { path });
       while (number === scanNumber) {
         show(usage);
         if (usage.state !== 'running') {

@@ -4,6 +4,7 @@ import { h, setText } from './dom.js';
 import { FieldError, readFields, renderField } from './fields.js';
 import { openDialog, runFormAction } from './form.js';
 import { pluralize } from './format.js';
+import { showToast } from './notices.js';
 
 /**
  * @typedef {object} ImportedEntry
@@ -77,6 +78,16 @@ function renderMixedEntries(entries, notices) {
     ...differing.map(entry => renderEntry(entry, true)),
     renderDetails(`${equivalent.length} equivalent`, equivalent.map(({ name, change }) => `${name} ${CHANGES[change]}`), false) || '',
   ];
+}
+
+/** @param {ImportedEntry[]} entries */
+function describeImport(entries) {
+  if (entries.length === 1) {
+    return `Import complete: ${entries[0].name} ${entries[0].change}.`;
+  }
+  const counts = [...new Set(entries.map(({ change }) => change))]
+    .map(change => `${entries.filter(entry => entry.change === change).length} ${change}`);
+  return `Import complete: ${counts.join(', ')}.`;
 }
 
 /** @param {File[]} files */
@@ -154,6 +165,7 @@ export async function openImportDialog({
       if (imported.length === 0) {
         throw new Error(`Nothing was imported${entries[0]?.reason ? `: ${entries[0].reason}` : '.'}`);
       }
+      showToast(describeImport(entries));
       return true;
     },
   });

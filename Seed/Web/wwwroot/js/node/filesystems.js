@@ -58,7 +58,7 @@ function renderRow({ mountpoint, device, type, percent, limitedBy, fault, isUnme
     h('td', { class: 'wrap' },
       h('a', { href: '#storage', onclick: () => setParams({ q: `${mountpoint} ${device}` }) }, mountpoint),
       ' ',
-      h('button', { class: 'btn sm', 'aria-label': `Scan ${mountpoint}`, onclick: scan }, 'Scan'),
+      h('button', { class: 'btn sm', 'aria-label': `Scan ${mountpoint}`, 'data-needs': 'operate', onclick: scan }, 'Scan'),
       limitedBy ? h('div', { class: 'quiet' }, `${formatPercent(percent)} of ${limitedBy} used`) : '',
       isUnmeasured ? h('div', { class: 'quiet' }, 'Unmeasured') : '',
       fault ? h('div', { class: 'tone crit' }, fault) : ''),

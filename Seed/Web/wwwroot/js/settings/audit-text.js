@@ -2,21 +2,31 @@
 
 const VERBS = new Map(Object.entries({
   acknowledge: 'Acknowledged',
+  announce: 'Announced',
   complete: 'Completed',
   change: 'Changed',
   create: 'Created',
   delete: 'Deleted',
   end: 'Ended',
   expire: 'Expired',
+  export: 'Exported',
   join: 'Joined',
   label: 'Labeled',
+  list: 'Listed',
+  pause: 'Paused',
   read: 'Read',
   remove: 'Removed',
+  rename: 'Renamed',
   replace: 'Replaced',
+  report: 'Reported',
   resolve: 'Resolved',
+  resume: 'Resumed',
   retire: 'Retired',
+  revoke: 'Revoked',
+  rollback: 'Rolled back',
   scan: 'Scanned',
   search: 'Searched',
+  send: 'Sent',
   set: 'Saved',
   start: 'Started',
   stop: 'Stopped',
@@ -24,6 +34,14 @@ const VERBS = new Map(Object.entries({
   unacknowledge: 'Unacknowledged',
   update: 'Updated',
   verify: 'Verified',
+}));
+
+/** The actions whose text is not a verb followed by the resource. */
+const PHRASES = new Map(Object.entries({
+  'audit.purge': 'Deleted expired audit entries',
+  'audit.suppress': 'Omitted further denied requests',
+  'check.replace-url': 'Replaced the push URL of',
+  'config.import': 'Imported from',
 }));
 
 /** For these resources, the audit entry's `target` is the user who owns the resource. */
@@ -36,6 +54,10 @@ const OWNED_RESOURCES = ['invitation', 'password', 'second-factor', 'session'];
  * @returns {[text: string, name: string]}
  */
 export function describeAction(action, target) {
+  const phrase = PHRASES.get(action);
+  if (phrase) {
+    return [phrase, target];
+  }
   const [resource, operation] = action.split('.');
   const verb = VERBS.get(operation);
   const entry = resource === 'config' && /^(.+?)s?\/(.*)/.exec(target);
