@@ -16,8 +16,8 @@ public static class HoconUnits
     }
 
     /// <summary>
-    /// Parses a number with a time unit, or <c>infinite</c> (<see cref="Timeout.InfiniteTimeSpan"/>). A number without a unit is in
-    /// milliseconds. Negative durations are rejected.
+    /// Parses a number with a time unit, or <c>infinite</c> (<see cref="Timeout.InfiniteTimeSpan"/>). Negative durations are
+    /// rejected. Unlike in the specification, so is a number other than 0 without a unit, because <c>60</c> would mean milliseconds.
     /// </summary>
     public static bool TryDuration(string text, out TimeSpan value)
     {
@@ -37,7 +37,8 @@ public static class HoconUnits
         {
             "ns" or "nano" or "nanos" or "nanosecond" or "nanoseconds" => 0.01m,
             "us" or "micro" or "micros" or "microsecond" or "microseconds" => TimeSpan.TicksPerMicrosecond,
-            "" or "ms" or "milli" or "millis" or "millisecond" or "milliseconds" => TimeSpan.TicksPerMillisecond,
+            "" when number == 0 => 1,
+            "ms" or "milli" or "millis" or "millisecond" or "milliseconds" => TimeSpan.TicksPerMillisecond,
             "s" or "second" or "seconds" => TimeSpan.TicksPerSecond,
             "m" or "minute" or "minutes" => TimeSpan.TicksPerMinute,
             "h" or "hour" or "hours" => TimeSpan.TicksPerHour,
@@ -51,6 +52,18 @@ public static class HoconUnits
 
         value = new TimeSpan((long)(number * multiplier));
         return true;
+    }
+
+    /// <summary>Returns an error that starts with "must" if the text is a number other than 0 without a unit, or null otherwise.</summary>
+    public static string? GetMissingUnitError(string text)
+    {
+        if (!TrySplit(text, out var number, out var unit) || unit.Length > 0 || number == 0)
+        {
+            return null;
+        }
+
+        text = text.Trim();
+        return "must include a unit, such as " + (number < 1000 ? $"{text}s, {text}m or {text}h" : $"{text}ms or {text}s");
     }
 
     /// <summary>

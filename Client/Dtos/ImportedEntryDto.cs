@@ -37,13 +37,15 @@ internal sealed record ImportedEntryDto(
 /// <param name="AppriseUrl">The Apprise API server for notification services that have no built-in receiver.</param>
 /// <param name="Variables">The values of the environment variables in a Gatus config.</param>
 /// <param name="Jobs">Mappings of Prometheus job names, in the format OLD=NEW.</param>
+/// <param name="Replace">Whether to replace an imported check or receiver that has the same name but another address.</param>
 internal sealed record ImportRequest(
     IReadOnlyList<ImportFileDto>? Files,
     string? Name = null,
     bool? DryRun = null,
     string? AppriseUrl = null,
     IReadOnlyDictionary<string, string?>? Variables = null,
-    IReadOnlyList<string?>? Jobs = null)
+    IReadOnlyList<string?>? Jobs = null,
+    bool? Replace = null)
 {
     /// <summary>Keeps the request below the maximum message size.</summary>
     public const int MaxTotalBytes = 2 << 20;

@@ -33,25 +33,15 @@ public static class OptionValidators
     public static string? ValidateDuration(string text) =>
         HoconUnits.TryDuration(text, out var value) && value != Timeout.InfiniteTimeSpan
             ? null
-            : "must be a duration such as 500ms, 10s, 5m, 2h or 1d";
+            : HoconUnits.GetMissingUnitError(text) ?? "must be a duration such as 500ms, 10s, 5m, 2h or 1d";
 
-    /// <summary>
-    /// Validates that a duration can be added to the current time. A number without a unit is interpreted as milliseconds and must be at
-    /// least 1000.
-    /// </summary>
+    /// <summary>Validates that a duration can be added to the current time.</summary>
     public static string? ValidateLifetime(string text) =>
         HoconUnits.TryDuration(text, out var value) && value > TimeSpan.FromDays(MaxLifetimeDays)
             ? $"must be at most {MaxLifetimeDays}d"
-            : ValidateDuration(text) ?? (value < TimeSpan.FromSeconds(1) ? ValidateDurationUnit(text) : null);
+            : ValidateDuration(text);
 
-    /// <summary>Rejects a nonzero duration without a unit. HOCON would interpret the value as milliseconds.</summary>
-    public static string? ValidateDurationUnit(string text) =>
-        HoconUnits.TryDuration(text, out var value) && value > TimeSpan.Zero && !char.IsLetter(text.TrimEnd()[^1])
-            ? $"must include a unit, such as {text.Trim()}m or {text.Trim()}h"
-            : null;
-
-    /// <summary>Validates a duration that must have a unit and be greater than zero.</summary>
-    public static string? ValidatePositiveDuration(string text) => ValidateDuration(text) ?? ValidateDurationUnit(text)
+    public static string? ValidatePositiveDuration(string text) => ValidateDuration(text)
         ?? (HoconUnits.TryDuration(text, out var value) && value.TotalMilliseconds < 1 ? "must be positive, such as 10m" : null);
 
     public static Func<string, string?> OneOf(params string[] choices) =>

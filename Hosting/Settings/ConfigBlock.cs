@@ -54,6 +54,7 @@ public class ConfigBlock(HoconObject block, string path)
     /// <summary>Returns a finite duration within the specified inclusive range.</summary>
     public TimeSpan GetDuration(string key, TimeSpan defaultValue, TimeSpan min, TimeSpan max)
     {
+        RejectMissingUnit(key);
         var value = GetValue(
             key,
             (string t, out TimeSpan v) => HoconUnits.TryDuration(t, out v) && v != Timeout.InfiniteTimeSpan,
@@ -66,8 +67,16 @@ public class ConfigBlock(HoconObject block, string path)
         var allowed = max == TimeSpan.MaxValue
             ? $"at least {FormatDuration(min)}"
             : $"a duration between {FormatDuration(min)} and {FormatDuration(max)}";
-        throw CreateInvalidValueError(
-            key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed} (a number without a unit is in milliseconds)" : allowed);
+        throw CreateInvalidValueError(key, allowed);
+    }
+
+    /// <summary>Throws if the value of a duration key is a number other than 0 without a unit.</summary>
+    public void RejectMissingUnit(string key)
+    {
+        if (Find(key) is HoconScalar scalar && HoconUnits.GetMissingUnitError(scalar.Text) is { } error)
+        {
+            throw CreateError(key, scalar, error);
+        }
     }
 
     public string GetChoice(string key, string defaultValue, params ReadOnlySpan<string> allowed)

@@ -68,8 +68,12 @@ public static class SettingsLoader
                 ObsoleteKeys.Where(k => root.Find(k) is not null).Select(k => $"{root.Find(k)!.Origin}: {k} {ObsoleteSettingWarning}"));
             ValidatePaths(root);
             var settings = HomePathKeys.Aggregate(overrides.Over(root), (all, key) => ExpandHomePath(all, key, environment));
-            return new MonitorSettings(
-                settings, [.. warnings, .. GetKeys().Select(k => GetMissingUnitWarning(settings, k)).OfType<string>()]);
+            foreach (var key in GetKeys())
+            {
+                ValidateUnit(settings, key);
+            }
+
+            return new MonitorSettings(settings, warnings);
         }
         catch (HoconException e)
         {
@@ -84,28 +88,28 @@ public static class SettingsLoader
             ReferenceConfig);
 
     /// <summary>
-    /// Returns a warning if a value has no unit and is less than 1% of the default. Values without a unit are interpreted as milliseconds
-    /// or bytes.
+    /// Rejects a duration without a unit, and a size without a unit that is less than 1% of the default, which is unlikely to mean bytes.
+    /// The unit of the default value determines the type of a key.
     /// </summary>
-    private static string? GetMissingUnitWarning(HoconObject settings, string key)
+    private static void ValidateUnit(HoconObject settings, string key)
     {
-        if (ReferenceConfig.Find(key) is not HoconScalar defaultValue || settings.Find(key) is not HoconScalar { Text: not "0" } value
-            || !value.Text.All(char.IsAsciiDigit))
+        if (ReferenceConfig.Find(key) is not HoconScalar { Text: [.., >= 'A'] } defaultValue || settings.Find(key) is not HoconScalar value
+            || HoconUnits.GetMissingUnitError(value.Text) is not { } durationError)
         {
-            return null;
+            return;
         }
 
-        var (unit, example) = HoconUnits.TryDuration(defaultValue.Text, out var defaultDuration)
-            && HoconUnits.TryDuration(value.Text, out var duration)
-            && duration * 100 < defaultDuration ? ("milliseconds", "s")
-            : HoconUnits.TrySize(defaultValue.Text, out var defaultSize) && HoconUnits.TrySize(value.Text, out var actualSize)
-                && actualSize < defaultSize / 100
-                ? ("bytes", " MiB")
-            : ("", "");
-        return unit.Length == 0 || defaultValue.Text.All(char.IsAsciiDigit)
-            ? null
-            : $"{value.Origin}: {value.Origin.OriginalPath ?? key} = {value.Text} is interpreted as {value.Text} {unit}; "
-                + $"specify a unit, such as {value.Text}{example}";
+        var name = value.Origin.OriginalPath ?? key;
+        if (HoconUnits.TryDuration(defaultValue.Text, out _))
+        {
+            throw new HoconException(value.Origin, $"{name} {durationError}");
+        }
+
+        if (HoconUnits.TrySize(defaultValue.Text, out var defaultSize) && HoconUnits.TrySize(value.Text, out var size)
+            && size < defaultSize / 100)
+        {
+            throw new HoconException(value.Origin, $"{name} must include a unit, such as {value.Text}MiB or {value.Text}B");
+        }
     }
 
     /// <summary>Rejects a path such as <c>"C:\temp\new"</c>, in which the backslashes were parsed as a tab and a line break.</summary>

@@ -81,7 +81,8 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         {
             EnsureNotInFile(kind, current);
             CheckPrecondition(kind, name, request.Precondition, current);
-            var prepared = PrepareBody(kind, name, body, snapshot, caller);
+            var complete = kind.KeepsOmittedKeys ? AddOmittedKeys(body, current) : body;
+            var prepared = PrepareBody(kind, name, complete, snapshot, caller);
             EnsureCapacity(kind, prepared, snapshot);
             return prepared;
         });
@@ -303,6 +304,14 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         {
             throw new ConfigError(QueryRefusal.Unspecified, e.Message, e);
         }
+    }
+
+    /// <summary>The current item is redacted, so its secrets are kept only if their destination is unchanged.</summary>
+    private static HoconObject AddOmittedKeys(HoconObject body, ConfigItem? current)
+    {
+        var stored = current is null ? HoconObject.Empty : HoconReader.Read(current.Body, current.Name);
+        var fields = body.Fields.UnionBy(stored.Fields, field => field.Key).Where(field => field.Value is not HoconScalar { IsNull: true });
+        return new HoconObject([.. fields], body.Origin);
     }
 
     private static PreparedChange PrepareBody(IConfigKind kind, string name, HoconObject body, ConfigSnapshot snapshot, Caller caller)

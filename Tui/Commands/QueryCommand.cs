@@ -97,7 +97,7 @@ internal static class QueryCommand
         var defaultStep = DefaultStepSeconds.FirstOrDefault(s => s >= minStepSeconds) is > 0 and var seconds
             ? TimeSpan.FromSeconds(seconds)
             : TimeSpan.FromHours(Math.Ceiling(minStepSeconds / 3600));
-        var stepMs = Math.Max(1, (long)TimeRangeOptions.ParsePeriod("--step", step, defaultStep).TotalMilliseconds);
+        var stepMs = Math.Max(1, (long)TimeRangeOptions.ParseDuration("--step", step, defaultStep).TotalMilliseconds);
 
         // Count back from the end, so that the last point is the current value.
         return new PromQLRequest { StartMs = toMs - ((toMs - fromMs) / stepMs * stepMs), EndMs = toMs, StepMs = stepMs };

@@ -40,7 +40,7 @@ internal static class SilenceCommand
         var durationOption = new Option<string>(
             "--for")
         { HelpName = "DURATION", Description = "Duration, for example 30m, 2h or 1d" };
-        durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
+        durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, Hocon.HoconUnits.GetMissingUnitError));
         var reason = new Option<string>(
             "--reason")
         { HelpName = "TEXT", Description = "Reason for muting the alerts", DefaultValueFactory = _ => "" };

@@ -37,7 +37,7 @@ internal sealed class TimeRangeOptions(string sinceDescription = "How far back t
         }
 
         var end = to is null ? time.GetUtcNow() : ParseTime("--to", to, time);
-        var start = from is null ? end - ParsePeriod("--since", since, DefaultRange) : ParseTime("--from", from, time);
+        var start = from is null ? end - ParseDuration("--since", since, DefaultRange) : ParseTime("--from", from, time);
         return start < end
             ? (start.ToUnixTimeMilliseconds(), end.ToUnixTimeMilliseconds())
             : throw new UsageError("the end of the time range must be after its start");
@@ -52,16 +52,8 @@ internal sealed class TimeRangeOptions(string sinceDescription = "How far back t
 
         return HoconUnits.TryDuration(text, out var value) && value > TimeSpan.Zero && value < TimeSpan.FromDays(36_500)
             ? value
-            : throw new UsageError($"invalid {option} \"{text}\": must be a duration such as 10s, 5m, 2h or 1d");
-    }
-
-    /// <summary>Parses a duration, but refuses a small number without a unit, which would be interpreted as milliseconds.</summary>
-    public static TimeSpan ParsePeriod(string option, string? text, TimeSpan defaultValue)
-    {
-        var value = ParseDuration(option, text, defaultValue);
-        return text is not null && value < TimeSpan.FromSeconds(1) && OptionValidators.ValidateDurationUnit(text) is { } error
-            ? throw new UsageError($"invalid {option} \"{text}\": {error}")
-            : value;
+            : throw new UsageError(
+                $"invalid {option} \"{text}\": {HoconUnits.GetMissingUnitError(text) ?? "must be a duration such as 10s, 5m, 2h or 1d"}");
     }
 
     public static DateTimeOffset ParseTime(string option, string text, TimeProvider time) =>

@@ -15,6 +15,9 @@ internal abstract class CheckImportForm(string format) : Form
         Validate = text => HostNames.TryParseUrl(text, out _) ? null : "must be a URL such as http://apprise.example:8000",
     };
 
+    protected FormField Replace { get; } =
+        FormField.CreateCheckBox("Replace", false, "Replace imported entries that have the same name but another address");
+
     /// <summary>Rejects pipes and devices, which would block the dashboard. Their length is 0.</summary>
     protected static string RequireRegularFile(string path)
     {
@@ -67,7 +70,13 @@ internal abstract class CheckImportForm(string format) : Form
             return;
         }
 
-        var request = new ImportConfig { Format = format, DryRun = isDryRun, AppriseUrl = AppriseUrl.Text.Trim() };
+        var request = new ImportConfig
+        {
+            Format = format,
+            DryRun = isDryRun,
+            AppriseUrl = AppriseUrl.Text.Trim(),
+            Replace = Replace.Text == FormField.On,
+        };
         ReadInput(request);
         if (ShowFieldErrors())
         {

@@ -10,7 +10,7 @@ internal sealed class GatusImportForm() : CheckImportForm("gatus")
 
     public override string Title => "Import from Gatus";
 
-    public override IReadOnlyList<FormField> Fields => [_path, _variables, AppriseUrl];
+    public override IReadOnlyList<FormField> Fields => [_path, _variables, AppriseUrl, Replace];
 
     protected override void ReadInput(ImportConfig request)
     {

@@ -6,7 +6,7 @@ internal sealed class KumaImportForm() : CheckImportForm("uptime-kuma")
 
     public override string Title => "Import from Uptime Kuma";
 
-    public override IReadOnlyList<FormField> Fields => [_path, AppriseUrl];
+    public override IReadOnlyList<FormField> Fields => [_path, AppriseUrl, Replace];
 
     protected override void ReadInput(ImportConfig request) =>
         ReadPath(_path, path => request.Files.Add(KumaFileReader.Read(RequireRegularFile(path))));

@@ -7,6 +7,7 @@ internal sealed class HoconParser
 {
     // Longer keys are omitted from error messages.
     private const int MaxDisplayedKeyLength = 200;
+    private const string MissingValueError = "missing value; use \"\" for an empty string or null for no value";
 
     private readonly HoconScanner _scanner;
     private readonly IncludeScope _includes;
@@ -132,7 +133,13 @@ internal sealed class HoconParser
                 : $"missing value for key {key}; expected {key} = …");
         }
 
+        var separatorLine = _scanner.Origin.Line;
         _scanner.SkipTrivia();
+        if (_scanner.Origin.Line > separatorLine && IsAtKey())
+        {
+            throw new HoconException(origin, MissingValueError);
+        }
+
         for (var i = 0; i < keys.Count - 1; i++)
         {
             target = target.GetOrAddChild(keys[i], origin);
@@ -141,6 +148,18 @@ internal sealed class HoconParser
         IReadOnlyList<string>? childPath = path is null ? null : [.. path, .. keys];
         var value = ParseValue(childPath, depth + keys.Count, origin);
         target.Set(keys[^1], isAppend ? new AppendNode(value, origin) : value);
+    }
+
+    /// <summary>Returns whether an unquoted key and its separator follow. No valid value starts that way.</summary>
+    private bool IsAtKey()
+    {
+        var length = 0;
+        while (_scanner.Peek(length) is var next && (char.IsLetterOrDigit(next) || next is '-' or '_' or '.' or ' ' or '\t'))
+        {
+            length++;
+        }
+
+        return length > 0 && _scanner.Peek(length) is '=' or '{';
     }
 
     private HoconNode ParseValue(IReadOnlyList<string>? path, int depth, HoconOrigin ownerOrigin)
@@ -164,7 +183,7 @@ internal sealed class HoconParser
 
         return parts.Count switch
         {
-            0 => throw new HoconException(ownerOrigin, "missing value; use \"\" for an empty string or null for no value"),
+            0 => throw new HoconException(ownerOrigin, MissingValueError),
             1 => parts[0],
             _ => new ConcatenationNode(parts, parts[0].Origin),
         };

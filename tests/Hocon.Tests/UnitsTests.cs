@@ -3,8 +3,8 @@ namespace Hocon.Tests;
 public sealed class UnitsTests
 {
     [Theory]
+    [InlineData("0", 0)]
     [InlineData("500ms", 0.5)]
-    [InlineData("500", 0.5)]
     [InlineData("10 s", 10)]
     [InlineData("1.5s", 1.5)]
     [InlineData("5 minutes", 300)]
@@ -12,7 +12,7 @@ public sealed class UnitsTests
     [InlineData("1d", 86400)]
     [InlineData("100us", 0.0001)]
     [InlineData("1000 ns", 0.000001)]
-    public void TryDuration_parses_a_number_with_an_optional_unit(string text, double seconds)
+    public void TryDuration_parses_a_number_with_a_unit(string text, double seconds)
     {
         Assert.True(HoconUnits.TryDuration(text, out var value));
         Assert.Equal(seconds, value.TotalSeconds, 7);
@@ -21,6 +21,8 @@ public sealed class UnitsTests
     [Theory]
     [InlineData("")]
     [InlineData("s")]
+    [InlineData("500")]
+    [InlineData("0.5")]
     [InlineData("-1s")]
     [InlineData("1 fortnight")]
     [InlineData("1S")]

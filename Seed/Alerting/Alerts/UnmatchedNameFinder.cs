@@ -22,7 +22,11 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
     {
         var fleet = new FleetState();
         await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
-        var checks = await link.GetChecksAsync().ConfigureAwait(false);
+        return Create(rules, fleet, await link.GetChecksAsync().ConfigureAwait(false));
+    }
+
+    public static UnmatchedNameFinder Create(RuleSet rules, FleetState fleet, ChecksFrame checks)
+    {
         return new UnmatchedNameFinder(
             rules,
             [

@@ -32,9 +32,8 @@ internal sealed class GatusConverter
 
     public static ImportPlan Convert(ImportConfig request, ConfigService service)
     {
-        var converter = new GatusConverter(new ImportPlan(request, service), GatusConfigReader.Read(request));
-        converter.Convert();
-        return converter._plan;
+        var root = GatusConfigReader.Read(request);
+        return ImportPlan.Create(request, service, plan => new GatusConverter(plan, root).Convert());
     }
 
     private static double GetSeconds(SourceRecord record, string key, double defaultValue)

@@ -71,9 +71,9 @@ internal static class HostMetricNotes
 
     private static string? GetCoverageNote(string name, SelectorExpression selector) => name.Split('_') switch
     {
-        [_, "filesystem", ..] when Allows(selector, "fstype", "nfs4")
+        [_, "filesystem", ..] when Allows(selector, "fstype", "ext4")
             && !selector.Matchers.Any(matcher => matcher is { Name: "mountpoint", Operator: MatchOperator.Equal, Value: "/" }) =>
-            $"network shares and bind mounts are not reported; {ScrapeHint}",
+            $"bind mounts are not reported; {ScrapeHint}",
         [_, "disk", ..] => GetDeviceNote(selector, OmittedDisks, "disk devices"),
         [_, "network", ..] => GetDeviceNote(selector, OmittedInterfaces, "interfaces"),
         [_, "hwmon", ..] => "chip and sensor are names such as coretemp and Core 0; adjust any filters on these labels",

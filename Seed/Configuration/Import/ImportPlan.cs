@@ -31,24 +31,37 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         (BoardFormat.Kind, 1, []),
     ];
 
-    /// <summary>Includes credentials, because services such as PagerDuty and Gotify select the recipient by them.</summary>
-    private static readonly string[] DestinationKeys =
-        ["type", "url", "urls", "server", "to", "topic", "chat", "room", "device", "user", "token", "key"];
-
-    private static readonly string[] TargetKeys = [.. CheckCatalog.Types.Select(type => type.Key), "server"];
-
     private readonly Dictionary<string, OrderedDictionary<string, PlannedEntry>> _entries =
         Kinds.ToDictionary(kind => kind.Name, _ => new OrderedDictionary<string, PlannedEntry>(StringComparer.Ordinal));
 
+    private readonly HashSet<(string Kind, string Name)> _preferredNames = [];
     private readonly List<string> _warnings = [];
     private readonly ImportOwnership _ownership = new(service, request.Format);
     private readonly string _prefix = request.Format == "uptime-kuma" ? "kuma" : request.Format;
+    private Dictionary<(string Kind, string Name), string> _alternativeNames = [];
 
     public IReadOnlyList<ImportFile> Files => request.Files;
 
     public ImportFile File => request.Files is [var file] ? file : throw new UserError("import one file at a time");
 
     public string AppriseUrl => request.AppriseUrl;
+
+    /// <summary>
+    /// Creates the plan for checks and receivers. If one of them needs another name, the files are converted again, because entries refer
+    /// to each other by name.
+    /// </summary>
+    public static ImportPlan Create(ImportConfig request, ConfigService service, Action<ImportPlan> convert)
+    {
+        var plan = new ImportPlan(request, service);
+        convert(plan);
+        if (!request.Replace && plan.FindAlternativeNames() is { Count: > 0 } names)
+        {
+            plan = new ImportPlan(request, service) { _alternativeNames = names };
+            convert(plan);
+        }
+
+        return plan;
+    }
 
     public void Warn(string text) => _warnings.Add(PlannedEntry.Clean(text, 600));
 
@@ -69,6 +82,7 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         route.Body["receivers"] = PlannedEntry.ToArray([receiver.Name]);
         route.Body["continue"] = true;
         route.Body["order"] = -1000;
+        route.Body[RoutesKind.AddCatchAllKey] = false;
         route.Complete = () => Require(!receiver.IsSkipped, "its receiver was not imported");
         return receiver;
     }
@@ -179,38 +193,55 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
     /// <summary>Reports only the keys, because their values can be secret.</summary>
     private static void NoteChanges(PlannedEntry entry, HoconObject imported, HoconObject stored)
     {
-        var replaced = GetDifferingKeys(stored, imported).ToList();
-        var changed = replaced.Union(GetDifferingKeys(imported, stored));
-        if (entry.Report.Kind == RulesDocument.ReceiversKey)
-        {
-            NoteKeys(DestinationKeys, "destination", "if earlier imports need the previous one, add a receiver and a route for it");
-        }
-        else if (entry.Report.Kind == ChecksFile.Kind)
-        {
-            NoteKeys(TargetKeys, "target", "to monitor both targets, use different titles and import both files");
-        }
+        var targets = ImportTargets.GetDifferences(entry.Report.Kind, imported, stored);
+        var subject = entry.Report.Kind == ChecksFile.Kind ? "target" : "destination";
+        entry.NoteIf(targets.Count > 0, $"changes the {subject} ({string.Join(", ", targets)}); to keep both, import without --replace");
 
+        var replaced = ImportTargets.GetDifferingKeys(stored, imported).Except(targets).ToList();
         entry.NoteIf(replaced.Count > 0, $"replaces the current value of {string.Join(", ", replaced)}; reapply any manual changes");
-
-        void NoteKeys(string[] candidates, string subject, string advice)
-        {
-            var keys = changed.Intersect(candidates).ToList();
-            entry.NoteIf(keys.Count > 0, $"changes the {subject} ({string.Join(", ", keys)}); {advice}");
-            replaced.RemoveAll(keys.Contains);
-        }
     }
-
-    /// <summary>Returns the keys of <paramref name="body"/> whose values are missing or different in <paramref name="other"/>.</summary>
-    private static IEnumerable<string> GetDifferingKeys(HoconObject body, HoconObject other) => body.GetDescendants()
-        .Where(field => field.Path[0] != "restricted" && field.Value is HoconScalar { Text: var text }
-            && (other.FindAt(field.Path) as HoconScalar)?.Text != text)
-        .Select(field => field.Path is ["labels", var label] ? $"labels.{label}" : field.Path[0])
-        .Distinct();
 
     private PlannedEntry Add(string kind, string name, string title, string id, string source)
     {
         var origin = new ImportOrigin(request.Format, "", GetTitleHash(title));
-        return Add(new PlannedEntry(kind, GetUniqueName(kind, name, id, origin), source, origin));
+        var preferred = GetUniqueName(kind, name, id, origin);
+        _preferredNames.Add((kind, preferred));
+        name = _alternativeNames.GetValueOrDefault((kind, preferred), preferred);
+        var entry = Add(new PlannedEntry(kind, name, source, origin));
+        entry.NoteIf(
+            name != preferred && service.Snapshot.Find(kind, name) is null,
+            $"added beside {preferred}, which has a different address; to replace that entry instead, import with --replace");
+        return entry;
+    }
+
+    /// <summary>Returns a new name for each entry that would replace an imported entry with a different target or destination.</summary>
+    private Dictionary<(string Kind, string Name), string> FindAlternativeNames()
+    {
+        var names = new Dictionary<(string Kind, string Name), string>();
+        foreach (var kind in new[] { RulesDocument.ReceiversKey, ChecksFile.Kind })
+        {
+            var planned = _entries[kind];
+            var imported = _ownership.GetOrigins(kind);
+            foreach (var entry in planned.Values.Where(entry => !entry.IsSkipped && imported.ContainsKey(entry.Name)))
+            {
+                var body = entry.ToHocon();
+                var name = entry.Name;
+                for (var number = 2; HasOtherTarget(kind, name, body) || (name != entry.Name && planned.ContainsKey(name)); number++)
+                {
+                    name = $"{entry.Name}-{number}";
+                }
+
+                if (name != entry.Name)
+                {
+                    names[(kind, entry.Name)] = name;
+                }
+            }
+        }
+
+        return names;
+
+        bool HasOtherTarget(string kind, string name, HoconObject body) => service.Snapshot.Find(kind, name) is { } stored
+            && ImportTargets.GetDifferences(kind, body, ConfigService.ReadBody(stored)).Count > 0;
     }
 
     private PlannedEntry Add(PlannedEntry entry)
@@ -247,7 +278,7 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         }
 
         var stem = name[..Math.Min(name.Length, MaxStemLength)];
-        var unique = planned.ContainsKey(name) || origin.TitleHash.Length == 0
+        var unique = IsPlanned(name) || origin.TitleHash.Length == 0
             ? $"{name}-{ToSlug(id, "0", maxLength: 6)}"
             : $"{stem}-{origin.TitleHash}";
         for (var suffix = planned.Count; !IsAvailable(unique); suffix++)
@@ -257,8 +288,10 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
 
         return unique;
 
+        bool IsPlanned(string candidate) => planned.ContainsKey(candidate) || _preferredNames.Contains((kind, candidate));
+
         bool IsAvailable(string candidate) =>
-            !planned.ContainsKey(candidate) && (!stored.TryGetValue(candidate, out var other) || other.TitleHash == origin.TitleHash);
+            !IsPlanned(candidate) && (!stored.TryGetValue(candidate, out var other) || other.TitleHash == origin.TitleHash);
     }
 
     private void WarnAboutObsoleteChecks()

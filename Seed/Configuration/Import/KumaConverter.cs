@@ -29,16 +29,16 @@ internal sealed class KumaConverter
         _monitors = ById("monitor");
     }
 
-    public static ImportPlan Convert(ImportConfig request, ConfigService service, DateTimeOffset now)
-    {
-        var converter = new KumaConverter(new ImportPlan(request, service));
-        converter.AddNotifications();
-        converter.AddMonitors();
-        converter.AddMaintenance(now);
-        converter.AddStatusPages();
-        converter.AddWarnings();
-        return converter._plan;
-    }
+    public static ImportPlan Convert(ImportConfig request, ConfigService service, DateTimeOffset now) =>
+        ImportPlan.Create(request, service, plan =>
+        {
+            var converter = new KumaConverter(plan);
+            converter.AddNotifications();
+            converter.AddMonitors();
+            converter.AddMaintenance(now);
+            converter.AddStatusPages();
+            converter.AddWarnings();
+        });
 
     private static string Describe(string noun, SourceRecord row, string nameColumn = "name") =>
         $"{noun} {Clean(row.GetRaw("id"), 20)} \"{Clean(row.GetRaw(nameColumn), 80)}\"";

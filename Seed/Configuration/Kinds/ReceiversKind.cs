@@ -43,6 +43,9 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
             ["user"] => type != "email",
             ["key"] => type != "twilio",
 
+            // Unless the server restricts access, anyone who knows a topic can read it and publish to it.
+            ["topic"] => type == "ntfy",
+
             // The arguments of a command can contain secrets, but the path of the program cannot.
             ["command"] or ["command", "0"] => false,
             _ => !PublicKeys.Contains(path[0]),

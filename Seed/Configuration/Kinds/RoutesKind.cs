@@ -13,11 +13,11 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
 {
     public const string UnreachablePrefix = "this route is never reached";
 
-    /// <summary>Requests a catch-all route in the same change. The key is not stored.</summary>
-    private const string AddCatchAllKey = "add-catch-all";
+    /// <summary>Requests a catch-all route in the same change, which is the default for the first route. The key is not stored.</summary>
+    public const string AddCatchAllKey = "add-catch-all";
 
-    private const string CatchAllName = "other-alerts";
-    private const int CatchAllOrder = 10_000;
+    /// <summary>High enough for a catch-all route that is added later to take precedence.</summary>
+    private const int CatchAllOrder = 100_000;
 
     private readonly Lock _lock = new();
     private readonly ParsedEntryCache<StoredRoute> _stored = new(RulesDocument.RoutesKey, StoredRuleReader.ReadRouteOrder);
@@ -49,7 +49,10 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
                 body.Origin, "route name", $"{NodeName.ExpectedFormat}; {Route.FileRoutePrefix}NUMBER is reserved for the rules file");
         }
 
-        var addsCatchAll = new ConfigBlock(body, $"{Name}.{name}").GetBoolean(AddCatchAllKey, defaultValue: false);
+        var addsCatchAll = new ConfigBlock(body, $"{Name}.{name}").GetBoolean(AddCatchAllKey, defaultValue: GetRoutes(snapshot).Count == 0);
+
+        // A caller that did not ask for the route may be about to add its own under the usual name.
+        var catchAllName = body.TryGet(AddCatchAllKey, out _) ? "other-alerts" : "default-route";
         body = new HoconObject([.. body.Fields.Where(field => field.Key != AddCatchAllKey)], body.Origin);
         var document = files.ReadRulesDocument();
         var route = StoredRuleReader.ReadRouteOrder(name, body);
@@ -65,9 +68,11 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
             .LintRuleNames(new HoconObject([new(Name, route.Block)], body.Origin), RulesKind.GetRuleNames(document, snapshot))
             .Select(warning => $"match.rule: {warning.Detail}");
         var updated = snapshot.With(snapshot.CreateEntry(change.Changes[0], caller.Name, 0));
+        List<string> additions = [];
         if (addsCatchAll && !GetRoutes(updated).Exists(r => r.Block.IsEnabled() && MatchesAllAlerts(r.Block)))
         {
-            var catchAll = CreateCatchAll(updated).Changes[0];
+            var catchAll = CreateCatchAll(catchAllName, updated).Changes[0];
+            additions.Add($"added the route {catchAll.Name}, so that every receiver still gets all other alerts");
             change = change with { Changes = [.. change.Changes, catchAll] };
             updated = updated.With(updated.CreateEntry(catchAll, caller.Name, 0));
         }
@@ -85,7 +90,7 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         {
             Warnings =
             [
-                .. unknownRules, .. escalation, .. zone, .. ended, .. GetCoverageWarnings(name, updated),
+                .. additions, .. unknownRules, .. escalation, .. zone, .. ended, .. GetCoverageWarnings(name, updated),
                 .. GetPauseWarnings(updated, r => r.Name == name),
             ],
         };
@@ -160,12 +165,12 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         route.Find(["continue"]) is HoconScalar flag && HoconUnits.TryBoolean(flag.Text, out var isSet) && isSet;
 
     /// <summary>Creates a catch-all route to all receivers, because adding the first route disables the implicit route.</summary>
-    private PreparedChange CreateCatchAll(ConfigSnapshot snapshot)
+    private PreparedChange CreateCatchAll(string preferredName, ConfigSnapshot snapshot)
     {
-        var name = CatchAllName;
+        var name = preferredName;
         for (var number = 2; snapshot.GetAll(Name).ContainsKey(name); number++)
         {
-            name = $"{CatchAllName}-{number}";
+            name = $"{preferredName}-{number}";
         }
 
         var receivers = GetValidReceiverNames(snapshot).Order(StringComparer.Ordinal)

@@ -21,6 +21,8 @@ internal sealed class SettingsKind(
 
     public IEnumerable<string> DestinationKeys => ["provider", "tls-ca-pem"];
 
+    public bool KeepsOmittedKeys => true;
+
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot)
     {
         var settings = source.Resolve(snapshot);

@@ -18,8 +18,10 @@ internal sealed record ConfigEntry(string Kind, string Name, long Revision, stri
     public const string PushKindPrefix = "push-";
 
     /// <summary>Parses the body without includes or substitutions from the environment.</summary>
+    /// <param name="durationsWithoutUnit">Receives the durations to which <see cref="ImplicitDurations"/> added a unit.</param>
     /// <exception cref="HoconException">The body is not valid HOCON.</exception>
-    public HoconObject ParseBody() => HoconReader.Read(Body ?? "", $"{Kind}/{Name}");
+    public HoconObject ParseBody(ICollection<MisleadingValue>? durationsWithoutUnit = null) =>
+        ImplicitDurations.AddUnits(HoconReader.Read(Body ?? "", $"{Kind}/{Name}"), [Kind, Name], durationsWithoutUnit);
 
     public bool IsExpired(long nowMs) => ExpiresMs != 0 && ExpiresMs <= nowMs;
 

@@ -18,6 +18,9 @@ internal interface IConfigKind
     /// <summary>Gets the keys that determine where secrets are sent. If one of them changes, all secrets must be provided again.</summary>
     IEnumerable<string> DestinationKeys => ["type", "url", "server", "tls"];
 
+    /// <summary>Gets whether a change keeps the stored keys that it omits. Such a key is removed by setting it to null.</summary>
+    bool KeepsOmittedKeys => false;
+
     /// <summary>Returns the entries that are defined in files, which are read-only. Each block's origin gives its file and line.</summary>
     IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot);
 

@@ -12,7 +12,7 @@ internal interface IConfigFileReader<T>
     IEnumerable<string> StoredDependencies => [];
 
     /// <param name="getOverride">See <see cref="HoconFile.ReadWithOverrides"/>.</param>
-    /// <param name="filter">If set, invalid entries are skipped.</param>
+    /// <param name="filter">If set, invalid entries and those with a <see cref="MisleadingValue"/> are skipped.</param>
     /// <exception cref="HoconException">The file is invalid.</exception>
     T ReadContent(ConfigSnapshot store, Func<string, string?>? getOverride, InvalidEntryFilter? filter);
 
@@ -21,6 +21,8 @@ internal interface IConfigFileReader<T>
 
     /// <summary>Returns the names of the entries in effect, such as "check shop". The content is null if the file is missing.</summary>
     IEnumerable<string> ListEntries(T? content);
+
+    IReadOnlyList<MisleadingValue> GetMisleadingValues(T content);
 
     /// <summary>Loads the secret files that the content refers to, and returns their paths.</summary>
     IEnumerable<string> LoadSecrets(T content) => [];
@@ -43,8 +45,11 @@ internal sealed record FileState<T>(T? LastValid, HoconException? Error = null, 
 
     public IReadOnlyList<ConfigProblem> UnreadableSecrets { get; init; } = [];
 
+    /// <summary>Gets a problem for each <see cref="MisleadingValue"/> that is in effect.</summary>
+    public IReadOnlyList<ConfigProblem> MisleadingValues { get; init; } = [];
+
     /// <summary>Gets the problems that do not make the file invalid.</summary>
-    public IEnumerable<ConfigProblem> Warnings => MissingFiles.Concat(UnreadableSecrets);
+    public IEnumerable<ConfigProblem> Warnings => MissingFiles.Concat(UnreadableSecrets).Concat(MisleadingValues);
 
     /// <summary>Gets the content that is in effect, or null if there is none.</summary>
     public T? Content => Fallback?.Content ?? LastValid;
@@ -127,6 +132,11 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
         {
             var isMissing = stamps[reader.FilePath] == default;
             var valid = isMissing ? null : reader.ReadContent(store, GuardedFile.ReadHocon(Watch), filter: null);
+            if (valid is not null)
+            {
+                RejectNewMisleadingValues(valid, store);
+            }
+
             var missingPaths = stamps.Keys.Where(path => stamps[path] == default).ToList();
             state = new(valid)
             {
@@ -143,6 +153,9 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
         List<ConfigProblem> unreadableSecrets = [];
         if (state.Content is { } content)
         {
+            var misleading = reader.GetMisleadingValues(content)
+                .Select(value => new ConfigProblem($"{reader.Name} (line {value.Origin.Line})", $"{value.Origin}: {value.Text}"));
+            state = state with { MisleadingValues = [.. misleading] };
             foreach (var path in reader.LoadSecrets(content))
             {
                 Watch(path);
@@ -160,6 +173,27 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
         {
             stamps.TryAdd(path, knownStamps.TryGetValue(path, out var stamp) ? stamp : GuardedFile.GetStamp(path));
             return null;
+        }
+    }
+
+    /// <summary>Accepts the values of the previous version, and all values of a file without one, so that no upgrade disables it.</summary>
+    private void RejectNewMisleadingValues(T content, ConfigSnapshot store)
+    {
+        if (reader.GetMisleadingValues(content) is not { Count: > 0 } values)
+        {
+            return;
+        }
+
+        T?[] previous = [_settled.LastValid, new FileFallbackReader<T>(reader, store).ReadStored()];
+        if (previous is [null, null] && !_settled.HasBeenValid)
+        {
+            return;
+        }
+
+        var known = previous.OfType<T>().SelectMany(reader.GetMisleadingValues).Select(value => value.Text).ToHashSet();
+        if (values.FirstOrDefault(value => !known.Contains(value.Text)) is { } added)
+        {
+            throw added.ToException();
         }
     }
 

@@ -122,6 +122,7 @@ internal static class MonitoringServiceCollectionExtensions
     {
         var config = provider.GetRequiredService<IConfigSource>();
         var expiry = provider.GetService<ExpiryMonitor>();
+        var durations = new StoredDurationProblems();
         return () =>
         {
             var nowMs = options.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -131,6 +132,7 @@ internal static class MonitoringServiceCollectionExtensions
             return
             [
                 .. files.Select(text => new SeedProblem(SeedProblemKind.Config, text)),
+                .. SeedProblem.FromConfig(durations.Find(config.Current)),
                 .. backups.Select(text => new SeedProblem(SeedProblemKind.Backup, text)),
                 .. (expiry?.Warnings ?? []).Select(text => new SeedProblem(SeedProblemKind.Expiry, text)),
             ];

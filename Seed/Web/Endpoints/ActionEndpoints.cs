@@ -128,7 +128,7 @@ internal static class ActionEndpoints
             request, new RolloutRequest(message) { Id = ParseUInt64OrZero(request.Id), Who = request.Caller.Name }).ConfigureAwait(false));
     }
 
-    /// <summary>Rejects zero, which would select the default, and a number without a unit, which would mean milliseconds.</summary>
+    /// <summary>Rejects zero, which would select the default.</summary>
     private static long ParseWaitMs(string text)
     {
         var waitMs = ApiRequest.ParseDurationMs("wait", text);

@@ -40,7 +40,7 @@ internal static class AlertEndpoints
             "/alerts/{name}/silence",
             "Silence an alert for a duration, even if it resolves and fires again",
             (name, body, userName) =>
-                new SetSilence { AlertId = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName });
+                new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs("for", body.For), Why = body.Why ?? "", Who = userName });
         routes.PostCommand<SilenceRequest>(
             Permission.Operate,
             "/silences",
@@ -50,7 +50,7 @@ internal static class AlertEndpoints
                 Rule = body.Rule ?? "",
                 Node = body.Node ?? "",
                 Labels = { (body.Labels ?? []).ToDictionary(label => label.Key, label => label.Value ?? "") },
-                ForMs = ApiRequest.ParseWindowMs(body.For),
+                ForMs = ApiRequest.ParseDurationMs("for", body.For),
                 Why = body.Why ?? "",
                 Who = userName,
             });

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.Web.SignIn;
@@ -40,31 +41,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     public static long ParseDurationMs(string field, string? text) =>
         HoconUnits.TryDuration(text ?? "", out var duration) && duration >= TimeSpan.Zero
             ? (long)duration.TotalMilliseconds
-            : throw new UserError($"\"{field}\" must be a duration such as 30m or 2h")
-            {
-                Field = field,
-                Detail = "must be a number with a unit, such as 30m or 2h",
-            };
-
-    /// <summary>Parses the <c>for</c> field of a silence or maintenance window.</summary>
-    public static long ParseWindowMs(string? text)
-    {
-        ThrowIfUnitIsMissing(text ?? "");
-        return ParseDurationMs("for", text);
-    }
-
-    /// <summary>
-    /// Rejects a small <c>for</c> value without a unit, which would be parsed as milliseconds and have no effect. Larger values are
-    /// accepted for compatibility with clients that send milliseconds.
-    /// </summary>
-    public static void ThrowIfUnitIsMissing(string text)
-    {
-        if (HoconUnits.TryDuration(text, out var duration) && duration < TimeSpan.FromSeconds(1)
-            && OptionValidators.ValidateDurationUnit(text) is { } error)
-        {
-            throw UserError.ForField("for", error);
-        }
-    }
+            : throw UserError.ForField(field, HoconUnits.GetMissingUnitError(text ?? "") ?? "must be a duration such as 30m or 2h");
 
     /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
     public string GetQueryValue(string name) => context.Request.Query[name].ToString();
@@ -116,23 +93,19 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     }
 
     /// <summary>Deserializes the body as JSON regardless of the Content-Type header.</summary>
-    public async Task<T> ReadBodyAsync<T>(bool rejectUnknownKeys)
+    public async Task<T> ReadBodyAsync<T>()
     {
         try
         {
-            using var json = await JsonDocument.ParseAsync(context.Request.Body, cancellationToken: RequestAborted).ConfigureAwait(false);
-            var body = json.Deserialize(Json.GetTypeInfo<T>()) ?? throw new JsonException();
+            var json = await JsonNode.ParseAsync(context.Request.Body, cancellationToken: RequestAborted).ConfigureAwait(false);
 
             // A handler that takes a JsonElement validates the keys itself.
-            if (rejectUnknownKeys && body is not JsonElement)
+            if (json is JsonObject fields && typeof(T) != typeof(JsonElement))
             {
-                UnknownInput.RejectKeys<T>(json.RootElement.EnumerateObject().Select(property => property.Name));
+                PrepareKeys<T>(fields);
             }
 
-            // Ignoring a schedule would let the caller believe that a missed run alerts.
-            return body is JobRequest && json.RootElement.EnumerateObject().Any(key => key.Name is "every" or "cron" or "grace")
-                ? throw new UserError("a job report cannot set a schedule; add a push check to alert on missed runs")
-                : body;
+            return json.Deserialize(Json.GetTypeInfo<T>()) ?? throw new JsonException();
         }
         catch (JsonException e) when (e.Path is ['$', '.', .. var field])
         {
@@ -141,11 +114,28 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
                 Data = { [ErrorMiddleware.FieldKey] = field },
             };
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
             var keys = string.Join(", ", Json.GetTypeInfo<T>().Properties.Select(property => property.Name));
             throw new UserError($"the request body must be a JSON object{(keys.Length > 0 ? $"; valid keys: {keys}" : ", such as {}")}", e);
         }
+    }
+
+    private static void PrepareKeys<T>(JsonObject body)
+    {
+        if (typeof(T) == typeof(JobRequest) && body.Any(field => field.Key is "every" or "cron" or "grace"))
+        {
+            throw new UserError("a job report cannot set a schedule; add a push check to alert on missed runs");
+        }
+
+        // Commands and config files use the name "reason".
+        if (Json.GetTypeInfo<T>().Properties.Any(property => property.Name == "why") && !body.ContainsKey("why")
+            && body.Remove("reason", out var reason))
+        {
+            body["why"] = reason;
+        }
+
+        UnknownInput.RejectKeys<T>(body.Select(field => field.Key));
     }
 
     private long ParseTimeMs(string name, string text) => TimeParser.TryParse(text, time, out var timestamp)

@@ -20,18 +20,13 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
             Map(permission, HttpMethods.Get, path, handler)
                 .WithMetadata(new ApiOperation(summary, typeof(T)) { QueryParameters = queryParameters });
 
-    /// <summary>Maps a route that is omitted from the OpenAPI document.</summary>
-    public void GetUnlisted<T>(Permission permission, string path, Func<ApiRequest, Task<T>> handler) =>
-        Map(permission, HttpMethods.Get, path, handler);
-
     public void Delete<T>(Permission permission, string path, string summary, Func<ApiRequest, Task<T>> handler) =>
         Map(permission, HttpMethods.Delete, path, handler).WithMetadata(new ApiOperation(summary, typeof(T)));
 
     public IEndpointConventionBuilder Post<TBody, T>(
         Permission permission, string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) =>
-        Map(permission, HttpMethods.Post, path, async request => await handler(
-                    request, await request.ReadBodyAsync<TBody>(UnknownInput.IsRejectedBy(HttpMethods.Post, path)).ConfigureAwait(false))
-                .ConfigureAwait(false))
+        Map(permission, HttpMethods.Post, path, async request =>
+                await handler(request, await request.ReadBodyAsync<TBody>().ConfigureAwait(false)).ConfigureAwait(false))
             .WithMetadata(new ApiOperation(summary, typeof(T)) { RequestBodyType = typeof(TBody) });
 
     /// <param name="createCommand">Creates the command from the first route value, the request body and the caller's name.</param>
@@ -68,11 +63,7 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
                 throw new BadHttpRequestException($"\"dry-run\" is only supported under {RoutePrefix}/config; no changes were made");
             }
 
-            if (UnknownInput.IsRejectedBy(method, path))
-            {
-                UnknownInput.RejectQueryParameters(context);
-            }
-
+            UnknownInput.RejectQueryParameters(context);
             try
             {
                 var result = await handler(new ApiRequest(context, router, time)).ConfigureAwait(false);

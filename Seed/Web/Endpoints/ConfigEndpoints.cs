@@ -252,6 +252,12 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
             context.Response.StatusCode = result.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK;
         }
 
+        if (request is PutConfig change && result.Item is { } saved)
+        {
+            var apiRequest = new ApiRequest(context, router, time);
+            result.Warnings.Add(await EntryNameWarnings.FindAsync(apiRequest, change.Kind, saved).ConfigureAwait(false));
+        }
+
         await CompressedResponse.FromJson(new ConfigResultDto(result, isDryRun)).SendAsync(context).ConfigureAwait(false);
     }
 

@@ -39,7 +39,7 @@ internal static class EnrollmentEndpoints
         var response = await request.AskAsync<OperatorDone>(new MakeToken
         {
             Role = body.Role ?? "",
-            ForMs = isFleet && body.For is null ? 0 : ApiRequest.ParseWindowMs(body.For ?? "1h"),
+            ForMs = isFleet && body.For is null ? 0 : ApiRequest.ParseDurationMs("for", body.For ?? "1h"),
             Names = GetNamePattern(body),
             Fleet = isFleet,
             Ephemeral = isEphemeral,

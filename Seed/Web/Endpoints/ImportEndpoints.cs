@@ -25,6 +25,7 @@ internal static class ImportEndpoints
             Name = body.Name ?? "",
             AppriseUrl = body.AppriseUrl ?? "",
             Jobs = { body.Jobs?.Select(mapping => mapping ?? "") ?? [] },
+            Replace = body.Replace ?? false,
             DryRun = body.DryRun ?? false,
             Files =
             {

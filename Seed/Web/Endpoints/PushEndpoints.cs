@@ -151,6 +151,12 @@ internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings s
             return;
         }
 
+        if (HoconUnits.GetMissingUnitError(query["duration"].ToString()) is { } unitError)
+        {
+            await RespondAsync(context, StatusCodes.Status400BadRequest, $"the duration {unitError}").ConfigureAwait(false);
+            return;
+        }
+
         var given = query["msg"].ToString() is { Length: > 0 } msg ? msg : query["error"].ToString();
         var message = given.Length > 0 ? given : await ReadLastLineAsync(context).ConfigureAwait(false);
         var token = (string)route["token"]!;

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Microsoft.AspNetCore.Http;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
@@ -8,40 +7,6 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 /// </summary>
 internal static class UnknownInput
 {
-    /// <summary>Routes that ignore unknown keys and parameters for backward compatibility. Do not extend this list.</summary>
-    private static readonly FrozenSet<string> LenientRoutes = FrozenSet.Create(
-        StringComparer.Ordinal,
-        "GET /alerts",
-        "GET /checks",
-        "GET /containers",
-        "GET /deeds",
-        "GET /events",
-        "GET /incidents",
-        "GET /jobs",
-        "GET /maintenance",
-        "GET /me",
-        "GET /nodes",
-        "GET /nodes/{name}",
-        "GET /nodes/{name}/actions",
-        "GET /nodes/{name}/actions/{id}",
-        "GET /nodes/{name}/history",
-        "GET /top",
-        "GET /units",
-        "POST /alerts/{name}/acknowledge",
-        "POST /alerts/{name}/silence",
-        "POST /alerts/{name}/unacknowledge",
-        "POST /incidents",
-        "POST /incidents/{id}/end",
-        "POST /incidents/{id}/update",
-        "POST /jobs/{name}",
-        "POST /maintenance",
-        "POST /maintenance/{name}/end",
-        "POST /nodes/{name}/actions",
-        "POST /nodes/{name}/maintenance",
-        "POST /silences/{name}/end");
-
-    public static bool IsRejectedBy(string method, string path) => !LenientRoutes.Contains($"{method} {path}");
-
     /// <summary>Accepts only the parameters that the endpoint declares in its <see cref="ApiOperation"/>.</summary>
     public static void RejectQueryParameters(HttpContext context)
     {

@@ -102,7 +102,14 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             HistoryEndpoints.GetEventSummaryAsync,
             since,
             until);
-        routes.GetUnlisted(Permission.Read, "/deeds", HistoryEndpoints.GetOperatorEventsAsync);
+        routes.Get(
+            Permission.Read,
+            "/deeds",
+            "List acknowledgments, mutes, maintenance and actions in chronological order",
+            HistoryEndpoints.GetOperatorEventsAsync,
+            since,
+            until,
+            ("node", "Filter by node or check"));
         AuditEndpoints.Map(routes);
         AlertEndpoints.Map(routes);
         BacktestEndpoints.Map(routes);
@@ -275,5 +282,5 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
     }
 
     private static SetMaintenance CreateMaintenanceCommand(string name, DurationRequest body, string userName) =>
-        new() { Node = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName };
+        new() { Node = name, ForMs = ApiRequest.ParseDurationMs("for", body.For), Why = body.Why ?? "", Who = userName };
 }

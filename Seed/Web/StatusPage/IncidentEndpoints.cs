@@ -37,10 +37,9 @@ internal sealed class IncidentEndpoints(TimeProvider time)
         };
         if (body.For is { Length: > 0 } durationText)
         {
-            ApiRequest.ThrowIfUnitIsMissing(durationText);
             command.UntilMs = IncidentTimes.TryParseDuration(durationText, out var duration)
                 ? (start + duration).ToUnixTimeMilliseconds()
-                : throw UserError.ForField("for", $"must be {IncidentTimes.ExpectedDuration}");
+                : throw UserError.ForField("for", HoconUnits.GetMissingUnitError(durationText) ?? $"must be {IncidentTimes.ExpectedDuration}");
         }
 
         return SendCommandAsync(request, command);

@@ -12,7 +12,7 @@ internal sealed class MaintenanceOptions(string durationDescription)
     private readonly Option<string> _announcement = CreateOption("--public", "TEXT", "Message to publish on the status page");
 
     public Option<string> Duration { get; } = CreateOption("--for", "TIME", durationDescription)
-        .WithValidator(text => OptionValidators.ValidateDuration(text) ?? OptionValidators.ValidateDurationUnit(text));
+        .WithValidator(OptionValidators.ValidateDuration);
 
     public Option<string> Reason { get; } = CreateOption("--reason", "TEXT", "Reason to display with the node");
 

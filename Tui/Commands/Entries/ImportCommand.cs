@@ -82,8 +82,16 @@ internal static class ImportCommand
             HelpName = "URL",
             Description = "Apprise API server for notification services that have no built-in receiver",
         }.WithValidator(text => HostNames.TryParseUrl(text, out _) ? null : "must be a URL such as http://apprise.example:8000");
-        command.Add(apprise);
-        Configure(command, "entry", run => new ImportConfig(readInput(run)) { AppriseUrl = run.Arguments.GetValue(apprise) ?? "" });
+        var replace = new Option<bool>("--replace")
+        {
+            Description = "Replace imported checks and receivers that have the same name but another address [default: keep both]",
+        };
+        command.Add(apprise, replace);
+        Configure(command, "entry", run => new ImportConfig(readInput(run))
+        {
+            AppriseUrl = run.Arguments.GetValue(apprise) ?? "",
+            Replace = run.Arguments.GetValue(replace),
+        });
     }
 
     private static void Configure(ProgramCommand command, string noun, Func<CommandInvocation, ImportConfig> readInput)

@@ -62,7 +62,7 @@ internal sealed class MaintenanceForm : SettingsForm
         _duration = new FormField("Duration", entry is null ? "1h" : Get("for", GetDuration(entry)), "For example, 30m, 2h or 1d")
         {
             IsRequired = true,
-            Validate = text => ValidateDuration(text) ?? (ParseDuration(text) > TimeSpan.Zero ? null : "must be positive"),
+            Validate = OptionValidators.ValidatePositiveDuration,
         };
         _reason = new FormField("Reason", GetQuoted("reason", reason), "Shown with the nodes");
         _announcement = new FormField("Announcement", GetQuoted("public"), "Published on the status page")

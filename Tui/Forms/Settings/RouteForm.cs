@@ -46,7 +46,7 @@ internal sealed class RouteForm : SettingsForm
         if (isFirst)
         {
             var catchAll = FormField.CreateCheckBox("Add catch-all", true, "Keep sending all other alerts to every receiver");
-            _settings.Add((catchAll, FormField.Off, ["add-catch-all"], SettingText.ToScalar));
+            _settings.Add((catchAll, "", ["add-catch-all"], SettingText.ToScalar));
         }
 
         AddList("Severities", ["match", "severity"], "any", string.Join(", ", Severities), text => ValidateChoices(text, Severities));
@@ -64,7 +64,7 @@ internal sealed class RouteForm : SettingsForm
         var repeat = new FormField("Remind every", entry?.Format("repeat") ?? "", "Until the alert is acknowledged; 0s turns reminders off")
         {
             Default = "the global interval",
-            Validate = ValidateDuration,
+            Validate = OptionValidators.ValidateDuration,
         };
         Add(repeat, SettingText.ToScalar, "repeat");
         var proceed = FormField.CreateCheckBox("Continue", entry is not null && RouteOrder.Continues(entry), "Also use later routes");
@@ -172,7 +172,7 @@ internal sealed class RouteForm : SettingsForm
         var after = new FormField("  after", ConfigValueText.Format(step.Find(["after"])), "How long the alert can stay unacknowledged")
         {
             Default = "15m",
-            Validate = ValidateDuration,
+            Validate = OptionValidators.ValidateDuration,
             IsApplicable = () => receivers.Text.Trim().Length > 0,
         };
         _steps.Add((after, receivers));

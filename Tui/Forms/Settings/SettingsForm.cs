@@ -10,9 +10,6 @@ internal abstract class SettingsForm(ConfigKind kind, LoadedEntry? entry) : Conf
 
     protected LoadedEntry? Entry => entry;
 
-    protected static string? ValidateDuration(string text) =>
-        OptionValidators.ValidateDuration(text) ?? OptionValidators.ValidateDurationUnit(text);
-
     /// <summary>Returns the field at which the seed's error for a key path is shown, or null.</summary>
     protected virtual FormField? FindField(string key) => null;
 

@@ -29,7 +29,7 @@ internal sealed class UserForm : SettingsForm
         _lifetime = new FormField("Access ends in", "", "For example, 12h or 30d, or never")
         {
             Default = entry?.Format("expires") is { Length: > 0 } ? "unchanged" : "never",
-            Validate = text => text == "never" ? null : OptionValidators.ValidateLifetime(text) ?? ValidateDuration(text),
+            Validate = text => text == "never" ? null : OptionValidators.ValidateLifetime(text),
         };
         FormField[] identity = entry is null ? [_name] : [];
         Fields = [.. identity, _role, _nodes, _checks, _lifetime];

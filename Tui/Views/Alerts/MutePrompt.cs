@@ -27,12 +27,7 @@ internal static class MutePrompt
 
         if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
         {
-            return "start with a duration, such as 30m or 2h";
-        }
-
-        if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
-        {
-            return unitError;
+            return Hocon.HoconUnits.GetMissingUnitError(parts[0]) ?? "start with a duration, such as 30m or 2h";
         }
 
         foreach (var mute in mutes)

@@ -244,15 +244,15 @@ internal static class PaletteCommands
             return "expected nodes or checks, a duration and a reason, such as \"web-*,role=db 2h patching\"";
         }
 
+        if (Hocon.HoconUnits.GetMissingUnitError(parts[1]) is { } unitError)
+        {
+            return $"duration {parts[1]} {unitError}";
+        }
+
         var duration = TimeSpan.Zero;
         if (parts[1] != "off" && (!Hocon.HoconUnits.TryDuration(parts[1], out duration) || duration <= TimeSpan.Zero))
         {
             return $"invalid duration \"{parts[1]}\"; expected off or a value such as 30m, 2h or 1d";
-        }
-
-        if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
-        {
-            return $"duration {parts[1]} {unitError}";
         }
 
         var reason = parts.Length > 2 ? parts[2] : "";

@@ -25,14 +25,14 @@ internal static class SilencePaletteCommand
             return "expected a target, duration and reason, such as \"web-3 2h disk swap\"";
         }
 
+        if (Hocon.HoconUnits.GetMissingUnitError(parts[1]) is { } unitError)
+        {
+            return $"duration {parts[1]} {unitError}";
+        }
+
         if (!Hocon.HoconUnits.TryDuration(parts[1], out var duration) || duration <= TimeSpan.Zero)
         {
             return $"invalid duration \"{parts[1]}\"; expected a value such as 30m, 2h or 1d";
-        }
-
-        if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
-        {
-            return $"duration {parts[1]} {unitError}";
         }
 
         var silence = new SetSilence { ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" };

@@ -137,26 +137,32 @@ public sealed class SettingsTests : IDisposable
         Assert.Equal(TimeSpan.FromSeconds(30), settings.GetDuration("monitor.cluster.down-after"));
     }
 
-    [Theory]
-    [InlineData("monitor.cluster.down-after = 20", "= 20 is interpreted as 20 milliseconds; specify a unit, such as 20s")]
-    [InlineData("monitor.seed.history.keep-raw = 86400", "is interpreted as 86400 milliseconds")]
-    [InlineData("monitor.log.file-size = 10", "= 10 is interpreted as 10 bytes; specify a unit, such as 10 MiB")]
-    [InlineData("monitor.cluster.down-after = 5000", null)]
-    [InlineData("monitor.log.file-size = 1000000", null)]
-    [InlineData("monitor { seed.port = 1, log.files = 1, cluster.down-after = 20s }", null)]
-    public void Warns_about_an_implausibly_small_value_without_a_unit(string text, string? expectedMessage)
+    [Fact]
+    public void Every_duration_requires_a_unit()
     {
-        var file = WriteConfigFile(text);
-        var warnings = Load([], (SettingsLoader.ConfigKey, file)).Warnings;
-        if (expectedMessage is null)
+        var keys = SettingsLoader.GetKeys()
+            .Where(key => SettingsLoader.ReferenceConfig.Find(key) is HoconScalar { Text: not "0" } value
+                && HoconUnits.TryDuration(value.Text, out _))
+            .ToList();
+
+        Assert.Contains("monitor.cluster.down-after", keys);
+        Assert.All(keys, key =>
         {
-            Assert.Empty(warnings);
-        }
-        else
-        {
-            Assert.Contains(expectedMessage, Assert.Single(warnings), StringComparison.Ordinal);
-            Assert.StartsWith(file + ":1:", warnings[0], StringComparison.Ordinal);
-        }
+            var file = WriteConfigFile($"{key} = 20");
+            var error = Assert.Throws<UserError>(() => Load([], (SettingsLoader.ConfigKey, file)));
+            Assert.StartsWith(file + ":1:", error.Message, StringComparison.Ordinal);
+            Assert.EndsWith($"{key} must include a unit, such as 20s, 20m or 20h", error.Message, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void An_implausibly_small_size_requires_a_unit()
+    {
+        var error = Assert.Throws<UserError>(() => Load([], (SettingsLoader.ConfigKey, WriteConfigFile("monitor.log.file-size = 10"))));
+        Assert.EndsWith("must include a unit, such as 10MiB or 10B", error.Message, StringComparison.Ordinal);
+
+        var file = WriteConfigFile("monitor { seed.port = 1, log { files = 1, file-size = 1000000 } }");
+        Assert.Equal(1_000_000, Load([], (SettingsLoader.ConfigKey, file)).GetByteSize("monitor.log.file-size"));
     }
 
     [Fact]
@@ -187,7 +193,6 @@ public sealed class SettingsTests : IDisposable
     [InlineData("-5s", "a duration such as 10s, 5m, 2h or 1d")]
     [InlineData("infinite", "a duration such as 10s, 5m, 2h or 1d")]
     [InlineData("10ms", "at least 1s")]
-    [InlineData("400", "at least 1s (a number without a unit is in milliseconds)")]
     public void Invalid_duration_error_states_the_allowed_values(string text, string expectedMessage)
     {
         var settings = Load(new() { ["MONITOR_CLUSTER_DOWN_AFTER"] = text });

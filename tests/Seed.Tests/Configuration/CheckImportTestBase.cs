@@ -16,9 +16,12 @@ public abstract class CheckImportTestBase : ConfigTestBase
             Store)),
     ];
 
+    private protected bool Replaces { get; set; }
+
     private protected ImportReport Import(string format, ImportFile file, bool isDryRun = false, Caller? caller = null)
     {
         var request = new ImportConfig { Format = format, Files = { file }, DryRun = isDryRun, AppriseUrl = "http://apprise.example" };
+        request.Replace = Replaces;
         var plan = format == "gatus"
             ? GatusConverter.Convert(request, Service)
             : KumaConverter.Convert(request, Service, TimeProvider.System.GetUtcNow());

@@ -22,14 +22,19 @@ public sealed class ConfigServiceTests : ConfigTestBase
         Assert.False(Put(kind, "it", body).Created);
     }
 
-    [Fact]
-    public void The_first_route_can_add_a_catch_all_route()
+    [Theory]
+    [InlineData("", "added the route default-route", "default-route")]
+    [InlineData("add-catch-all = on", "added the route other-alerts", "other-alerts")]
+    [InlineData("add-catch-all = off", "alerts that match no route are not sent")]
+    public void The_first_route_does_not_stop_other_alerts_unless_asked_to(string option, string warning, params string[] added)
     {
         Put("receivers", "chat", Webhook);
 
-        Assert.Empty(Put("routes", "quiet", "match.severity = info, receivers = [], add-catch-all = on").Warnings);
-        Assert.Equal(["quiet", "other-alerts"], Service.List("routes").Items.Select(route => route.Name));
-        Assert.Contains("chat", Service.List("routes").Items[1].Body, StringComparison.Ordinal);
+        var result = Put("routes", "quiet", $"match.severity = info, receivers = [], {option}");
+
+        Assert.Contains(warning, Assert.Single(result.Warnings), StringComparison.Ordinal);
+        Assert.Equal(["quiet", .. added], Service.List("routes").Items.Select(route => route.Name));
+        Assert.All(added, name => Assert.Contains("chat", Service.Get("routes", name).Body, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -78,12 +83,12 @@ public sealed class ConfigServiceTests : ConfigTestBase
     [Fact]
     public void A_warning_about_a_rule_has_the_path_of_its_value()
     {
-        var result = Put("rules", "it", """metric = system.memory.utilization, above = 90%, overrides."db.1".above = 95""");
+        var result = Put("rules", "it", """metric = system.memory.utilization, above = 90%, overrides."db.1".above = -1""");
 
         var warning = Assert.Single(result.FieldWarnings);
         Assert.Equal([warning.Text], result.Warnings);
         Assert.Equal("overrides.\"db.1\".above", warning.Field);
-        Assert.StartsWith("the value is 95, but ", warning.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("the value is -1, but ", warning.Detail, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -176,7 +181,7 @@ public sealed class ConfigServiceTests : ConfigTestBase
     public void Warns_about_routes_and_receivers_that_have_no_effect()
     {
         Assert.Collection(
-            Put("routes", "a", "match.rule = node-lfet, receivers = []").Warnings,
+            Put("routes", "a", "match.rule = node-lfet, receivers = [], add-catch-all = off").Warnings,
             warning => Assert.StartsWith("match.rule: no rule matches", warning, StringComparison.Ordinal),
             warning => Assert.StartsWith("alerts that match no route", warning, StringComparison.Ordinal));
         Assert.Empty(Put("routes", "b", "receivers = []").Warnings);

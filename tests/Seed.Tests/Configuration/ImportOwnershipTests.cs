@@ -99,6 +99,7 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
     [InlineData("pagerduty: { integration-key: secret1 }", "pagerduty: { integration-key: secret2 }", "key", true)]
     public void Changed_destination_and_target_are_noted_without_secrets(string first, string second, string key, bool isDryRun)
     {
+        Replaces = true;
         Import("gatus", CreateFile(first, 1));
         Assert.Empty(Import("gatus", CreateFile(first, 1), isDryRun).Entries.SelectMany(entry => entry.Notes));
 
@@ -108,16 +109,39 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
             [$"changes the destination ({key})", "changes the target (tcp)", "replaces the current value of every"],
             report.Entries.SelectMany(entry => entry.Notes, (_, note) => note.Split(';')[0]));
         Assert.DoesNotContain("secret", report.ToString(), StringComparison.Ordinal);
-
-        static ImportFile CreateFile(string provider, int instance) => new()
-        {
-            Name = "config.yaml",
-            Text = $$"""
-                alerting: { {{provider}} }
-                endpoints: [{ name: a, url: "tcp://a:{{instance}}", interval: {{instance}}m, conditions: ["[CONNECTED] == true"] }]
-                """,
-        };
     }
+
+    [Fact]
+    public void Entries_with_the_same_name_and_different_addresses_are_all_kept()
+    {
+        var files = Enumerable.Range(1, 3).Select(i => CreateFile($"slack: {{ webhook-url: 'https://a{i}.example/' }}", i)).ToList();
+        foreach (var file in files)
+        {
+            Assert.All(Import("gatus", file).Entries, entry => Assert.Equal("created", entry.Change));
+        }
+
+        Assert.All(files, file => Assert.All(Import("gatus", file).Entries, entry => Assert.Equal("unchanged", entry.Change)));
+        foreach (var (index, suffix) in new[] { "", "-2", "-3" }.Index())
+        {
+            AssertStored("checks", $"a{suffix}", $"tcp = \"a:{index + 1}\", labels.notify-gatus-slack{suffix} = yes");
+            AssertStored("receivers", $"gatus-slack{suffix}", $"url = \"https://a{index + 1}.example/\"");
+            AssertStored("routes", $"gatus-slack{suffix}", $"receivers = [gatus-slack{suffix}]");
+        }
+    }
+
+    private static ImportFile CreateFile(string provider, int instance) => new()
+    {
+        Name = "config.yaml",
+        Text = $$"""
+            alerting: { {{provider}} }
+            endpoints:
+              - name: a
+                url: "tcp://a:{{instance}}"
+                interval: {{instance}}m
+                conditions: ["[CONNECTED] == true"]
+                alerts: [{ type: {{provider.Split(':')[0]}}, failure-threshold: 1 }]
+            """,
+    };
 
     private static string CreateDashboard(string uid, string title, string query) =>
         $$"""{"uid": "{{uid}}", "title": "{{title}}", "panels": [{"type": "stat", "targets": [{"expr": "{{query}}"}]}]}""";

@@ -85,6 +85,7 @@ public sealed class KumaImportTests : CheckImportTestBase
         Put("checks", "front-page", "tcp = \"db:2\", from = [web-1], labels.imported-from = uptime-kuma");
         Put("receivers", "chat", "type = slack, url = \"https://chat.example/\"");
 
+        Replaces = true;
         var entries = ImportDatabase(caller: Operator).Entries.ToDictionary(entry => $"{entry.Kind}/{entry.Name}");
 
         AssertStored("checks", "mine", "tcp = \"db:1\"");
@@ -92,7 +93,7 @@ public sealed class KumaImportTests : CheckImportTestBase
         AssertStored("routes", "all-alerts", "receivers = [chat]");
         AssertStored("receivers", "kuma-ops", "restricted = true");
         Assert.Equal(
-            ["changes the target (tcp, http); to monitor both targets, use different titles and import both files"],
+            ["changes the target (tcp, http); to keep both, import without --replace"],
             entries["checks/front-page"].Notes);
         Assert.Contains("was not imported has this name", entries["checks/mine"].Reason, StringComparison.Ordinal);
         Assert.Contains("ask an admin", entries["status-pages/shop"].Reason, StringComparison.Ordinal);

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
@@ -48,6 +49,25 @@ public sealed class SharedRetentionTests : DataFolderTestBase
 
         Assert.Equal((Days(7), Days(60), Unlimited), GetRetention(settings));
         Assert.Contains("keep-hours", Assert.Single(settings.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Setting_one_key_keeps_the_others_and_null_restores_a_default()
+    {
+        var store = new ConfigStore(
+            ControlDatabase.CreateSqlite(Path.Combine(Folder.Path, "config.db")), new ClockMonitor(TimeProvider.System));
+        var source = new SharedSettingsSource(Load("a"), store);
+        var service = new ConfigService([new SettingsKind(source, _ => { }, _ => [])], store, TimeProvider.System);
+
+        Assert.Equal((Days(1), Days(365), Days(730)), Set("keep-minutes = 365d"));
+        Assert.Equal((Days(7), Days(365), Days(730)), Set("keep-raw = 7d"));
+        Assert.Equal((Days(7), Days(30), Days(730)), Set("keep-minutes = null"));
+
+        (TimeSpan, TimeSpan, TimeSpan) Set(string body)
+        {
+            service.Put(new PutConfig { Kind = "settings", Name = "history", Body = body }, new Caller("ann", Role.Admin, "token"));
+            return GetRetention(source.Resolve(store.Current));
+        }
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth;
@@ -95,6 +96,42 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
     }
 
     [Fact]
+    public async Task No_route_ignores_an_unknown_parameter_or_key()
+    {
+        foreach (var route in GetRoutes(await GetOpenApiDocumentAsync()))
+        {
+            var separator = route.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+            await AssertRefusedAsync($"{route.Path}{separator}misspelled=1", route.Body);
+
+            // The fake seed accepts any object as a config entry.
+            if (route is { Body: ['{', ..] } && route.Method == HttpMethod.Post && !route.Path.Contains("/test", StringComparison.Ordinal))
+            {
+                var body = JsonNode.Parse(route.Body)!;
+                body["misspelled"] = 1;
+                await AssertRefusedAsync(route.Path, body.ToJsonString());
+            }
+
+            async Task AssertRefusedAsync(string path, string? content)
+            {
+                using var response = await SendAsync(route.Method, path, content);
+                var text = await response.Content.ReadAsStringAsync();
+                Assert.True(
+                    response.StatusCode == HttpStatusCode.BadRequest && text.Contains("misspelled", StringComparison.Ordinal),
+                    $"{route}: {text}");
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("""{"for": "1h", "reason": "new disks"}""", HttpStatusCode.OK)]
+    [InlineData("""{"for": "1h", "reason": "new disks", "why": "other"}""", HttpStatusCode.BadRequest)]
+    public async Task Reason_is_another_name_for_why(string body, HttpStatusCode expected)
+    {
+        using var response = await SendAsync(HttpMethod.Post, "/api/v1/nodes/web-1/maintenance", body);
+        Assert.Equal(expected, response.StatusCode);
+    }
+
+    [Fact]
     public async Task Every_request_example_matches_its_OpenAPI_schema()
     {
         var document = await GetOpenApiDocumentAsync();
@@ -108,7 +145,7 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
     {
         var mapped = Server!.Routes.Select(r => $"{r.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} {r.RoutePattern.RawText}")
             .Where(route => route.Contains(" /api/v1/", StringComparison.Ordinal))
-            .Except(["GET /api/v1/deeds", "GET /api/v1/openapi.json"]);
+            .Except(["GET /api/v1/openapi.json"]);
         var documented = GetRoutes(await GetOpenApiDocumentAsync()).Select(route => route.ToString().Split('?')[0]);
         Assert.Equal(mapped.Order(StringComparer.Ordinal), documented.Order(StringComparer.Ordinal));
     }
@@ -153,18 +190,6 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
         Assert.Contains("""parameter \"<b>\";""", await error.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.Equal("application/json", error.Content.Headers.ContentType?.MediaType);
         Assert.Equal(["nosniff"], error.Headers.GetValues("X-Content-Type-Options"));
-    }
-
-    [Fact]
-    public async Task The_legacy_audit_route_is_served_but_not_documented()
-    {
-        using var legacy = await SendAsync(HttpMethod.Get, "/api/v1/deeds", null);
-        using var current = await SendAsync(HttpMethod.Get, "/api/v1/audit", null);
-        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (legacy.StatusCode, current.StatusCode));
-
-        var paths = GetRoutes(await GetOpenApiDocumentAsync()).Select(r => r.Path).ToList();
-        Assert.Contains(paths, path => path.Contains("/audit", StringComparison.Ordinal));
-        Assert.DoesNotContain(paths, path => path.Contains("/deeds", StringComparison.Ordinal));
     }
 
     /// <summary>

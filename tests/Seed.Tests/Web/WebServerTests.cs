@@ -134,21 +134,19 @@ public sealed class WebServerTests : WebTestKit
     [Theory]
     [InlineData("/api/v1/alerts/a1/silence")]
     [InlineData("/api/v1/nodes/web-1/maintenance")]
-    public async Task Rejects_a_short_duration_without_a_unit(string path)
+    public async Task Rejects_a_duration_without_a_unit(string path)
     {
         SignIn(isOperator: true);
         using var response = await Http.PostAsJsonAsync(GetUrl(path), new { @for = "30" });
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
-        Assert.Contains("must include a unit, such as 30m", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("must include a unit, such as 30s, 30m", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("0", 0)]
     [InlineData("30ms", 30)]
-    [InlineData("1000", 1000)]
-    [InlineData("7200000", 7_200_000)]
-    public void Accepts_other_durations_in_milliseconds(string text, long expectedMs) =>
-        Assert.Equal(expectedMs, ApiRequest.ParseWindowMs(text));
+    public void Accepts_zero_and_durations_with_a_unit(string text, long expectedMs) =>
+        Assert.Equal(expectedMs, ApiRequest.ParseDurationMs("for", text));
 
     [Fact]
     public async Task Rejects_cross_origin_posts_and_WebSocket_connections()

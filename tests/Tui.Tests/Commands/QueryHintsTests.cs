@@ -32,11 +32,10 @@ public sealed class QueryHintsTests
         Assert.Equal(hasHint, QueryHints.FormatSyntaxHint(expression, new PromQLError { Position = position }).Length > 0);
 
     [Fact]
-    public void A_short_period_requires_a_unit()
+    public void A_period_requires_a_unit()
     {
-        var error = Assert.Throws<UsageError>(() => TimeRangeOptions.ParsePeriod("--since", "5", default));
+        var error = Assert.Throws<UsageError>(() => TimeRangeOptions.ParseDuration("--since", "5", default));
         Assert.Contains("must include a unit", error.Message);
-        Assert.Equal(TimeSpan.FromMilliseconds(500), TimeRangeOptions.ParsePeriod("--step", "500ms", default));
-        Assert.Equal(TimeSpan.FromMinutes(1), TimeRangeOptions.ParsePeriod("--since", "60000", default));
+        Assert.Equal(TimeSpan.FromMilliseconds(500), TimeRangeOptions.ParseDuration("--step", "500ms", default));
     }
 }

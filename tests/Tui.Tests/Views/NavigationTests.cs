@@ -107,7 +107,7 @@ public sealed class NavigationTests : ViewTestBase
     {
         Type(":mute rack=a1 30 replacing the disks in the lower half of the rack\n");
 
-        Assert.Equal("duration 30 must include a unit, such as 30m or 30h", Draw(80, 24)[22].Trim());
+        Assert.Equal("duration 30 must include a unit, such as 30s, 30m or 30h", Draw(80, 24)[22].Trim());
     }
 
     [Fact]

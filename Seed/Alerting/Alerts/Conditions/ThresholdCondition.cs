@@ -39,8 +39,11 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
     }
 
     /// <summary>Returns the window, 0 if averaging is turned off, or null if the key is not set.</summary>
-    public static long? ReadAverageMs(ConfigBlock fields) =>
-        fields.GetValue<long>(AverageKey, TryParseAverage, "a duration from 2s to 1d, such as 5m, or off");
+    public static long? ReadAverageMs(ConfigBlock fields)
+    {
+        fields.RejectMissingUnit(AverageKey);
+        return fields.GetValue<long>(AverageKey, TryParseAverage, "a duration from 2s to 1d, such as 5m, or off");
+    }
 
     public static double ReadClearThreshold(ConfigBlock fields, bool above, double threshold)
     {

@@ -5,22 +5,12 @@ using ClusterMonitor.Seed.PromQL.Syntax;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 /// <summary>
-/// Finds likely mistakes in a rules file, such as an unreachable threshold, an unknown metric or a duration without a unit. These are only
-/// warnings, because rejecting the file would also disable the valid rules.
+/// Finds likely mistakes in a rules file, such as an unknown metric. A threshold that can never be reached or that has the wrong unit is
+/// an error.
 /// </summary>
 internal static class RuleLinter
 {
     private static readonly string[] ThresholdKeys = ["above", "below", "clear", "reaches"];
-
-    /// <summary>The keys that hold a duration in any block.</summary>
-    private static readonly string[] DurationKeys =
-    [
-        "for", "clear-for", "within", "over", "wait", "gather", "interval", "repeat", "stable-for", "after", "timeout", "idle-timeout",
-        "remediate-wait",
-    ];
-
-    /// <summary>The blocks whose keys are user-defined and therefore not checked.</summary>
-    private static readonly string[] UserDefinedBlocks = ["labels", "attributes", "environment"];
 
     public static ImmutableArray<RuleWarning> LintValues(HoconObject file, IEnumerable<Rule> rules) =>
     [
@@ -37,7 +27,6 @@ internal static class RuleLinter
         .. rules.SelectMany(r => file.Find(["rules", r.Name, "above"]) is HoconScalar above && r.Condition is QueryCondition query
             ? LintErrorRatio($"rules.{r.Name}.above", above, query)
             : []),
-        .. LintDurations(file, ""),
     ];
 
     /// <summary>Finds patterns in routes and inhibitions that do not match any enabled or disabled rule.</summary>
@@ -99,7 +88,8 @@ internal static class RuleLinter
     {
         if (condition.ThresholdValue >= 1 && !above.Text.EndsWith('%') && IsErrorRatio(condition.Query.Root))
         {
-            yield return RuleWarning.ForValue(above, path, $"but an error ratio is at most 1; did you mean {above.Text}%?");
+            var problem = $"but an error ratio is at most 1; did you mean {above.Text}%?";
+            yield return RuleWarning.ForValue(above, path, problem) with { IsError = true };
         }
     }
 
@@ -201,16 +191,25 @@ internal static class RuleLinter
         {
             foreach (var key in ThresholdKeys)
             {
-                if (thresholdBlock?.Find([key]) is HoconScalar { IsNull: false } threshold
-                    && (LintUnit(threshold.Text, metric) ?? LintRange(key, threshold.Text, metric, condition)) is { } warning)
+                if (thresholdBlock?.Find([key]) is not HoconScalar { IsNull: false } threshold)
                 {
-                    yield return RuleWarning.ForValue(threshold, $"{blockPath}.{key}", warning);
+                    continue;
+                }
+
+                if ((LintUnit(threshold.Text, metric) ?? LintRange(key, threshold.Text, metric, condition)) is { } problem)
+                {
+                    yield return RuleWarning.ForValue(threshold, $"{blockPath}.{key}", problem) with { IsError = true };
+                }
+                else if (key == "above" && ThresholdParser.TryParse(threshold.Text, out var value) && value < metric.MinValue)
+                {
+                    // This is a way to test notifications, and it cannot go unnoticed.
+                    yield return RuleWarning.ForValue(threshold, $"{blockPath}.{key}", $"but {metric.Name} is always above this threshold");
                 }
             }
         }
     }
 
-    /// <summary>Warns if a threshold is a percentage, size or duration but the metric has a different unit.</summary>
+    /// <summary>Returns an error if a threshold is a percentage, size or duration but the metric has a different unit.</summary>
     private static string? LintUnit(string text, KnownMetric metric)
     {
         var unit = metric.Unit.EndsWith("/s", StringComparison.Ordinal) ? metric.Unit[..^2] : metric.Unit;
@@ -220,7 +219,7 @@ internal static class RuleLinter
             : null;
     }
 
-    /// <summary>Warns if a threshold is outside the metric's range, which makes the condition always true or always false.</summary>
+    /// <summary>Returns an error if the metric can never reach a threshold.</summary>
     private static string? LintRange(string key, string text, KnownMetric metric, SeriesCondition condition)
     {
         ThresholdParser.TryParse(text, out var threshold);
@@ -229,9 +228,10 @@ internal static class RuleLinter
         var isUnbounded = condition is { Sum: true, UsesDefaultStates: false } && condition.Attributes.Find("cpu") is not { All: [""] };
         var maxValue = isUnbounded ? double.PositiveInfinity : metric.MaxValue;
         var unit = KnownMetric.GetFormatUnit(metric.Name, metric.Unit);
-        var suggestion = threshold is > 1 and <= 100 && unit == "1" && ThresholdParser.GetUnit(text) is null
+        var percentHint = threshold is >= 1 and <= 100 && unit == "1" && ThresholdParser.GetUnit(text) is null
             ? $"; did you mean {threshold:0.##}%?"
-            : $", so the rule {(key == "below" ? "always" : "never")} fires";
+            : null;
+        var suggestion = percentHint ?? $", so the rule {(key == "below" ? "always" : "never")} fires";
         return key switch
         {
             "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, unit)}{suggestion}",
@@ -240,33 +240,8 @@ internal static class RuleLinter
                 $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, unit)}){suggestion}",
             "below" when threshold <= metric.MinValue =>
                 $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, unit)}",
-            "above" when threshold < metric.MinValue => $"but {metric.Name} is always above this threshold",
+            "clear" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, unit)}{percentHint}",
             _ => null,
         };
     }
-
-    private static IEnumerable<RuleWarning> LintDurations(HoconObject block, string path)
-    {
-        foreach (var (key, value) in block.Fields)
-        {
-            var keyPath = path.Length == 0 ? key : $"{path}.{key}";
-            foreach (var warning in value switch
-            {
-                HoconScalar duration when DurationKeys.Contains(key) && LintDuration(duration.Text) is { } problem =>
-                    [RuleWarning.ForValue(duration, duration.Origin.OriginalPath ?? keyPath, problem)],
-                HoconObject inner when !UserDefinedBlocks.Contains(key) => LintDurations(inner, keyPath),
-                HoconArray list =>
-                    list.Items.SelectMany((item, i) => item is HoconObject inner ? LintDurations(inner, $"{keyPath}[{i}]") : []),
-                _ => [],
-            })
-            {
-                yield return warning;
-            }
-        }
-    }
-
-    private static string? LintDuration(string text) =>
-        decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number > 0
-            ? $"which is interpreted as milliseconds; specify a unit, such as {number}s or {number}ms"
-            : null;
 }

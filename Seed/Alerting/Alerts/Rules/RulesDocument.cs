@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.ControlPlane.Store;
+
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 /// <summary>The syntax tree of the user's rules file, merged over the defaults, and the entries that the file defines.</summary>
@@ -30,6 +32,10 @@ internal sealed class RulesDocument(HoconObject root)
         new(LegacyKeyMap.RulesFile.Upgrade(
             HoconFile.ReadWithOverrides(path, environment, LegacyKeyMap.RulesFile.AddLegacyNames(DefaultRules.Document), getOverride),
             DefaultRules.Document));
+
+    /// <inheritdoc cref="ImplicitDurations.AddUnits"/>
+    public RulesDocument AddUnits(ICollection<MisleadingValue>? found) =>
+        ImplicitDurations.AddUnits(root, [], found) is var changed && changed != root ? new RulesDocument(changed) : this;
 
     /// <summary>Returns a copy that also has the rules that only the other document defines or overrides.</summary>
     public RulesDocument AddRulesOf(RulesDocument other)

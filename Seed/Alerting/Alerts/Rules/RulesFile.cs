@@ -5,7 +5,10 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
-internal sealed record RulesFileContent(RuleSet Rules, RulesDocument Document);
+internal sealed record RulesFileContent(RuleSet Rules, RulesDocument Document)
+{
+    public IReadOnlyList<MisleadingValue> MisleadingValues { get; init; } = [];
+}
 
 /// <summary>The default rules, combined with the rules file and the stored entries.</summary>
 /// <param name="Problems">The errors that disable configured rules, receivers, routes or maintenance schedules.</param>
@@ -31,7 +34,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     public RuleSet Read()
     {
         var store = config.Current;
-        return Merge(new(ReadContent(store, getOverride: null, filter: null)), store).RuleSet;
+        var content = ReadContent(store, getOverride: null, filter: null);
+        return content.MisleadingValues is [var value, ..] ? throw value.ToException() : Merge(new(content), store).RuleSet;
     }
 
     /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>
@@ -41,7 +45,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     public LoadedRules Merge(FileState<RulesFileContent> file, ConfigSnapshot store)
     {
         var (rules, document) = file.Content ?? new RulesFileContent(DefaultRules.RuleSet, RulesDocument.Default);
-        return new LoadedRules(_merger.Merge(rules, document, store), file, ConfigProblems.Describe(Name, file, _merger.Skipped));
+        return new LoadedRules(_merger.Merge(rules, document, store), file, ConfigProblems.Describe(Name, file, _merger.Problems));
     }
 
     /// <summary>Reads one receiver, without validating the rules. A stored receiver can be read even if the file is invalid.</summary>
@@ -55,7 +59,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         {
             if (!IsMissing)
             {
-                document = RulesDocument.Read(path, environment);
+                document = RulesDocument.Read(path, environment).AddUnits(found: null);
             }
         }
         catch (HoconException) when (stored.ContainsKey(name))
@@ -108,32 +112,45 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         var added = current.Document.Rules.Keys.Except(lastValid.Document.Rules.Keys).ToHashSet();
         var rules = lastValid.Rules.Rules.Where(rule => !added.Contains(rule.Name))
             .Concat(current.Rules.Rules.Where(rule => added.Contains(rule.Name)));
-        return new RulesFileContent(lastValid.Rules with { Rules = [.. rules] }, lastValid.Document.AddRulesOf(current.Document));
+        return lastValid with
+        {
+            Rules = lastValid.Rules with { Rules = [.. rules] },
+            Document = lastValid.Document.AddRulesOf(current.Document),
+        };
     }
+
+    public IReadOnlyList<MisleadingValue> GetMisleadingValues(RulesFileContent content) => content.MisleadingValues;
 
     public RulesFileContent ReadContent(ConfigSnapshot store, Func<string, string?>? getOverride, InvalidEntryFilter? filter)
     {
         var storedReceivers = store.GetAll(RulesDocument.ReceiversKey).Keys;
+        List<MisleadingValue> misleading = [];
         var document = filter is null
-            ? RulesDocument.Read(path, environment, getOverride)
-            : new RulesDocumentFilter(filter, (entry, receivers) => ReadRules(entry, storedReceivers.Union(receivers)))
+            ? RulesDocument.Read(path, environment, getOverride).AddUnits(misleading)
+            : new RulesDocumentFilter(filter, ValidateEntry)
                 .Apply(InvalidEntryFilter.Parse(environment, variables => RulesDocument.Read(path, variables, getOverride)));
-        return new RulesFileContent(ReadRules(document.Root, storedReceivers), document);
+        return new RulesFileContent(ReadRules(document.Root, storedReceivers, misleading.Add), document) { MisleadingValues = misleading };
+
+        void ValidateEntry(HoconObject entry, IEnumerable<string> receivers) =>
+            ReadRules(entry, storedReceivers.Union(receivers), value => throw value.ToException());
     }
 
     /// <param name="otherReceivers">The names of the receivers that are defined outside the document.</param>
-    private RuleSet ReadRules(HoconObject root, IEnumerable<string> otherReceivers)
+    private RuleSet ReadRules(HoconObject root, IEnumerable<string> otherReceivers, Action<MisleadingValue> onMisleadingValue)
     {
         var file = DefaultRules.AdjustInheritedValues(root);
         var rules = RuleSetReader.Read(file, otherReceivers);
+        var warnings = DefaultRules.GetWarnings(file, rules).Concat(RuleLinter.LintValues(file, rules.Rules)).ToList();
+        foreach (var error in warnings.Where(warning => warning.IsError))
+        {
+            onMisleadingValue(new MisleadingValue(error.Origin, error.Text));
+        }
+
         return rules with
         {
             Channels = new ReceiverSet(ReceiverSet.Read(file.Find(["receivers"]), channels).ByName.RemoveRange(rules.PausedReceivers)),
             Heartbeat = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
-            Warnings =
-            [
-                .. DefaultRules.GetWarnings(file, rules).Concat(RuleLinter.LintValues(file, rules.Rules)).Select(w => w.ToString()),
-            ],
+            Warnings = [.. warnings.Where(warning => !warning.IsError).Select(warning => warning.ToString())],
         };
     }
 }

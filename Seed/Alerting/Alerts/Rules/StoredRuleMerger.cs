@@ -17,9 +17,11 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
     private readonly ParsedEntryCache<StoredReceiver> _receivers =
         new(RulesDocument.ReceiversKey, (name, body) => StoredRuleReader.ReadReceiver(name, body, channels));
 
-    /// <summary>Gets a warning for each invalid entry that the last merge skipped.</summary>
-    public IReadOnlyList<ConfigProblem> Skipped =>
-        [.. _rules.Skipped, .. _receivers.Skipped, .. _routes.Skipped, .. _maintenance.Skipped];
+    private List<ConfigProblem> _misleadingRules = [];
+
+    /// <summary>Gets a problem for each entry that the last merge skipped, and for each rule with a misleading threshold.</summary>
+    public IReadOnlyList<ConfigProblem> Problems =>
+        [.. _rules.Skipped, .. _receivers.Skipped, .. _routes.Skipped, .. _maintenance.Skipped, .. _misleadingRules];
 
     public static bool HasSameEntries(ConfigSnapshot first, ConfigSnapshot second) =>
         Kinds.All(kind => ReferenceEquals(first.GetAll(kind), second.GetAll(kind)));
@@ -34,6 +36,13 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
         ];
         var rules = _rules.GetAll(snapshot, file.Rules, warnings);
         warnings.AddRange(rules.SelectMany(rule => rule.Value.Warnings.Select(warning => $"{rule.Name}: {warning.Detail}")));
+        _misleadingRules =
+        [
+            .. from rule in rules
+            from error in rule.Value.Warnings.Where(warning => warning.IsError).Take(1)
+            let source = $"{RulesDocument.RulesKey}/{rule.Name}"
+            select new ConfigProblem(source, $"edit the stored entry {source}: {error.Text}"),
+        ];
         var overridden = rules.Select(rule => rule.Name).ToHashSet();
         var schedules = _maintenance.GetAll(snapshot, file.Maintenance, warnings).Select(schedule => schedule.Value);
         var merged = _receivers.GetAll(snapshot, file.Receivers, warnings).Aggregate(

@@ -177,10 +177,7 @@ internal static class CheckReader
             : throw fields.CreateError(
                 key,
                 $"has invalid value \"{fields.GetOptionalString(key)}\"; must be between {FormatLimit(minMs)} and {FormatLimit(maxMs)}"
-                    + (key == "every" ? "" : " (limited by the check's interval and timeout)")
-                    + (fields.GetOptionalString(key)?.All(char.IsAsciiDigit) is true
-                        ? "; a number without a unit is in milliseconds"
-                        : ""));
+                    + (key == "every" ? "" : " (limited by the check's interval and timeout)"));
 
     private static string FormatLimit(int durationMs) => ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(durationMs));
 

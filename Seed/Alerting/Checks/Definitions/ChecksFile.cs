@@ -8,6 +8,8 @@ internal sealed record ChecksFileContent(
     IReadOnlyList<Check> Checks, IReadOnlyList<PausedCheck> Paused, IReadOnlyDictionary<string, HoconObject> Entries)
 {
     public static ChecksFileContent Empty { get; } = new([], [], ImmutableDictionary<string, HoconObject>.Empty);
+
+    public IReadOnlyList<MisleadingValue> MisleadingValues { get; init; } = [];
 }
 
 /// <summary>The checks defined in the file, merged with the stored checks.</summary>
@@ -105,7 +107,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     {
         var store = config.Current;
         var isMissing = PathProbe.GetKind(path) == PathKind.Missing;
-        return Merge(new(isMissing ? null : ReadContent(store, getOverride: null, filter: null)), store);
+        var content = isMissing ? null : ReadContent(store, getOverride: null, filter: null);
+        return content?.MisleadingValues is [var value, ..] ? throw value.ToException() : Merge(new(content), store);
     }
 
     /// <exception cref="HoconException">The file is invalid. Viewers can see the message, so tokens in URLs are masked.</exception>
@@ -115,12 +118,15 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
         try
         {
-            var file = filter is null ? Parse(environment) : RemoveInvalidChecks(InvalidEntryFilter.Parse(environment, Parse), filter);
+            List<MisleadingValue> misleading = [];
+            var file = filter is null
+                ? ImplicitDurations.AddUnits(Parse(environment), [Kind], misleading)
+                : RemoveInvalidChecks(InvalidEntryFilter.Parse(environment, Parse), filter);
             var checks = CheckReader.Read(file);
             var entries = GetEntries(file);
             var paused = entries.Keys.Except(checks.Select(check => check.Name))
                 .Select(name => CheckReader.ReadPaused(name, entries[name]));
-            return new ChecksFileContent(checks, [.. paused], entries);
+            return new ChecksFileContent(checks, [.. paused], entries) { MisleadingValues = misleading };
         }
         catch (HoconException e)
         {
@@ -132,11 +138,15 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public ChecksFileContent AddNewEntries(ChecksFileContent lastValid, ChecksFileContent current)
     {
         var entries = lastValid.Entries.UnionBy(current.Entries, entry => entry.Key).ToDictionary();
-        return entries.Count > CheckReader.MaxChecks ? lastValid : new ChecksFileContent(
-            [.. lastValid.Checks, .. current.Checks.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
-            [.. lastValid.Paused, .. current.Paused.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
-            entries);
+        return entries.Count > CheckReader.MaxChecks ? lastValid : lastValid with
+        {
+            Checks = [.. lastValid.Checks, .. current.Checks.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
+            Paused = [.. lastValid.Paused, .. current.Paused.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
+            Entries = entries,
+        };
     }
+
+    public IReadOnlyList<MisleadingValue> GetMisleadingValues(ChecksFileContent content) => content.MisleadingValues;
 
     public IEnumerable<string> ListEntries(ChecksFileContent? content) => content?.Entries.Keys.Select(name => $"check {name}") ?? [];
 

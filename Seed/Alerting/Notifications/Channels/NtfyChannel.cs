@@ -37,6 +37,8 @@ internal sealed partial record NtfyChannel(
 
     public string Destination => $"ntfy topic {Topic} at {Server.DisplayText}";
 
+    public string PublicDestination => $"ntfy at {Server.DisplayText}";
+
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new NtfyChannel(
         fields.GetUrl("url", "https://ntfy.sh"),
         fields.GetValidatedString("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _"),

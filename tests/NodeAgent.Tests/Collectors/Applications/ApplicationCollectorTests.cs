@@ -183,7 +183,7 @@ public sealed class ApplicationCollectorTests
     [InlineData("{ a { nginx = \"http://b\", tls-ca = /ca.pem } }", "require an https URL")]
     [InlineData("{ a { redis = b, tls-key = /key.pem } }", "missing key \"tls-certificate\"")]
     [InlineData("{ a { redis = b, password = \"file:relative\" } }", "must be a secret reference")]
-    [InlineData("{ a { redis = b, interval = 5 } }", "between 1s and 1h")]
+    [InlineData("{ a { redis = b, interval = 5ms } }", "between 1s and 1h")]
     [InlineData("{ a { redis = b, max-series = 2000 } }", "unknown key")]
     [InlineData("{ a { haproxy = \"b:1\", max-series = 8001 } }", "8000")]
     [InlineData("{ a { haproxy = \"b:1\", max-series = 5000 }, c { haproxy = \"b:1\", max-series = 5000 } }", "the maximum is 8000")]

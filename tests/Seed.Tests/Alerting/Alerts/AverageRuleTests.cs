@@ -130,7 +130,7 @@ public sealed class AverageRuleTests
     }
 
     [Theory]
-    [InlineData("metric = load, above = 1, average = 5", "a duration from 2s to 1d")]
+    [InlineData("metric = load, above = 1, average = 5", "must include a unit")]
     [InlineData("metric = load, above = 1, average = 2d", "a duration from 2s to 1d")]
     [InlineData("metric = load, absent = on, average = 5m", "unknown key")]
     [InlineData("process = nginx, overrides.a.average = 5m", "unknown key")]

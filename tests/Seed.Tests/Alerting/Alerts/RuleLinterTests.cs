@@ -39,7 +39,6 @@ public sealed class RuleLinterTests
         DiskMetric + ", above = 90%, attributes { mount = \"/srv\" }",
         "attributes: unknown attribute \"mount\"; system.filesystem.utilization supports only device, mountpoint, namespace, type")]
     [InlineData("process = \"--port 80\"", "process: \"--port 80\" starts with an option instead of a program name; use \"* --port 80\"")]
-    [InlineData("state = down, for = 60", "for is 60, which is interpreted as milliseconds; specify a unit, such as 60s or 60ms")]
     public void Warning_includes_the_position_the_key_and_a_suggested_fix(string rule, string expectedWarning)
     {
         var warning = Assert.Single(Lint($"rules.x {{ {rule} }}"));
@@ -88,14 +87,6 @@ public sealed class RuleLinterTests
     [InlineData("process = \"* --port 80\"")]
     [InlineData("process = nginx, more-than = 90, labels { for = 60 }")]
     public void Does_not_warn_about_plausible_rules(string rule) => Assert.Empty(Lint($"rules.x {{ {rule} }}"));
-
-    [Fact]
-    public void Warns_about_durations_without_a_unit_in_any_section() => Assert.Equal(
-        ["grouping.wait", "receivers.a.idle-timeout", "routes[0].escalate[0].after"],
-        Lint(
-            "grouping.wait = 5\nreceivers.a { idle-timeout = 600 }\nroutes = [ { receivers = a, escalate = [ { after = 900, "
-                + "receivers = a } ] } ]")
-            .Select(d => d.Split(' ')[1]).Order(StringComparer.Ordinal));
 
     [Fact]
     public void Default_rules_produce_no_warnings()

@@ -135,8 +135,7 @@ public sealed class RuleOverrideTests : IDisposable
     public void Does_not_warn_about_an_intentional_change(string text) => Assert.Empty(LoadRules(text).Warnings);
 
     [Theory]
-    [InlineData(
-        NearlyFullRuleKey + ".overrides.db-1.above = 95", "overrides.db-1.above is 95, but system.filesystem.utilization never exceeds")]
+    [InlineData(NearlyFullRuleKey + ".overrides.db-1.above = -1", "db-1.above is -1, but system.filesystem.utilization is always above")]
     [InlineData("rules.memory-ful.enabled = off", "disables an unknown rule; did you mean memory-full?")]
     [InlineData("routes = [ { match.rule = \"filesystems-*\" } ]", "routes[0].match.rule: no rule matches \"filesystems-*\"")]
     [InlineData("rules.x { state = down, inhibits.rules = job-lat }", "no rule matches \"job-lat\"; did you mean job-late?")]

@@ -40,7 +40,7 @@ public sealed class CheckReaderTests
     [InlineData("shop { http = \"https://shop.example/\", tcp = \"a:1\" }", "checks.conf:1:6", "http and tcp are mutually exclusive")]
     [InlineData("shop { tcp = \"a:1\", text = hello }", "checks.conf:1:28", "unknown key \"shop.text\"")]
     [InlineData("shop { tcp = \"a:1\", every = 10ms }", "checks.conf:1:29", "must be between 1s and 1d")]
-    [InlineData("shop { tcp = \"a:1\", every = 30 }", "checks.conf:1:29", "a number without a unit is in milliseconds")]
+    [InlineData("shop { tcp = \"a:1\", every = 30 }", "checks.conf:1:29", "must include a unit, such as 30s")]
     [InlineData("shop { tcp = \"a:1\", timeout = 11s }", "checks.conf:1:31", "must be between 100ms and 10s")]
     [InlineData("shop { tcp = \"a:1\", agree = 4 }", "checks.conf:1:29", "must not exceed the number of locations (3)")]
     [InlineData("shop { tcp = \"a:1\", places = few }", "checks.conf:1:30", "a positive number or \"all\"")]

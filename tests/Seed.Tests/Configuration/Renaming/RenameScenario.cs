@@ -173,7 +173,7 @@ internal sealed class RenameScenario
     private RuleSet LoadRules()
     {
         var rules = _merger.Merge(_fileRules, RulesDocument.Default, _config);
-        Assert.Empty(_merger.Skipped);
+        Assert.Empty(_merger.Problems);
         return rules;
     }
 

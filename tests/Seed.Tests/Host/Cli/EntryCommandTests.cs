@@ -184,7 +184,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
         Assert.True((await GetJsonAsync("rule show busy")).GetProperty("body").TryGetProperty("sum", out _));
         Assert.Matches("^busy would have fired 0 times", await RunSuccessfullyAsync("rule", "test", "busy", "metric=memory"));
 
-        await RunSuccessfullyAsync("rule", "edit", "busy", "metric=load");
+        await RunSuccessfullyAsync("rule", "edit", "busy", "metric=load", "above=4");
 
         var body = (await GetJsonAsync("rule show busy")).GetProperty("body");
         Assert.Contains("load", body.GetProperty("metric").GetString(), StringComparison.Ordinal);
@@ -274,7 +274,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     {
         await RunSuccessfullyAsync("receiver", "add", "slack", "--url", "http://localhost/hook", "--no-test");
         var (_, _, error) = await RunAsync("route", "add", "urgent", "match.severity=critical", "receivers=[slack]");
-        Assert.Contains("warning: alerts that match no route are not sent", error, StringComparison.Ordinal);
+        Assert.Contains("warning: added the route default-route", error, StringComparison.Ordinal);
         await RunSuccessfullyAsync("route", "edit", "urgent", "--unset", "match.severity", "order=5");
         Assert.Matches(@"urgent +enabled +5 +all alerts +\[slack\] +store", await RunSuccessfullyAsync("route", "list"));
 

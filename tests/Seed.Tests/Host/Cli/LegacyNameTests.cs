@@ -107,7 +107,7 @@ public sealed class LegacyNameTests : IDisposable
     [InlineData("rules.web { service = down, repair-wait = 30 }", "rules.web.repair-wait")]
     [InlineData("rules.web { service = down, remediate-wait = 30 }", "rules.web.remediate-wait")]
     public void Durations_without_a_unit_are_reported_under_the_name_in_the_file(string text, string key) =>
-        Assert.Equal(key, Assert.Single(ReadRules(text).Warnings).Split(' ')[1]);
+        Assert.StartsWith($"{key} is 30,", Assert.Throws<HoconException>(() => ReadRules(text)).Problem, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("days = soon", "shop.days must be ")]

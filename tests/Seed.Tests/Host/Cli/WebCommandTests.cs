@@ -153,7 +153,7 @@ public sealed class WebCommandTests : DataFolderTestBase
         var ann = accounts.AddUser("ann", Role.Viewer);
         accounts.AddSession(ann, "phone");
         accounts.AddSession(ann, "laptop");
-        Assert.Equal(ExitCodes.Success, (await RunAsync("token", "ci", "--for", "3600000")).Code);
+        Assert.Equal(ExitCodes.Success, (await RunAsync("token", "ci", "--for", "1h")).Code);
         Assert.Contains("`clustermonitor token revoke ci`", (await RunAsync("token", "ci")).Error, StringComparison.Ordinal);
 
         var rows = (await RunAsync("list")).Output.TrimEnd().Split('\n').Select(line => line.Split("  ", Columns));

@@ -111,8 +111,12 @@ export async function openImportDialog({
   const appriseField = apprise && renderField({
     path: 'apprise_url', label: 'Apprise API server (optional)', hint: 'For notification services that have no built-in receiver.',
   });
+  const replaceField = apprise && renderField({
+    path: 'replace', label: 'Replace imported entries that have the same name but another address', type: 'checkbox',
+  });
   const report = h('div', { class: 'import-report stack', 'aria-live': 'polite' });
-  const optionFields = [nameField, appriseField, ...fields.map(spec => renderField(spec))].flatMap(field => field ? [field] : []);
+  const optionFields = [nameField, appriseField, replaceField, ...fields.map(spec => renderField(spec))]
+    .flatMap(field => field ? [field] : []);
   const getOptions = () => Object.assign({}, ...optionFields.map(field => readFields(field)));
   const getInput = () => JSON.stringify([getOptions(), [...input.files ?? []].map(file => [file.name, file.size, file.lastModified])]);
 

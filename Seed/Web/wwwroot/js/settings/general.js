@@ -95,7 +95,8 @@ function editBlock({ name, title, fields, isRemovable, entry }) {
       ...fields.map(field => renderField({ ...field, readonly: isReadOnly }, entry?.body)),
     ],
     submit: isReadOnly ? undefined : async form => {
-      const body = readFields(form, entry?.body);
+      // The seed keeps the keys that a change omits, so a cleared field is sent as null.
+      const body = { ...Object.fromEntries(Object.keys(entry?.body ?? {}).map(key => [key, null])), ...readFields(form, entry?.body) };
       const latest = (await listEntries('settings')).find(candidate => candidate.name === name);
       const { warnings } = await putEntry('settings', name, body, { revision: latest?.revision, dryRun: true });
       if (warnings.length && confirmedJson !== JSON.stringify(body)) {

@@ -162,7 +162,7 @@ export async function openRouteEditor(routes, entry) {
       setPath(values, 'match.severity', severities.read().length ? severities.read() : undefined);
       setPath(values, 'match.zone', hasSchedule(values) ? values.match.zone : undefined);
       setPath(values, 'escalate', steps);
-      setPath(values, 'add-catch-all', isFirst && catchAll.read().length > 0 ? true : undefined);
+      setPath(values, 'add-catch-all', isFirst ? catchAll.read().length > 0 : undefined);
       setPath(values, 'order', entry ? values.order : getNewOrder(routes.filter(route => route.source === 'store'), values));
       return values;
     },

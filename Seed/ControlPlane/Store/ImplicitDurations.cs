@@ -1,0 +1,109 @@
+namespace ClusterMonitor.Seed.ControlPlane.Store;
+
+/// <summary>A value that does not mean what it appears to mean. It is refused as input, but loaded if it is already stored.</summary>
+/// <param name="Text">The error message, which starts with the path of the value.</param>
+internal sealed record MisleadingValue(HoconOrigin Origin, string Text)
+{
+    public HoconException ToException() => new(Origin, Text);
+}
+
+/// <summary>Adds the unit to durations that have none. Releases up to 0.6.0 accepted and stored them as milliseconds.</summary>
+internal static class ImplicitDurations
+{
+    private const string AnyKey = "*";
+
+    /// <summary>The duration keys of those releases. Each path starts with a kind or with a section of the rules file.</summary>
+    private static readonly (string Parent, string[] Keys)[] DurationKeys =
+    [
+        ("rules/*", ["for", "clear-for", "average", "within", "over", "remediate-wait", "repair-wait"]),
+        ("rules/*/overrides/*", ["for", "clear-for", "average"]),
+        ("receivers/*", ["timeout", "idle-timeout", "stay"]),
+        ("routes/*", ["repeat"]),
+        ("routes/*/escalate/*", ["after"]),
+        ("maintenance/*", ["for"]),
+        ("grouping", ["wait", "gather", "interval", "repeat"]),
+        ("flapping", ["within", "stable-for"]),
+        ("heartbeat", ["every"]),
+        ("checks/*", ["every", "timeout", "grace", "slower-than", "warn-slower-than", "max-offset"]),
+        ("applications/*", ["interval", "timeout"]),
+        ("walls/*", ["range"]),
+        ("outputs/*", ["samples"]),
+        ("settings/history", ["keep-raw", "keep-minutes", "keep-hours"]),
+        ("settings/audit", ["retention"]),
+        ("settings/cluster", ["down-after", "retire-after"]),
+        ("seed-settings/*/settings/*", ["value"]),
+        ("seed-settings/*/outputs/*/value", ["samples"]),
+    ];
+
+    private static readonly PathNode Root = CreateTree();
+
+    public static IEnumerable<string> Kinds => Root.Children.Keys;
+
+    /// <summary>Returns the block with explicit units. Unchanged values keep their identity.</summary>
+    /// <param name="path">The location of the block, such as the kind and name of an entry.</param>
+    /// <param name="found">Receives each value that lacked a unit.</param>
+    public static HoconObject AddUnits(HoconObject block, string[] path, ICollection<MisleadingValue>? found = null)
+    {
+        var node = path.Aggregate<string, PathNode?>(Root, (parent, key) => parent?.Find(key));
+        return node is null ? block : (HoconObject)Visit(block, node, HoconPath.Render(path), found);
+    }
+
+    private static HoconValue Visit(HoconValue value, PathNode node, string path, ICollection<MisleadingValue>? found)
+    {
+        switch (value)
+        {
+            case HoconScalar scalar when node.Children.Count == 0 && HoconUnits.GetMissingUnitError(scalar.Text) is { } error:
+                var name = scalar.Origin.OriginalPath ?? path;
+                found?.Add(new MisleadingValue(scalar.Origin, $"{name} is {scalar.Text}, which is read as milliseconds; it {error}"));
+                return new HoconScalar($"{scalar.Text.Trim()}ms", quoted: true, scalar.Origin);
+            case HoconArray list when node.Find(AnyKey) is { } itemNode:
+                var items = list.Items.Select((item, index) => Visit(item, itemNode, $"{path}[{index}]", found)).ToList();
+                return items.SequenceEqual(list.Items) ? list : new HoconArray(items, list.Origin);
+            case HoconObject block:
+                var fields = block.Fields.Select(VisitField).ToList();
+                return fields.SequenceEqual(block.Fields) ? block : new HoconObject(fields, block.Origin);
+            default:
+                return value;
+        }
+
+        KeyValuePair<string, HoconValue> VisitField(KeyValuePair<string, HoconValue> field)
+        {
+            if (node.Find(field.Key) is not { } child)
+            {
+                return field;
+            }
+
+            var key = HoconPath.Render([field.Key]);
+            return KeyValuePair.Create(field.Key, Visit(field.Value, child, path.Length == 0 ? key : $"{path}.{key}", found));
+        }
+    }
+
+    private static PathNode CreateTree()
+    {
+        var root = new PathNode();
+        foreach (var (parent, keys) in DurationKeys)
+        {
+            var node = parent.Split('/').Aggregate(root, (current, key) => current.GetOrAdd(key));
+            foreach (var key in keys)
+            {
+                node.GetOrAdd(key);
+            }
+        }
+
+        return root;
+    }
+
+    /// <summary>A node without children is a duration.</summary>
+    private sealed class PathNode
+    {
+        public Dictionary<string, PathNode> Children { get; } = new(StringComparer.Ordinal);
+
+        public PathNode? Find(string key) => Children.GetValueOrDefault(key) ?? Children.GetValueOrDefault(AnyKey);
+
+        public PathNode GetOrAdd(string key)
+        {
+            Children.TryAdd(key, new PathNode());
+            return Children[key];
+        }
+    }
+}

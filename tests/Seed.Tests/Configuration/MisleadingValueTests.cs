@@ -1,0 +1,173 @@
+using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Seed.Alerting;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Kinds;
+using ClusterMonitor.Seed.ControlPlane.SharedConfig;
+using ClusterMonitor.Seed.ControlPlane.Store;
+
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+public sealed class MisleadingValueTests : ConfigTestBase
+{
+    private const string Cpu = "metric = system.cpu.utilization";
+    private const string Webhook = """type = webhook, url = "https://chat.example/hook" """;
+
+    private protected override IEnumerable<IConfigKind> OtherKinds => [new ApplicationsKind()];
+
+    /// <summary>Valid entries in which <c>#</c> stands for a duration.</summary>
+    public static TheoryData<string, string, string, long> Durations() => new()
+    {
+        { "rules", "it", $"{Cpu}, above = 90%, for = #", 60 },
+        { "rules", "it", $"{Cpu}, above = 90%, clear-for = #", 60 },
+        { "rules", "it", $"{Cpu}, above = 90%, average = #", 60_000 },
+        { "rules", "it", $"{Cpu}, above = 90%, times = 2, within = #", 60_000 },
+        { "rules", "it", $"{Cpu}, above = 90%, overrides.db.for = #", 60 },
+        { "rules", "it", $"{Cpu}, above = 90%, overrides.db.clear-for = #", 60 },
+        { "rules", "it", $"{Cpu}, above = 90%, overrides.db.average = #", 60_000 },
+        { "rules", "it", "metric = system.filesystem.utilization, reaches = 100%, over = #", 60_000 },
+        { "receivers", "it", $"{Webhook}, timeout = #", 5_000 },
+        { "routes", "it", "receivers = [], repeat = #", 60 },
+        { "routes", "it", "receivers = [], escalate = [{ receivers = [], after = # }]", 30 },
+        { "maintenance", "it", """days = sunday, from = "02:00", for = #""", 3_600_000 },
+        { "checks", "it", "ping = a, every = #", 60_000 },
+        { "checks", "it", "ping = a, timeout = #", 2_000 },
+        { "checks", "it", "ping = a, slower-than = #", 500 },
+        { "checks", "it", "ping = a, warn-slower-than = #", 500 },
+        { "checks", "it", "ntp = a, max-offset = #", 500 },
+        { "applications", "it", """prometheus = "http://localhost:9100/metrics", interval = #""", 60_000 },
+        { "applications", "it", """prometheus = "http://localhost:9100/metrics", timeout = #""", 2_000 },
+    };
+
+    [Theory]
+    [MemberData(nameof(Durations))]
+    public void A_new_duration_requires_a_unit(string kind, string name, string body, long milliseconds)
+    {
+        var error = PutInvalid(kind, name, body.Replace("#", $"{milliseconds}", StringComparison.Ordinal));
+
+        Assert.Contains($"must include a unit, such as {milliseconds}", error.Message, StringComparison.Ordinal);
+        Assert.NotEmpty(error.Field);
+        Assert.Empty(Store.Current.GetAll(kind));
+    }
+
+    [Theory]
+    [MemberData(nameof(Durations))]
+    public void A_stored_duration_keeps_its_meaning_and_is_reported_until_it_is_saved(
+        string kind, string name, string body, long milliseconds)
+    {
+        var problems = new StoredDurationProblems();
+        Store.Update("0.6.0", _ => [new ConfigChange(kind, name, body.Replace("#", $"{milliseconds}", StringComparison.Ordinal))]);
+
+        var item = Service.Get(kind, name);
+
+        Assert.Equal("", item.Problem);
+        Assert.Contains($"\"{milliseconds}ms\"", item.Body, StringComparison.Ordinal);
+        Assert.Contains($"{kind}/{name}", Assert.Single(problems.Find(Store.Current)).Text, StringComparison.Ordinal);
+        Put(kind, name, item.Body);
+        Assert.Empty(problems.Find(Store.Current));
+    }
+
+    [Fact]
+    public void Every_duration_in_the_catalogs_keeps_its_meaning()
+    {
+        var catalogFields =
+            from kind in ConfigKindCatalog.Names
+            from type in EntryTypes.Describe(kind)
+            from field in type.Fields
+            where field.Type == "duration"
+            select new[] { kind, "it", field.Key };
+        var settings = SettingDefinition.All.Except([SettingDefinition.WebAddress, SettingDefinition.Mesh])
+            .Select(setting => new[] { SharedKinds.Settings, setting.Block, setting.Key });
+        var defaults = DefaultRules.Document.GetDescendants()
+            .Where(field => field.Path[^1] is not ("above" or "below" or "clear")
+                && field.Value is HoconScalar { Text: [>= '1' and <= '9', ..] text } && HoconUnits.TryDuration(text, out _))
+            .Select(field => field.Path.ToArray());
+
+        var paths = catalogFields.Concat(settings).Concat(defaults).ToList();
+
+        Assert.InRange(paths.Count, 100, int.MaxValue);
+        Assert.All(paths, path =>
+        {
+            var document = ImplicitDurations.AddUnits(HoconReader.Read($"{HoconPath.Render(path)} = 60", "test"), []);
+            Assert.Equal("60ms", Assert.IsType<HoconScalar>(document.Find(path)).Text);
+        });
+    }
+
+    [Fact]
+    public void Numbers_that_are_not_durations_are_left_alone()
+    {
+        var document = HoconReader.Read(
+            "checks.a { every = 0, retries = 3, headers.timeout = 30, labels.every = 5 }, rules.for { above = 60, labels.for = 5 }", "test");
+
+        Assert.Same(document, ImplicitDurations.AddUnits(document, []));
+    }
+
+    [Theory]
+    [InlineData($"{Cpu}, above = 95", "above", "did you mean 95%?")]
+    [InlineData($"{Cpu}, above = 100%", "above", "never fires")]
+    [InlineData($"{Cpu}, below = 10", "below", "did you mean 10%?")]
+    [InlineData($"{Cpu}, below = 0", "below", "never less than")]
+    [InlineData($"{Cpu}, above = 10GiB", "above", "which is a size")]
+    [InlineData($"{Cpu}, above = 90%, overrides.db.above = 95", "overrides.db.above", "did you mean 95%?")]
+    [InlineData("metric = system.filesystem.utilization, reaches = 95", "reaches", "did you mean 95%?")]
+    [InlineData("""query = "rate(errors_total[5m]) / rate(requests_total[5m])", above = 5""", "above", "did you mean 5%?")]
+    public void An_unreachable_threshold_is_refused_but_a_stored_one_is_loaded_and_reported(string body, string field, string hint)
+    {
+        var error = PutInvalid("rules", "hot", body);
+        Assert.Equal(field, error.Field);
+        Assert.Contains(hint, error.Message, StringComparison.Ordinal);
+
+        Store.Update("0.6.0", _ => [new ConfigChange("rules", "hot", body)]);
+
+        var loaded = Reload(Files).Rules;
+        Assert.NotNull(loaded.RuleSet.Find("hot"));
+        Assert.Contains(hint, Assert.Single(loaded.Problems).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Existing_files_keep_their_meaning_and_are_reported_until_they_are_corrected()
+    {
+        File.WriteAllText(Folder.RulesFile, $"grouping.repeat = 60000\nrules.hot {{ {Cpu}, above = 95 }}");
+        File.WriteAllText(Folder.ChecksFile, "a { ping = a, every = 30000 }");
+
+        var (rules, checks) = Reload(Files);
+
+        Assert.Equal((60_000, 30_000), (rules.RuleSet.Grouping.RepeatIntervalMs, Assert.Single(checks.Enabled).Task.IntervalMs));
+        Assert.NotNull(rules.RuleSet.Find("hot"));
+        Assert.Equal(["rules.conf (line 1)", "rules.conf (line 2)"], rules.Problems.Select(problem => problem.Source));
+        Assert.Contains("checks.a.every is 30000", Assert.Single(checks.Problems).Text, StringComparison.Ordinal);
+        Assert.Throws<HoconException>(() => CreateRulesFile().Read());
+        Assert.Throws<HoconException>(() => CreateChecksFile().Read());
+
+        File.WriteAllText(Folder.RulesFile, $"grouping.repeat = 1m\nrules.hot {{ {Cpu}, above = 95% }}");
+        File.WriteAllText(Folder.ChecksFile, "a { ping = a, every = 30s }");
+
+        (rules, checks) = Reload(Files);
+        Assert.Empty(rules.Problems.Concat(checks.Problems));
+    }
+
+    [Theory]
+    [InlineData("grouping.repeat = 60")]
+    [InlineData($"grouping.repeat = 2h, rules.hot {{ {Cpu}, above = 90%, for = 60 }}")]
+    [InlineData($"grouping.repeat = 2h, rules.hot {{ {Cpu}, above = 95 }}")]
+    public void A_value_that_is_added_to_a_file_does_not_take_effect(string text)
+    {
+        File.WriteAllText(Folder.RulesFile, "grouping.repeat = 2h");
+        Reload(Files);
+
+        File.WriteAllText(Folder.RulesFile, text);
+
+        var loaded = Reload(Files).Rules;
+        Assert.Equal(2 * TimeSpan.MillisecondsPerHour, loaded.RuleSet.Grouping.RepeatIntervalMs);
+        Assert.Null(loaded.RuleSet.Find("hot"));
+        Assert.Contains("rules.conf is invalid", Assert.Single(loaded.Problems).Text, StringComparison.Ordinal);
+    }
+
+    /// <summary>A change applies when two polls have seen it.</summary>
+    private static AlertingConfig Reload(AlertingConfigService files)
+    {
+        files.Poll();
+        files.Poll();
+        return files.Current;
+    }
+}
