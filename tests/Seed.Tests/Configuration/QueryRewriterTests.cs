@@ -78,7 +78,7 @@ public sealed class QueryRewriterTests
     [InlineData("sum_over_time(up{job='api'}[5m])", "^$")]
     [InlineData("sum(node_cpu_seconds_total)", "starts at 0")]
     [InlineData("node_filesystem_avail_bytes", "bind mounts")]
-    [InlineData("node_filesystem_avail_bytes{fstype='ext4'}", "^$")]
+    [InlineData("node_filesystem_avail_bytes{mountpoint='/'}", "^$")]
     public void Differences_of_host_metrics_are_noted_where_they_apply(string query, string pattern) =>
         Assert.Matches(pattern, string.Join('\n', HostMetricNotes.Find(Rewrite(query).Parsed.Root)));
 
