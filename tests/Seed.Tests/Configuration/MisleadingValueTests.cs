@@ -35,8 +35,8 @@ public sealed class MisleadingValueTests : ConfigTestBase
         { "checks", "it", "ping = a, slower-than = #", 500 },
         { "checks", "it", "ping = a, warn-slower-than = #", 500 },
         { "checks", "it", "ntp = a, max-offset = #", 500 },
-        { "applications", "it", """prometheus = "http://localhost:9100/metrics", interval = #""", 60_000 },
-        { "applications", "it", """prometheus = "http://localhost:9100/metrics", timeout = #""", 2_000 },
+        { "applications", "it", """prometheus = "http://localhost:9100/metrics", nodes = web-1, interval = #""", 60_000 },
+        { "applications", "it", """prometheus = "http://localhost:9100/metrics", nodes = web-1, timeout = #""", 2_000 },
     };
 
     [Theory]

@@ -143,7 +143,8 @@ public sealed class StatusPageServiceTests : WebTestKit
 
         async Task PostAsync(string path, HttpStatusCode expected)
         {
-            using var response = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), new { title = "Slow", text = "A disk." });
+            object body = path.Length == 0 ? new { title = "Slow", text = "A disk." } : new { text = "A disk." };
+            using var response = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), body);
             Assert.Equal(expected, response.StatusCode);
         }
     }
