@@ -64,6 +64,33 @@ public sealed class ChecksPageTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
+    public async Task A_scoped_operator_pauses_and_retimes_a_check_that_runs_from_any_node()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        var body = """{"http": "http://127.0.0.1:1/?k=1", "status": [200, 204], "headers": {"X-Key": "a"}, "labels": {"team": "web"}}""";
+        await SendAsync("PUT", "config/checks/blog", body);
+        await Wait.ForSuccessAsync(() => Fleet.RunCommandAsync("user", "edit", "ann", "--nodes", "web-*", "--checks", "team=web"));
+        await NavigateAsync("checks?name=blog");
+
+        await ClickButtonAsync("Edit");
+        await FillAsync(("every", "20s"));
+        await SaveAsync();
+        await WaitForTextAsync("#description", "every 20 s");
+
+        await ClickButtonAsync("Edit");
+        await FillAsync(("warn-slower-than", "2s"));
+        await Page.EvaluateExpressionAsync("document.querySelector('dialog details').open = true");
+        await FillAsync(("locations", "all"));
+        await ClickAsync("dialog .primary");
+        await WaitForTextAsync("dialog .error", "Run from: must list the names of nodes in your scope");
+        await ClickButtonAsync("Cancel");
+
+        await ClickButtonAsync("Pause");
+        await WaitForTextAsync("#status", "Paused");
+    }
+
+    [FactRequires("chromium")]
     public async Task An_operator_adds_a_push_check_copies_it_and_pauses_its_group()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

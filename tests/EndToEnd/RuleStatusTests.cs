@@ -63,7 +63,7 @@ public sealed class RuleStatusTests : IAsyncLifetime
         Assert.Equal(0, (await RunAsync("rule", "disable", "NoLeader")).ExitCode);
         Assert.Contains("Created 0, updated 0; 2 unchanged", (await RunAsync("import", "prometheus-rules", alerts)).Out);
         Assert.Matches("NoLeader +paused", (await RunAsync("rule", "list")).Out);
-        Assert.Contains("config.import", (await RunAsync("audit", "list", "--json")).Out);
+        Assert.Matches("config.import.*2 created; created rules/", (await RunAsync("audit", "list", "--json")).Out);
 
         var mixin = Path.Combine(_fleet.Folder, "mixin.yml");
         await File.WriteAllTextAsync(mixin, """

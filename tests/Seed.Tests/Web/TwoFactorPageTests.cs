@@ -31,6 +31,9 @@ public sealed partial class TwoFactorPageTests : WebTestKit
         var codes = RecoveryCodeRegex().Matches(_page).Select(match => match.Value).ToList();
         Assert.Equal(10, codes.Distinct().Count());
 
+        // Reloading the page with the codes sends the form again.
+        Assert.Equal(SeeOther, await SubmitAsync("/account", ("two-factor", "add"), ("key", key)));
+
         await SubmitAsync("/signout");
         Assert.Equal(OK, await SignInAsync());
         Assert.Equal(Unauthorized, await GetStatusAsync());

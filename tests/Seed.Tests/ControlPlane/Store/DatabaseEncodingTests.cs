@@ -35,6 +35,10 @@ public sealed class DatabaseEncodingTests
             var audit = new AuditStore(database);
             audit.Append([new AuditEvent("config.set", "users/Łukasz").ToEntry("ann", "token", DateTimeOffset.UtcNow)]);
             Assert.Equal(@"users/\u0141ukasz", Assert.Single(audit.ReadAll()).Target);
+
+            audit.Append([new AuditEvent("config.set", "checks/shop").ToEntry("ann", "token", DateTimeOffset.UtcNow)]);
+            AuditQuery[] queries = [new() { ToMs = long.MaxValue, Target = "shop" }, new() { ToMs = long.MaxValue, Node = "shop" }];
+            Assert.All(queries, query => Assert.Single(audit.Query(query, includeAdminOnly: true).Entries));
         }
         finally
         {
