@@ -64,6 +64,27 @@ public sealed class ChecksPageTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
+    public async Task An_import_is_confirmed_and_the_audit_log_lists_what_it_created()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        var path = Path.Combine(Fleet.Folder, "config.yaml");
+        await File.WriteAllTextAsync(path, """endpoints: [{ name: blog, url: "http://127.0.0.1:1/", conditions: ["[STATUS] == 200"] }]""");
+        await NavigateAsync("checks");
+        await WaitForTextAsync("#checks", "shop");
+
+        await Page.EvaluateExpressionAsync("document.querySelector('#import-gatus').click()");
+        await (await Page.WaitForSelectorAsync("dialog input[type=file]")).UploadFileAsync(path);
+        await WaitForTextAsync(".import-report", "This is a dry run");
+        await SaveAsync();
+
+        await WaitForTextAsync("body", "Import complete: blog created.");
+        await NavigateAsync("audit?action=config.import");
+        await WaitForTextAsync("tbody", "Imported from gatus");
+        await WaitForTextAsync("tbody", "created checks/blog");
+    }
+
+    [FactRequires("chromium")]
     public async Task A_scoped_operator_pauses_and_retimes_a_check_that_runs_from_any_node()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

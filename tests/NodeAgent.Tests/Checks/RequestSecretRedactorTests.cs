@@ -18,6 +18,13 @@ public sealed class RequestSecretRedactorTests
             .AssertFailedAsync(reason);
     }
 
+    [Fact]
+    public void A_query_parameter_echoed_by_the_server_is_redacted()
+    {
+        var task = ProbeHelpers.CreateHttpTask("http://web.test/?view=status&k=hunter22", _ => { });
+        Assert.Equal("status 404 no page /?***&***", RequestSecretRedactor.Redact("status 404 no page /?view=status&k=hunter22", task));
+    }
+
     [Theory]
     [InlineData("status 401 wrong password hunter22", "status 401 wrong password ***")]
     [InlineData("status 401 YWxpY2U6aHVudGVyMjI=", "status 401 ***")]
