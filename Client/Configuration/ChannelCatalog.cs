@@ -75,7 +75,7 @@ internal static class ChannelCatalog
             CaFile),
         ["ntfy"] = new(
             "ntfy push notifications",
-            new("topic", "Topic"),
+            Secret("topic", "Topic"),
             Server("https://ntfy.sh"),
             Secret("token", "Access token") with { IsOptional = true },
             CaFile),

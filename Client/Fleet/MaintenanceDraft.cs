@@ -40,6 +40,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
     public KeepMaintenance? ToCommand(string name, string user, out string? error)
     {
         error = !TryParseTime(StartTime, out var from) ? $"invalid time \"{StartTime}\"; expected HH:mm, such as 02:00"
+            : HoconUnits.GetMissingUnitError(Duration) is { } unitError ? $"duration \"{Duration}\" {unitError}"
             : !HoconUnits.TryDuration(Duration, out var duration) || duration <= TimeSpan.Zero || duration > MaxDuration
                 ? $"invalid duration \"{Duration}\"; expected a positive duration of at most {MaxDuration.Days} days, such as 2h or 3d"
             : duration < TimeSpan.FromMinutes(1) ? $"duration \"{Duration}\" must be at least 1 minute"

@@ -45,7 +45,10 @@ internal sealed class RulesKind(AlertingConfigService files) : IConfigKind
         var warnings = StoredRuleReader.ReadRule(name, body).Warnings;
         if (warnings.FirstOrDefault(warning => warning.IsError) is { } misleading)
         {
-            throw new HoconException(misleading.Origin, misleading.Text) { Detail = misleading.Detail.Replace("the value ", "", StringComparison.Ordinal) };
+            throw new HoconException(misleading.Origin, misleading.Text)
+            {
+                Detail = misleading.Detail.Replace("the value ", "", StringComparison.Ordinal),
+            };
         }
 
         if (StoredRuleReader.ReadRule(name, body.WithoutEnabledKey()).Rule is { Remediation: not null })

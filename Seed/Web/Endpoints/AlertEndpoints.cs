@@ -39,8 +39,13 @@ internal static class AlertEndpoints
             Permission.Operate,
             "/alerts/{name}/silence",
             "Silence an alert for a duration, even if it resolves and fires again",
-            (name, body, userName) =>
-                new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs("for", body.For), Why = body.Why ?? "", Who = userName });
+            (name, body, userName) => new SetSilence
+            {
+                AlertId = name,
+                ForMs = ApiRequest.ParseDurationMs("for", body.For),
+                Why = body.Why ?? "",
+                Who = userName,
+            });
         routes.PostCommand<SilenceRequest>(
             Permission.Operate,
             "/silences",

@@ -39,7 +39,8 @@ internal sealed class IncidentEndpoints(TimeProvider time)
         {
             command.UntilMs = IncidentTimes.TryParseDuration(durationText, out var duration)
                 ? (start + duration).ToUnixTimeMilliseconds()
-                : throw UserError.ForField("for", HoconUnits.GetMissingUnitError(durationText) ?? $"must be {IncidentTimes.ExpectedDuration}");
+                : throw UserError.ForField(
+                    "for", HoconUnits.GetMissingUnitError(durationText) ?? $"must be {IncidentTimes.ExpectedDuration}");
         }
 
         return SendCommandAsync(request, command);

@@ -97,7 +97,8 @@ public sealed class MisleadingValueTests : ConfigTestBase
     public void Numbers_that_are_not_durations_are_left_alone()
     {
         var document = HoconReader.Read(
-            "checks.a { every = 0, retries = 3, headers.timeout = 30, labels.every = 5 }, rules.for { above = 60, labels.for = 5 }", "test");
+            "checks.a { every = 0, retries = 3, headers.timeout = 30, labels.every = 5 }, rules.for { above = 60, labels.for = 5 }",
+            "test");
 
         Assert.Same(document, ImplicitDurations.AddUnits(document, []));
     }

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 /// <param name="Detail">The message without the path.</param>
 internal sealed record RuleWarning(HoconOrigin Origin, string Text, string Detail)
 {
-    /// <summary>Gets whether the value is refused as input. A rule that already has it stays in effect, and raises a seed problem.</summary>
+    /// <summary>Gets whether the value is refused as input. A rule that already has it stays in effect, with a seed problem.</summary>
     public bool IsError { get; init; }
 
     public static RuleWarning ForKey(HoconValue value, string path, string detail) => new(value.Origin, $"{path}: {detail}", detail);

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Alerting.Notifications.Channels;
 /// </summary>
 internal sealed partial record NtfyChannel(
     EndpointUrl Server,
-    string Topic,
+    Secret Topic,
     Secret? Token,
     TlsTrustOptions Tls,
     ChannelDependencies Dependencies) : IChannel
@@ -35,13 +35,12 @@ internal sealed partial record NtfyChannel(
         || (status == HttpStatusCode.BadRequest
             && HttpServiceDescriptor.JsonValueMatches(responseBody, "code", code => code is not ("40009" or "40010"))));
 
-    public string Destination => $"ntfy topic {Topic} at {Server.DisplayText}";
-
-    public string PublicDestination => $"ntfy at {Server.DisplayText}";
+    public string Destination => $"ntfy at {Server.DisplayText}";
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new NtfyChannel(
         fields.GetUrl("url", "https://ntfy.sh"),
-        fields.GetValidatedString("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _"),
+        fields.GetOptionalText("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _")
+            ?? throw fields.CreateMissingKeyError("topic"),
         fields.GetOptionalSecret("token"),
         fields.ReadTlsTrust(),
         dependencies);
@@ -51,7 +50,9 @@ internal sealed partial record NtfyChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
+        // Responses do not contain the topic, and redacting a word such as "alerts" would garble them.
+        var topic = SecretFileCache.Read(Topic, Dependencies.GetEnvironmentVariable);
+        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification, topic));
         using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor), notification, content);
         if (Token is not null)
         {
@@ -62,34 +63,35 @@ internal sealed partial record NtfyChannel(
             .ConfigureAwait(false);
     }
 
-    public byte[] CreatePayload(Notification notification)
+    public static byte[] CreatePayload(Notification notification, string topic)
     {
         var maxMessageBytes = MaxMessageBytes;
-        var body = CreatePayload(notification, maxMessageBytes);
+        var body = CreatePayload(notification, topic, maxMessageBytes);
         while (body.Length > MaxPayloadBytes)
         {
             maxMessageBytes -= maxMessageBytes / 4;
-            body = CreatePayload(notification, maxMessageBytes);
+            body = CreatePayload(notification, topic, maxMessageBytes);
         }
 
         return body;
     }
 
-    private byte[] CreatePayload(Notification notification, int maxMessageBytes) => NotificationJsonSerializer.WriteCompact(json =>
-    {
-        json.WriteString("topic", Topic);
-        json.WriteString("title", TextSanitizer.TruncateUtf8(NotificationTextFormatter.FormatSubject(notification), MaxTitleBytes));
-        json.WriteString("message", FormatMessage(notification, maxMessageBytes));
-        json.WriteNumber("priority", GetPriority(notification));
-        if (notification.Link.Length > 0)
+    private static byte[] CreatePayload(Notification notification, string topic, int maxMessageBytes) =>
+        NotificationJsonSerializer.WriteCompact(json =>
         {
-            json.WriteString("click", notification.Link);
-        }
+            json.WriteString("topic", topic);
+            json.WriteString("title", TextSanitizer.TruncateUtf8(NotificationTextFormatter.FormatSubject(notification), MaxTitleBytes));
+            json.WriteString("message", FormatMessage(notification, maxMessageBytes));
+            json.WriteNumber("priority", GetPriority(notification));
+            if (notification.Link.Length > 0)
+            {
+                json.WriteString("click", notification.Link);
+            }
 
-        json.WriteStartArray("tags");
-        json.WriteStringValue(GetTag(notification));
-        json.WriteEndArray();
-    });
+            json.WriteStartArray("tags");
+            json.WriteStringValue(GetTag(notification));
+            json.WriteEndArray();
+        });
 
     /// <summary>
     /// Omits alerts until the message fits, so that truncation does not remove the alert count or the acknowledge command.

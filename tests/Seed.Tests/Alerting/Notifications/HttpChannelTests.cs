@@ -244,9 +244,8 @@ public sealed class HttpChannelTests
     public void Ntfy_message_omits_alerts_to_keep_their_count_and_the_acknowledge_command()
     {
         var alerts = Enumerable.Range(0, 100).Select(i => NotificationTestData.CreateAlert($"a{i}", "node", new string('€', 300)));
-        var channel = (NtfyChannel)NotificationTestData.ParseReceiver("type = ntfy, topic = ops").Channel;
 
-        var payload = channel.CreatePayload(NotificationTestData.Create(alerts: [.. alerts]) with { GroupId = "i1" });
+        var payload = NtfyChannel.CreatePayload(NotificationTestData.Create(alerts: [.. alerts]) with { GroupId = "i1" }, "ops");
 
         var message = JsonDocument.Parse(payload).RootElement.GetProperty("message").GetString()!;
         Assert.EndsWith("€\nand 96 more\n\nAcknowledge: clustermonitor alert ack i1\n", message, StringComparison.Ordinal);
@@ -367,7 +366,7 @@ public sealed class HttpChannelTests
     /// <summary>Returns the size of the request body and of its message field, in bytes.</summary>
     private static (int All, int OfMessage) MeasureNtfyBody(Notification notification)
     {
-        var body = ((NtfyChannel)NotificationTestData.ParseReceiver("type = ntfy, topic = ops").Channel).CreatePayload(notification);
+        var body = NtfyChannel.CreatePayload(notification, "ops");
         return (body.Length, Encoding.UTF8.GetByteCount(JsonDocument.Parse(body).RootElement.GetProperty("message").GetString()!));
     }
 

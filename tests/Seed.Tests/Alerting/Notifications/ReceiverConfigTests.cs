@@ -35,7 +35,7 @@ public sealed class ReceiverConfigTests
     [InlineData("a = 5", "receivers.a must be an object, not a number")]
     [InlineData("a {\n type = ntfy\n topik = x\n}", "receivers.a: missing key \"topic\"")]
     [InlineData("a {\n type = ntfy\n topic = x\n pririty = 5\n}", "rules.conf:4:")]
-    [InlineData("a { type = ntfy, topic = \"a/b\" }", "receivers.a.topic has invalid value \"a/b\": must be 1 to 64 letters")]
+    [InlineData("a { type = ntfy, topic = \"a/b\" }", "receivers.a.topic must be 1 to 64 letters")]
     [InlineData(
         "a { type = ntfy, topic = x, url = \"ftp://x\" }",
         "receivers.a.url has invalid value \"ftp://x\": must be an http:// or https:// URL without credentials, such as")]

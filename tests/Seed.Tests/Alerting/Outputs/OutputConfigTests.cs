@@ -36,7 +36,7 @@ public sealed class OutputConfigTests : DataFolderTestBase
         "bus.password must be a secret reference (env:NAME or file:/PATH)")]
     [InlineData(
         "bus { type = rabbitmq, server = x, sampels = 1s }", "unknown key \"monitor.seed.outputs.bus.sampels\"; did you mean samples?")]
-    [InlineData("bus { type = rabbitmq, server = x, samples = 5 }", "a number without a unit is in milliseconds")]
+    [InlineData("bus { type = rabbitmq, server = x, samples = 5 }", "must include a unit, such as 5s")]
     [InlineData(
         "m { type = otlp, url = \"mq:4318\" }", "must be an http:// or https:// URL without credentials, such as https://example.org/hook")]
     [InlineData("m { type = otlp, url = \"http://x\", samples = off }", "must be an interval such as 10s")]

@@ -90,6 +90,6 @@ public sealed class ConfigProblemTests : ConfigTestBase
     [InlineData("\"\"", "got an empty string")]
     [InlineData("\"a\\nb\"", "got a string with a line break")]
     [InlineData("[a]", "got a list")]
-    public void Invalid_receiver_string_is_explained(string topic, string expected) =>
-        Assert.Contains(expected, PutInvalid("receivers", "a", $"type = ntfy, topic = {topic}").Message, StringComparison.Ordinal);
+    public void Invalid_receiver_string_is_explained(string account, string expected) =>
+        Assert.Contains(expected, PutInvalid("receivers", "a", $"type = twilio, account = {account}").Message, StringComparison.Ordinal);
 }
