@@ -1,8 +1,8 @@
 namespace Hocon;
 
 /// <summary>
-/// Parser limits. They are far above the needs of any real configuration, but prevent malicious input from exhausting the stack or the
-/// heap.
+/// Parser limits. They are far above the needs of any real configuration, and prevent input from exhausting the stack. The limits that
+/// depend on the available memory are in <see cref="Parsing.HoconBudget"/>.
 /// </summary>
 internal static class HoconLimits
 {
@@ -18,20 +18,10 @@ internal static class HoconLimits
     public const int MaxIncludes = 200;
 
     /// <summary>
-    /// The maximum total length of included sources, in UTF-16 code units. A file that is included several times is counted each time.
-    /// </summary>
-    public const long MaxIncludedLength = 16 << 20;
-
-    /// <summary>
     /// The maximum recursion depth during resolution. Each frame uses a few hundred bytes, and each link in a substitution chain uses two
     /// or three frames.
     /// </summary>
     public const int MaxResolveDepth = 500;
-
-    /// <summary>
-    /// The maximum number of values visited or copied during resolution. Bounds the run time of substitutions that expand exponentially.
-    /// </summary>
-    public const long MaxResolveSteps = 8 << 20;
 
     /// <summary>
     /// The maximum number of values plus characters in the result. Bounds the size of substitutions that expand exponentially.

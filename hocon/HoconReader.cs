@@ -34,8 +34,8 @@ public static class HoconReader
         HoconObject? fallback = null)
     {
         var root = fallback is null ? new ObjectNode(new HoconOrigin(sourceName, 1, 1)) : ObjectNode.FromValue(fallback);
-        var includes = new IncludeScope(include);
+        var includes = new IncludeScope(include, HoconBudget.ForCurrentHeap());
         HoconParser.ParseInto(root, new HoconSource(sourceName, text), [], 1, includes);
-        return new HoconResolver(root, environment ?? (_ => null)).Resolve();
+        return new HoconResolver(root, environment ?? (_ => null), includes.Budget).Resolve();
     }
 }

@@ -6,11 +6,12 @@ namespace Hocon;
 /// <summary>An immutable, resolved HOCON value: an object, a list or a scalar.</summary>
 public abstract class HoconValue
 {
-    private protected HoconValue(HoconOrigin origin, int depth, long size)
+    private protected HoconValue(HoconOrigin origin, int depth, long size, long valueCount)
     {
         Origin = origin;
         Depth = depth;
         Size = size;
+        ValueCount = (int)Math.Min(valueCount, int.MaxValue);
     }
 
     public HoconOrigin Origin { get; }
@@ -20,6 +21,9 @@ public abstract class HoconValue
 
     /// <summary>The total number of values and characters in this subtree. Shared values are counted at each occurrence.</summary>
     internal long Size { get; }
+
+    /// <summary>The number of values in this subtree. Shared values are counted at each occurrence.</summary>
+    internal int ValueCount { get; }
 
     /// <summary>A description of the value's type for use in error messages.</summary>
     public abstract string Kind { get; }
@@ -36,7 +40,7 @@ public sealed class HoconScalar : HoconValue
     /// <param name="text">The text without quotes and with escape sequences decoded.</param>
     /// <param name="quoted">True if the value was quoted or concatenated, in which case it is always a string and never null.</param>
     public HoconScalar(string text, bool quoted, HoconOrigin origin)
-        : base(origin, 1, 1L + text.Length)
+        : base(origin, 1, 1L + text.Length, 1)
     {
         Text = text;
         IsQuoted = quoted;
@@ -61,7 +65,7 @@ public sealed class HoconScalar : HoconValue
 public sealed class HoconArray : HoconValue
 {
     public HoconArray(IReadOnlyList<HoconValue> items, HoconOrigin origin)
-        : base(origin, 1 + GetMaxDepth(items), 1 + items.Sum(i => i.Size)) => Items = items;
+        : base(origin, 1 + GetMaxDepth(items), 1 + items.Sum(i => i.Size), 1 + items.Sum(i => (long)i.ValueCount)) => Items = items;
 
     /// <summary>The list items in source order.</summary>
     public IReadOnlyList<HoconValue> Items { get; }
@@ -78,7 +82,11 @@ public sealed class HoconObject : HoconValue
 
     /// <exception cref="ArgumentException">The fields contain a duplicate key.</exception>
     public HoconObject(IReadOnlyList<KeyValuePair<string, HoconValue>> fields, HoconOrigin origin)
-        : base(origin, 1 + GetMaxDepth(fields), 1 + fields.Sum(f => f.Key.Length + f.Value.Size))
+        : base(
+            origin,
+            1 + GetMaxDepth(fields),
+            1 + fields.Sum(f => f.Key.Length + f.Value.Size),
+            1 + fields.Sum(f => (long)f.Value.ValueCount))
     {
         Fields = fields;
         _byKey = fields.ToDictionary(StringComparer.Ordinal);

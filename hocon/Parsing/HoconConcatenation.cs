@@ -1,12 +1,10 @@
-using System.Text;
-
 namespace Hocon.Parsing;
 
 /// <summary>Concatenates adjacent values. Lists are appended, objects are merged, and scalars are joined into a string.</summary>
 internal static class HoconConcatenation
 {
-    // Copying this many characters costs about as much as copying one field.
-    private const int CharactersPerStep = 64;
+    // This many characters take about as much memory as one copied field.
+    private const int CharactersPerStep = 16;
 
     /// <summary>Concatenates the parts. A part without a value is whitespace or an undefined optional substitution.</summary>
     /// <param name="parts">The parts in source order, including the whitespace between them.</param>
@@ -40,19 +38,23 @@ internal static class HoconConcatenation
     private static HoconScalar JoinText(
         IReadOnlyList<(HoconNode Part, HoconValue? Value)> parts, HoconOrigin origin, Action<long> chargeWork)
     {
-        var text = new StringBuilder();
-        foreach (var (part, value) in parts)
+        var texts = parts.Select(p => GetText(p.Part, p.Value)).ToList();
+        var length = texts.Sum(text => (long)text.Length);
+        if (length > HoconLimits.MaxResultSize)
         {
-            // A substituted null becomes an empty string, whereas a literal null becomes the text "null".
-            var isSubstitutedNull = part is SubstitutionNode && value is HoconScalar { IsNull: true };
-            text.Append(part is WhitespaceNode whitespace ? whitespace.Text : isSubstitutedNull ? "" : (value as HoconScalar)?.Text);
-            if (text.Length > HoconLimits.MaxResultSize)
-            {
-                throw new HoconException(origin, "concatenated string is too long; check for substitutions that expand exponentially");
-            }
+            throw new HoconException(origin, "concatenated string is too long; check for substitutions that expand exponentially");
         }
 
-        chargeWork(text.Length / CharactersPerStep);
-        return HoconObject.EnsureWithinLimits(new HoconScalar(text.ToString(), quoted: true, origin));
+        chargeWork(length / CharactersPerStep);
+        return HoconObject.EnsureWithinLimits(new HoconScalar(string.Concat(texts), quoted: true, origin));
     }
+
+    /// <summary>A substituted null becomes an empty string, whereas a literal null becomes the text "null".</summary>
+    private static string GetText(HoconNode part, HoconValue? value) => (part, value) switch
+    {
+        (WhitespaceNode whitespace, _) => whitespace.Text,
+        (SubstitutionNode, HoconScalar { IsNull: true }) => "",
+        (_, HoconScalar scalar) => scalar.Text,
+        _ => "",
+    };
 }

@@ -142,6 +142,11 @@ internal sealed class HoconParser
 
         for (var i = 0; i < keys.Count - 1; i++)
         {
+            if (target.Find(keys[i])?.LastLayer is not ObjectNode)
+            {
+                _includes.Budget.AddObject(origin);
+            }
+
             target = target.GetOrAddChild(keys[i], origin);
         }
 
@@ -192,12 +197,17 @@ internal sealed class HoconParser
     private HoconNode ParsePart(IReadOnlyList<string>? path, int depth)
     {
         var origin = _scanner.Origin;
+        if (_scanner.Peek() == '{')
+        {
+            _includes.Budget.AddObject(origin);
+            var block = new ObjectNode(origin);
+            ParseBraced(block, path, depth + 1);
+            return block;
+        }
+
+        _includes.Budget.AddValues(1, origin);
         switch (_scanner.Peek())
         {
-            case '{':
-                var o = new ObjectNode(origin);
-                ParseBraced(o, path, depth + 1);
-                return o;
             case '[':
                 return ParseArray(depth + 1);
             case '"':
@@ -242,6 +252,7 @@ internal sealed class HoconParser
         _scanner.Skip(2);
         var optional = _scanner.TryConsume('?');
         var path = HoconPathParser.Parse(_scanner);
+        _includes.Budget.AddValues(path.Count - 1, openOrigin);
         return _scanner.TryConsume('}')
             ? new SubstitutionNode(path, _prefix, optional, openOrigin)
             : throw new HoconException(openOrigin, "unclosed ${; expected ${path} or ${?path}");

@@ -5,7 +5,7 @@ namespace Hocon.Parsing;
 /// substitution sees only earlier assignments, as the specification requires, so resolution always terminates. A work limit stops excessive
 /// expansion.
 /// </summary>
-internal sealed class HoconResolver(ObjectNode root, Func<string, string?> environment)
+internal sealed class HoconResolver(ObjectNode root, Func<string, string?> environment, HoconBudget budget)
 {
     // Copying one field costs about this many steps.
     private const int StepsPerField = 4;
@@ -16,10 +16,12 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
     // The nesting level of the outermost active layer that was hidden from a nested lookup, or int.MaxValue if there is none.
     private int _outermostHiddenLevel = int.MaxValue;
 
-    /// <summary>The number of nodes visited and values copied so far.</summary>
-    public long StepCount { get; private set; }
-
-    public HoconObject Resolve() => ResolveObject(root);
+    public HoconObject Resolve()
+    {
+        var result = ResolveObject(root);
+        budget.ValidateResult(result);
+        return result;
+    }
 
     private HoconObject ResolveObject(ObjectNode node)
     {
@@ -73,7 +75,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         List<AppendNode>? appends = null;
         for (var i = GetVisibleLayerCount(field) - 1; i >= 0; i--)
         {
-            ChargeWork(1, field.Layers[i].Origin);
+            budget.AddSteps(1, field.Layers[i].Origin);
             if (field.Layers[i] is AppendNode append)
             {
                 if (objects is not null)
@@ -115,7 +117,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
     private HoconObject Merge(List<HoconObject> objects)
     {
         objects.Reverse();
-        return HoconObject.Merge(objects, fields => ChargeWork(fields * StepsPerField, objects[^1].Origin));
+        return HoconObject.Merge(objects, fields => budget.AddSteps(fields * StepsPerField, objects[^1].Origin));
     }
 
     /// <summary>Returns the number of layers that precede the oldest layer being resolved.</summary>
@@ -194,7 +196,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
     private HoconValue? Concatenate(ConcatenationNode node)
     {
         var parts = node.Parts.Select(p => (p, p is WhitespaceNode ? null : ResolveNode(p))).ToList();
-        return HoconConcatenation.Join(parts, node.Origin, copied => ChargeWork(copied, node.Origin));
+        return HoconConcatenation.Join(parts, node.Origin, copied => budget.AddSteps(copied, node.Origin));
     }
 
     /// <param name="previousValue">The previous value of the key.</param>
@@ -209,7 +211,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             _ => throw new HoconException(
                 appends[0].Origin, $"+= requires a list, but the key was set to {previousValue.Kind} at {previousValue.Origin}"),
         };
-        ChargeWork(items.Count, appends[0].Origin);
+        budget.AddSteps(items.Count, appends[0].Origin);
         foreach (var append in appends)
         {
             if (ResolveActiveLayer(append.State!, append.Item) is { } item)
@@ -266,7 +268,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         for (var i = GetVisibleLayerCount(field) - 1; i >= 0; i--)
         {
             var layer = field.Layers[i];
-            ChargeWork(1, layer.Origin);
+            budget.AddSteps(1, layer.Origin);
             if (layer is ObjectNode o)
             {
                 if (o.Find(key) is { } child)
@@ -298,7 +300,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             return matches.Count == 0 ? null : matches[0];
         }
 
-        ChargeWork(matches.Sum(f => (long)f.Layers.Count), matches[0].Layers[0].Origin);
+        budget.AddSteps(matches.Sum(f => (long)f.Layers.Count), matches[0].Layers[0].Origin);
         return FieldNode.Join(matches);
     }
 
@@ -309,17 +311,8 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             throw new HoconException(origin, "substitution chain is too deep; reduce the number of indirections");
         }
 
-        ChargeWork(1, origin);
+        budget.AddSteps(1, origin);
         return new DepthScope(this);
-    }
-
-    private void ChargeWork(long steps, HoconOrigin origin)
-    {
-        StepCount += steps;
-        if (StepCount > HoconLimits.MaxResolveSteps)
-        {
-            throw new HoconException(origin, "substitutions exceed the expansion limit; simplify the configuration");
-        }
     }
 
     private readonly struct DepthScope(HoconResolver resolver) : IDisposable

@@ -1,11 +1,13 @@
 namespace Hocon.Parsing;
 
 /// <summary>Resolves includes, rejecting cycles and enforcing the include limits.</summary>
-internal sealed class IncludeScope(HoconIncludeResolver? resolver)
+internal sealed class IncludeScope(HoconIncludeResolver? resolver, HoconBudget budget)
 {
     private readonly List<string> _includeStack = [];
     private int _includeCount;
-    private long _totalLength;
+
+    /// <summary>Gets the budget that all sources of the document share.</summary>
+    public HoconBudget Budget => budget;
 
     /// <summary>Marks a source as being parsed until the returned object is disposed.</summary>
     public IDisposable Enter(string name)
@@ -36,15 +38,7 @@ internal sealed class IncludeScope(HoconIncludeResolver? resolver)
                 : null;
         }
 
-        _totalLength += source.Text.Length;
-        if (_totalLength > HoconLimits.MaxIncludedLength)
-        {
-            throw new HoconException(
-                origin,
-                $"included files exceed the total limit of {HoconLimits.MaxIncludedLength} characters, "
-                    + "counting repeated includes each time; reduce their number or size");
-        }
-
+        budget.AddInclude(source, origin);
         return _includeStack.Contains(source.Name, StringComparer.Ordinal)
             ? throw new HoconException(origin, $"include cycle detected: {string.Join(" -> ", _includeStack.Append(source.Name))}")
             : source;

@@ -100,10 +100,11 @@ public sealed class LinearScalingTests
     {
         var before = GC.GetAllocatedBytesForCurrentThread();
         var root = new ObjectNode(new HoconOrigin("test.conf", 1, 1));
-        var resolver = new HoconResolver(root, _ => null);
+        var budget = HoconBudget.ForCurrentHeap();
+        var resolver = new HoconResolver(root, _ => null, budget);
         try
         {
-            HoconParser.ParseInto(root, new HoconSource("test.conf", text), [], 1, new IncludeScope(null));
+            HoconParser.ParseInto(root, new HoconSource("test.conf", text), [], 1, new IncludeScope(null, budget));
             resolver.Resolve();
         }
         catch (HoconException e) when (e.Problem.Contains("missing value for", StringComparison.Ordinal))
@@ -111,6 +112,6 @@ public sealed class LinearScalingTests
             // Input that contains only a key is expected to be rejected.
         }
 
-        return (resolver.StepCount, GC.GetAllocatedBytesForCurrentThread() - before);
+        return (budget.StepCount, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 }

@@ -10,6 +10,7 @@ internal sealed class GatusConfigReader
 
     private static readonly string[] EndpointKeys = ["endpoints", "external-endpoints", "suites"];
 
+    private readonly ImportBudget _budget = ImportBudget.ForCurrentHeap();
     private long _size;
 
     /// <exception cref="UserError">The files are not a valid Gatus config.</exception>
@@ -59,7 +60,7 @@ internal sealed class GatusConfigReader
             AddSize(file, replacement?.Length ?? 0);
             return replacement;
         });
-        if (YamlTree.Parse(file.Name, text) is not [var root, ..])
+        if (YamlTree.Parse(file.Name, text, _budget) is not [var root, ..])
         {
             return null;
         }
@@ -82,7 +83,7 @@ internal sealed class GatusConfigReader
     private void AddSize(ImportFile file, int size)
     {
         _size += size;
-        if (_size > MaxExpandedSize)
+        if (_size > ImportBudget.LimitTextLength(MaxExpandedSize))
         {
             throw new UserError($"{file.Name}: the config is too large after expanding its variables and aliases");
         }

@@ -24,8 +24,7 @@ internal sealed class GrafanaConverter(GrafanaResources resources, QueryRewriter
     {
         try
         {
-            using var document = JsonDocument.Parse(file.Text.TrimStart('\uFEFF'));
-            var root = document.RootElement;
+            var root = ImportBudget.ForCurrentHeap().ParseJson(file.Name, file.Text.TrimStart('\uFEFF'));
             var dashboard = new[] { root.At("dashboard"), root.At("spec"), root }
                 .FirstOrDefault(json => json.At("panels").Items().Count + json.At("rows").Items().Count > 0);
             return dashboard.ValueKind == JsonValueKind.Object

@@ -9,7 +9,7 @@ internal sealed partial class KumaData
     private const int MaxColumns = 300;
     private const int MaxValues = 1_500_000;
 
-    /// <summary>Limits the memory for rows to about 80 MiB. A monitor has about 40 fields that are not empty.</summary>
+    /// <summary>Limits the rows to about 80 MiB, or less in a small heap. A monitor has about 40 fields that are not empty.</summary>
     private const int MaxFields = 500_000;
 
     /// <summary>The memory overhead of a row, measured in fields.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class KumaData
         var data = new KumaData();
         try
         {
-            var root = JsonElement.Parse(file.Text);
+            var root = ImportBudget.ForCurrentHeap().ParseJson(file.Name, file.Text);
             if (root.At("monitorList").ValueKind == JsonValueKind.Array)
             {
                 data.ReadExport(root);
@@ -113,7 +113,7 @@ internal sealed partial class KumaData
     {
         foreach (var row in rows)
         {
-            if ((_fieldCount += FieldsPerRow + (row.Value.Fields?.Count ?? 0)) > MaxFields)
+            if ((_fieldCount += FieldsPerRow + (row.Value.Fields?.Count ?? 0)) > Math.Min(MaxFields, SeedMemory.HeapBytes / 1024))
             {
                 throw new InvalidDataException("the file has too many monitors, tags and other settings");
             }

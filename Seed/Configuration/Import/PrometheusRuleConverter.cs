@@ -31,7 +31,7 @@ internal sealed partial class PrometheusRuleConverter(QueryRewriter rewriter)
     private const int MaxLabels = 100;
 
     /// <summary>Limits the converted text, because aliases can repeat a large value in every rule.</summary>
-    private const int MaxTotalLength = 8 << 20;
+    private static long MaxTotalLength => ImportBudget.LimitTextLength(8 << 20);
 
     /// <summary>Leaves room for a suffix that makes the name unique.</summary>
     private const int MaxNameLength = 50;
@@ -100,9 +100,10 @@ internal sealed partial class PrometheusRuleConverter(QueryRewriter rewriter)
     private static List<SourceRule> ReadRules(IEnumerable<ImportFile> files)
     {
         List<SourceRule> rules = [];
+        var budget = ImportBudget.ForCurrentHeap();
         foreach (var file in files)
         {
-            var documents = YamlTree.Parse(file.Name, file.Text).Select(root => root["spec"] ?? root)
+            var documents = YamlTree.Parse(file.Name, file.Text, budget).Select(root => root["spec"] ?? root)
                 .Where(root => root.Fields?.ContainsKey("groups") ?? false).ToList();
             if (documents.Count == 0)
             {

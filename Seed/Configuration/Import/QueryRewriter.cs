@@ -17,7 +17,10 @@ internal sealed class QueryRewriter(JobMap jobs, IEnumerable<RecordingRule> reco
     private const int MaxDepth = 16;
 
     /// <summary>Limits the text that one import inlines, because nested rules can expand exponentially.</summary>
-    private const int MaxInlinedLength = 16 << 20;
+    private static long MaxInlinedLength => ImportBudget.LimitTextLength(16 << 20);
+
+    /// <summary>Inlining a very short rule takes as much time as inlining one of this length.</summary>
+    private const int MinTrackedLength = 128;
 
     private const string MatchLabel = "__tmp_match";
 
@@ -178,7 +181,7 @@ internal sealed class QueryRewriter(JobMap jobs, IEnumerable<RecordingRule> reco
 
     private string TrackLength(string text)
     {
-        _inlinedLength += text.Length;
+        _inlinedLength += Math.Max(text.Length, MinTrackedLength);
         if (_inlinedLength > MaxInlinedLength)
         {
             throw new UserError($"the recording rules expand to more than {MaxInlinedLength >> 20} MiB of text; import fewer files");

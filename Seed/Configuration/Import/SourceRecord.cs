@@ -119,7 +119,7 @@ internal sealed class SourceRecord
             var value = Find(key);
             if (value is { Text: not null })
             {
-                value = FromJson(JsonElement.Parse(GetText(key, value)));
+                value = FromJson(ImportBudget.ForCurrentHeap().ParseJson(key, GetText(key, value)));
             }
 
             if (value is null or { Text: "" })

@@ -27,20 +27,22 @@ internal sealed class YamlTree
     private readonly Dictionary<AnchorName, YamlValue> _anchors = [];
     private readonly Parser _parser;
     private readonly string _fileName;
+    private readonly ImportBudget _budget;
     private int _mergedKeyCount;
     private int _valueCount;
 
-    private YamlTree(string fileName, string text)
+    private YamlTree(string fileName, string text, ImportBudget budget)
     {
         _fileName = fileName;
+        _budget = budget;
         _parser = new Parser(new StringReader(text));
     }
 
     /// <summary>Returns the root of each document.</summary>
-    /// <exception cref="UserError">The text is not valid YAML.</exception>
-    public static List<YamlValue> Parse(string fileName, string text)
+    /// <exception cref="UserError">The text is not valid YAML, or exceeds the budget.</exception>
+    public static List<YamlValue> Parse(string fileName, string text, ImportBudget budget)
     {
-        var tree = new YamlTree(fileName, text);
+        var tree = new YamlTree(fileName, text, budget);
         try
         {
             return tree.ReadDocuments();
@@ -93,6 +95,7 @@ internal sealed class YamlTree
 
     private YamlValue Read(int depth)
     {
+        _budget.AddValue(_fileName, isCollection: !_parser.Accept<Scalar>(out _));
         if (_parser.TryConsume<AnchorAlias>(out var alias))
         {
             return _anchors.GetValueOrDefault(alias.Value) ?? throw CreateError(alias, $"unknown anchor {alias.Value}");

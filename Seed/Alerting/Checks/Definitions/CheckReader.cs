@@ -7,7 +7,8 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Definitions;
 internal static class CheckReader
 {
     /// <summary>The maximum number of checks. All assignments for one agent must fit in a single message.</summary>
-    public const int MaxChecks = 10_000;
+    /// <summary>Gets the limit for all checks, which is lower if the heap cannot hold their states and alerts during a reload.</summary>
+    public static int MaxChecks => (int)Math.Min(10_000, SeedMemory.HeapBytes / (32 << 10));
 
     private const int MaxNameLength = 64;
     private const int MaxTitleLength = 150;

@@ -42,7 +42,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
     private const int MaxLinesPerCheck = 100;
 
-    private static readonly string TooManyChecksError = $"too many checks (max {CheckReader.MaxChecks})";
+    private static string TooManyChecksError => $"too many checks (max {CheckReader.MaxChecks})";
 
     private readonly ParsedEntryCache<(Check? Check, PausedCheck? Paused)> _storedChecks = new(Kind, (name, body) =>
         CheckReader.Read(name, body) is { } check ? (check, null) : (null, CheckReader.ReadPaused(name, body)));
