@@ -46,6 +46,10 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PushUrl { get; init; }
 
+    /// <summary>Gets the argument for <c>curl --pinnedpubkey</c> if <see cref="PushUrl"/> leads to a self-signed certificate.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PushPublicKeyPin { get; init; }
+
     public IEnumerable<LocationResultDto> Places => check.Places.Select(p => new LocationResultDto(p));
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -25,8 +25,11 @@ internal static class LocalCertificateManager
     public static string GetPublicKeyPin(DataFolder folder)
     {
         using var certificate = KeyFileHelper.ReadPfx(folder.SeedCertificate.Certificate, RecoveryHint);
-        return "sha256//" + Convert.ToBase64String(SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo()));
+        return GetPublicKeyPin(certificate);
     }
+
+    public static string GetPublicKeyPin(X509Certificate2 certificate) =>
+        "sha256//" + Convert.ToBase64String(SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo()));
 
     /// <summary>Creates or renews all local certificates on the seed that holds the CA.</summary>
     /// <param name="agent">

@@ -5,7 +5,8 @@ using Microsoft.AspNetCore.Connections;
 namespace ClusterMonitor.Seed.Web;
 
 /// <summary>
-/// Redirects plaintext HTTP requests on a TLS port to HTTPS. Otherwise, users who omit <c>https://</c> get an empty response.
+/// Handles plaintext HTTP on a TLS port. Clients on the same host are served, so that enabling TLS breaks no local script. A remote browser
+/// is redirected to HTTPS. Any other client gets an error, because scripts such as <c>curl -f</c> treat a redirect as success.
 /// </summary>
 internal static partial class HttpsRedirectMiddleware
 {
@@ -13,9 +14,11 @@ internal static partial class HttpsRedirectMiddleware
     private const int MaxRequestBytes = 4 << 10;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Responds to a plaintext HTTP request, and passes all other connections to <paramref name="next"/>.</summary>
-    public static async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next)
+    /// <param name="serveTls">Performs the TLS handshake and then serves HTTP.</param>
+    /// <param name="servePlaintext">Serves HTTP without TLS.</param>
+    public static async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate serveTls, ConnectionDelegate servePlaintext)
     {
+        var next = serveTls;
         using (var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed))
         {
             timeoutSource.CancelAfter(Timeout);
@@ -23,7 +26,12 @@ internal static partial class HttpsRedirectMiddleware
             var output = connection.Transport.Output;
             try
             {
-                if (await PeekPlaintextRequestAsync(input, timeoutSource.Token).ConfigureAwait(false) is { } request)
+                var request = await PeekPlaintextRequestAsync(input, timeoutSource.Token).ConfigureAwait(false);
+                if (request is not null && IsLoopback(connection.RemoteEndPoint))
+                {
+                    next = servePlaintext;
+                }
+                else if (request is not null)
                 {
                     await output.WriteAsync(Encoding.Latin1.GetBytes(BuildResponse(request)), timeoutSource.Token).ConfigureAwait(false);
 
@@ -42,6 +50,9 @@ internal static partial class HttpsRedirectMiddleware
         await next(connection).ConfigureAwait(false);
     }
 
+    private static bool IsLoopback(EndPoint? endpoint) => endpoint is IPEndPoint { Address: var address }
+        && IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+
     /// <summary>Returns the start of a plaintext request, or null for a TLS handshake or empty input. The input is not consumed.</summary>
     private static async Task<string?> PeekPlaintextRequestAsync(PipeReader input, CancellationToken cancellationToken)
     {
@@ -55,7 +66,7 @@ internal static partial class HttpsRedirectMiddleware
     private static string BuildResponse(string request)
     {
         const string body = "This port requires HTTPS. Use an https:// URL.\n";
-        var (status, location) = RequestRegex().Match(request) is { Success: true } match
+        var (status, location) = RequestRegex().Match(request) is { Success: true } match && AcceptsHtmlRegex().IsMatch(request)
             ? ("307 Temporary Redirect", $"Location: https://{match.Groups["host"].Value}{match.Groups["path"].Value}\r\n")
             : ("400 Bad Request", "");
         return $"HTTP/1.1 {status}\r\n{location}Content-Type: text/plain\r\nContent-Length: {body.Length}\r\n"
@@ -66,4 +77,7 @@ internal static partial class HttpsRedirectMiddleware
         @"^(GET|HEAD) (?<path>/[!-~]*) HTTP/1\.[01]\r\n([^\r\n]+\r\n)*?host:[ \t]*(?<host>[a-z0-9.:[\]-]+)[ \t]*\r\n",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex RequestRegex();
+
+    [GeneratedRegex(@"\r\naccept:[ \t]*text/html,", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex AcceptsHtmlRegex();
 }

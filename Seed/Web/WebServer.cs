@@ -177,8 +177,8 @@ internal sealed class WebServer : IAsyncDisposable
     {
         if (settings.SelfSignedCertificate is { } selfSigned)
         {
-            selfSigned.GetCurrent(logger);
-            return () => selfSigned.GetCurrent(logger);
+            selfSigned.GetCurrent(settings.PublicHost, logger);
+            return () => selfSigned.GetCurrent(settings.PublicHost, logger);
         }
 
         return settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key).GetCurrent : null;
@@ -216,11 +216,14 @@ internal sealed class WebServer : IAsyncDisposable
             });
             if (_getCertificate is { } getCertificate)
             {
-                listen.Use(next => connection => HttpsRedirectMiddleware.OnConnectionAsync(connection, next));
+                // Kestrel builds the pipeline from its end, so the HTTP handler is known before the first connection.
+                ConnectionDelegate? serveHttp = null;
+                listen.Use(next => connection => HttpsRedirectMiddleware.OnConnectionAsync(connection, next, serveHttp!));
                 listen.UseHttps(new TlsHandshakeCallbackOptions
                 {
                     OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = getCertificate() }),
                 });
+                listen.Use(next => serveHttp = next);
             }
         });
     }

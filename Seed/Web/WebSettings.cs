@@ -25,6 +25,9 @@ internal sealed record WebSettings(
 
     public bool UsesTls => Certificate is not null || SelfSignedCertificate is not null;
 
+    /// <summary>Gets the host name or address that links currently use.</summary>
+    public string PublicHost => PublicUrl?.IdnHost ?? GetLinkHost();
+
     /// <summary>Gets a function that returns the host for links if there is no public URL.</summary>
     private Func<string> GetLinkHost { get; init; } = () => "localhost";
 
@@ -56,6 +59,15 @@ internal sealed record WebSettings(
     /// <param name="sharedUrl">The public URL that applies to all seeds, or an empty string.</param>
     public static string GetExternalUrl(WebSettings? web, string sharedUrl) =>
         sharedUrl.Length == 0 && web is { SelfSignedCertificate: not null } ? web.GetBaseUrl(web.Port) ?? "" : sharedUrl;
+
+    /// <summary>
+    /// Returns the public key pin that a client needs for a base URL, or an empty string if the URL does not lead to a self-signed
+    /// certificate. A URL with another scheme or port belongs to a proxy.
+    /// </summary>
+    public string GetPublicKeyPin(string baseUrl) =>
+        SelfSignedCertificate is { } certificate && new Uri(baseUrl) is { Scheme: "https" } url && (url.Port == Port || Port == 0)
+            ? certificate.PublicKeyPin
+            : "";
 
     /// <summary>Reads the settings, or returns null if the web UI is disabled.</summary>
     /// <exception cref="UserError">A setting is invalid.</exception>
@@ -93,7 +105,7 @@ internal sealed record WebSettings(
         return web with
         {
             GetLinkHost = resolver.GetHost,
-            SelfSignedCertificate = new SelfSignedCertificateProvider(folder, () => web.PublicUrl?.IdnHost ?? resolver.GetHost(), time),
+            SelfSignedCertificate = new SelfSignedCertificateProvider(folder, time),
         };
     }
 

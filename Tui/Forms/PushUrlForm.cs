@@ -21,11 +21,20 @@ internal sealed class PushUrlForm : Form
 
     public override IReadOnlyList<FormAction> Actions { get; }
 
+    /// <summary>Returns the command that reports a run. With a pin, curl verifies the public key instead of the issuer.</summary>
+    public static string FormatCommand(PushUrl push)
+    {
+        var pinOptions = push.PublicKeyPin.Length > 0 ? $"-k --pinnedpubkey {push.PublicKeyPin} " : "";
+        return $"curl -fsS --retry 3 {pinOptions}{ShellQuoting.QuoteIfNeeded(push.Url)}";
+    }
+
     /// <summary>Returns a hint if the URL is unreachable from other hosts; otherwise, null.</summary>
     public static string? GetHint(string url) => Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.IsLoopback
         ? "This URL works only on the seed's host. For jobs on other hosts, enable remote access to the web UI and set "
             + "monitor.seed.web.address"
         : null;
+
+    private static string Describe(PushUrl push) => push.PublicKeyPin.Length > 0 ? FormatCommand(push) : push.Url;
 
     private void Replace(AppState state)
     {
@@ -44,7 +53,7 @@ internal sealed class PushUrlForm : Form
     {
         Message = new FormMessage("waiting for a response from the seed");
         state.Send(new PushUrlQuery { Check = _name, Replace = replace }, response => Message = response is PushUrl push
-            ? new FormMessage($"Call this secret URL after each run:\n\n{push.Url}\n\nYou can append /start, /fail or /EXIT-CODE."
+            ? new FormMessage($"Call this secret URL after each run:\n\n{Describe(push)}\n\nYou can append /start, /fail or /EXIT-CODE."
                 + (GetHint(push.Url) is { } hint ? $"\n{hint}." : ""))
             : new FormMessage(EntryActions.GetError(response), false));
     }

@@ -13,6 +13,9 @@ internal sealed class PushUrlHandler(ConfigStore store, TimeProvider time)
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Gets a function that returns the <see cref="PushUrl.PublicKeyPin"/> for the URL of the web UI.</summary>
+    public Func<string, string> GetPublicKeyPin { get; init; } = _ => "";
+
     /// <param name="getBaseUrl">Returns the URL of the web UI, with a trailing slash.</param>
     public async Task<IMessage> HandleAsync(PushUrlQuery query, Caller caller, Func<string> getBaseUrl)
     {
@@ -33,7 +36,7 @@ internal sealed class PushUrlHandler(ConfigStore store, TimeProvider time)
                     store.Update(caller.Name, _ => [PushEntries.CreateChange(PushEntries.Registrations, query.Check, found)]);
                 }
 
-                return new PushUrl { Url = baseUrl + Route + found.Token };
+                return new PushUrl { Url = baseUrl + Route + found.Token, PublicKeyPin = GetPublicKeyPin(baseUrl) };
             }
 
             await Task.Delay(RetryDelay, time).ConfigureAwait(false);

@@ -50,7 +50,9 @@ internal static class AccessServiceCollectionExtensions
                 provider => new WallLinksKind(provider.GetRequiredService<AccountStore>(), () => GetWebUrl(provider, options)))
             .AddRequestHandler<PushUrlQuery>((provider, request, caller) =>
                 new PushUrlHandler(provider.GetRequiredService<ConfigStore>(), options.Time)
-                    .HandleAsync(request, caller, () => GetWebUrl(provider, options)))
+                {
+                    GetPublicKeyPin = url => options.Web?.GetPublicKeyPin(url) ?? "",
+                }.HandleAsync(request, caller, () => GetWebUrl(provider, options)))
             .AddRequestHandler<ListOutputs>((provider, _, _) => Task.FromResult<IMessage>(
                 new OutputListReader(options.Folder, options.Settings, CreateChannels(options)).Read(
                     provider.GetRequiredService<SharedSettingsSource>().Current.Outputs,
@@ -62,7 +64,8 @@ internal static class AccessServiceCollectionExtensions
         new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
 
     private static string GetWebUrl(IServiceProvider provider, SeedOptions options) =>
-        provider.GetRequiredService<SharedSettingsSource>().Current.ExternalUrl is { Length: > 0 } url ? url
+        Web.WebSettings.GetExternalUrl(options.Web, provider.GetRequiredService<SharedSettingsSource>().Current.ExternalUrl)
+            is { Length: > 0 } url ? url
         : new WebUrlFile(options.Folder).Read()
             ?? throw new UserError("the web UI is not running on this seed; check monitor.seed.web.enabled and the seed log");
 

@@ -52,7 +52,11 @@ internal static class CheckEndpoints
         var push = check.Push is null
             ? null
             : await request.AskAsync<PushUrl>(new PushUrlQuery { Check = check.Name }).ConfigureAwait(false);
-        return new CheckDto(check, includeHistory: true) { PushUrl = Json.NullIfEmpty(push?.Url ?? "") };
+        return new CheckDto(check, includeHistory: true)
+        {
+            PushUrl = Json.NullIfEmpty(push?.Url ?? ""),
+            PushPublicKeyPin = Json.NullIfEmpty(push?.PublicKeyPin ?? ""),
+        };
     }
 
     private static async Task<IEnumerable<CheckTimelineDto>> ListStatesAsync(ApiRequest request)

@@ -41,7 +41,7 @@ internal static class CheckCommands
         selection.AddSwitch("pause", "Pause checks without deleting their history", CheckChange.Pause);
         selection.AddSwitch("resume", "Resume paused checks", CheckChange.Resume);
         verbs.Add("replace-url", "Generate a new URL for a push check and revoke the old URL", [verbs.Name], async session =>
-            session.Print(await GetPushUrlAsync(session, verbs.GetName(session), replace: true).ConfigureAwait(false)));
+            session.Print((await GetPushUrlAsync(session, verbs.GetName(session), replace: true).ConfigureAwait(false)).Url));
         verbs.Add("test", "Run a check once from each location and show the timing of each phase", [verbs.Name], async session =>
         {
             var name = verbs.GetName(session);
@@ -145,13 +145,13 @@ internal static class CheckCommands
             return ExitCodes.Success;
         }
 
-        var url = await GetPushUrlAsync(session, name).ConfigureAwait(false);
-        session.Print($"After each run, call: curl -fsS --retry 3 {ShellQuoting.QuoteIfNeeded(url)}");
-        return PushUrlForm.GetHint(url) is { } hint ? session.Run.Report(hint) : ExitCodes.Success;
+        var push = await GetPushUrlAsync(session, name).ConfigureAwait(false);
+        session.Print($"After each run, call: {PushUrlForm.FormatCommand(push)}");
+        return PushUrlForm.GetHint(push.Url) is { } hint ? session.Run.Report(hint) : ExitCodes.Success;
     }
 
-    private static async Task<string> GetPushUrlAsync(EntrySession session, string name, bool replace = false) =>
-        (await session.Link.AskAsync<PushUrl>(new PushUrlQuery { Check = name, Replace = replace }).ConfigureAwait(false)).Url;
+    private static Task<PushUrl> GetPushUrlAsync(EntrySession session, string name, bool replace = false) =>
+        session.Link.AskAsync<PushUrl>(new PushUrlQuery { Check = name, Replace = replace });
 
     /// <summary>The check has already been added, so a failed poll does not affect the exit code.</summary>
     private static async Task PrintFirstPollAsync(EntrySession session, string name)
@@ -193,10 +193,13 @@ internal static class CheckCommands
         var check = entry.IsEnabled
             ? (await session.Link.AskAsync<ChecksFrame>(new ChecksPull { Check = name }).ConfigureAwait(false)).Services[0]
             : entry.ToPausedCheck();
-        var pushUrl = "";
+        var push = new PushUrl();
         try
         {
-            pushUrl = check.Kind == CheckKind.Push && entry.IsEnabled ? await GetPushUrlAsync(session, name).ConfigureAwait(false) : "";
+            if (check.Kind == CheckKind.Push && entry.IsEnabled)
+            {
+                push = await GetPushUrlAsync(session, name).ConfigureAwait(false);
+            }
         }
         catch (UserError e)
         {
@@ -205,7 +208,11 @@ internal static class CheckCommands
 
         if (asJson)
         {
-            var dto = new CheckDto(check, includeHistory: true, isPaused: !entry.IsEnabled) { PushUrl = Json.NullIfEmpty(pushUrl) };
+            var dto = new CheckDto(check, includeHistory: true, isPaused: !entry.IsEnabled)
+            {
+                PushUrl = Json.NullIfEmpty(push.Url),
+                PushPublicKeyPin = Json.NullIfEmpty(push.PublicKeyPin),
+            };
             JsonLinesOutput.Write(session.Run, [dto]);
             return ExitCodes.Success;
         }
@@ -219,9 +226,14 @@ internal static class CheckCommands
             session.Run.Output.WriteLine($"{name} ({CheckTableWriter.FormatTarget(check)}) is paused");
         }
 
-        if (pushUrl.Length > 0)
+        if (push.Url.Length > 0)
         {
-            session.Print($"push URL: {pushUrl}");
+            session.Print($"push URL: {push.Url}");
+        }
+
+        if (push.PublicKeyPin.Length > 0)
+        {
+            session.Print($"push command: {PushUrlForm.FormatCommand(push)}");
         }
 
         session.Print("");

@@ -31,7 +31,7 @@ public sealed class SelfSignedCertificateTests : IDisposable
 
         Assert.Equal(url, WebSettings.GetExternalUrl(web, sharedUrl: ""));
         Assert.Equal("https://shared.example/", WebSettings.GetExternalUrl(web, "https://shared.example/"));
-        Assert.True(GetCertificate(web.SelfSignedCertificate!).MatchesHostname(new Uri(url).IdnHost));
+        Assert.True(GetCertificate(web.SelfSignedCertificate!, web.PublicHost).MatchesHostname(new Uri(url).IdnHost));
     }
 
     [Theory]
@@ -57,6 +57,64 @@ public sealed class SelfSignedCertificateTests : IDisposable
         Assert.True(renewed.NotAfter > first.NotAfter.AddYears(1));
         Assert.Equal(renewed.GetCertHashString(new("SHA256")), provider.Fingerprint.Replace(":", "", StringComparison.Ordinal));
         Assert.Equal(renewed, GetCertificate(CreateProvider()));
+        Assert.Equal(first.GetPublicKey(), renewed.GetPublicKey());
+    }
+
+    [Theory]
+    [InlineData("10.0.0.10")]
+    [InlineData("fe80::9%1")]
+    [InlineData("Seed.Example")]
+    [InlineData("bücher.example")]
+    public void A_new_address_gets_one_new_certificate_with_the_same_key(string host)
+    {
+        List<string> messages = [];
+        var provider = CreateProvider();
+        provider.OnReplaced = messages.Add;
+        var first = GetCertificate(provider);
+        var pin = provider.PublicKeyPin;
+        Assert.Empty(messages);
+
+        var second = GetCertificate(provider, host);
+
+        Assert.NotEqual(first, second);
+        Assert.Equal(pin, provider.PublicKeyPin);
+        Assert.Equal(second, GetCertificate(CreateProvider(), host));
+        Assert.Contains(host, Assert.Single(messages), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(-3)]
+    [InlineData(1_000)]
+    public void The_trusted_certificate_returns_after_the_clock_was_wrong(int offsetDays)
+    {
+        var trusted = GetCertificate(CreateProvider());
+        var wrongClock = new ManualTimeProvider(_time.GetUtcNow().AddDays(offsetDays));
+
+        Assert.NotEqual(trusted, GetCertificate(new SelfSignedCertificateProvider(_folder, wrongClock)));
+
+        Assert.Equal(trusted, GetCertificate(CreateProvider()));
+    }
+
+    [Fact]
+    public void Deleting_the_file_replaces_the_key()
+    {
+        var first = GetCertificate(CreateProvider());
+        GetCertificate(CreateProvider(), "10.0.0.10");
+        File.Delete(FilePath);
+
+        Assert.NotEqual(first.GetPublicKey(), GetCertificate(CreateProvider()).GetPublicKey());
+    }
+
+    [Theory]
+    [InlineData("https://10.0.0.9:4080/", true)]
+    [InlineData("https://monitor.example/", false)]
+    [InlineData("http://10.0.0.9:4080/", false)]
+    public void Only_a_url_of_the_server_itself_has_a_pin(string url, bool hasPin)
+    {
+        var web = ReadSettings("web.host = \"10.0.0.9\"");
+        GetCertificate(web.SelfSignedCertificate!);
+
+        Assert.Equal(hasPin, web.GetPublicKeyPin(url).StartsWith("sha256//", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -78,10 +136,10 @@ public sealed class SelfSignedCertificateTests : IDisposable
         Assert.Contains(FilePath, Assert.Throws<UserError>(() => GetCertificate(CreateProvider())).Message, StringComparison.Ordinal);
     }
 
-    private static X509Certificate2 GetCertificate(SelfSignedCertificateProvider provider) =>
-        provider.GetCurrent(NullLogger.Instance).TargetCertificate;
+    private static X509Certificate2 GetCertificate(SelfSignedCertificateProvider provider, string host = "10.0.0.9") =>
+        provider.GetCurrent(host, NullLogger.Instance).TargetCertificate;
 
-    private SelfSignedCertificateProvider CreateProvider() => new(_folder, () => "10.0.0.9", _time);
+    private SelfSignedCertificateProvider CreateProvider() => new(_folder, _time);
 
     private WebSettings ReadSettings(string config) => WebSettings.From(
         SettingsLoader.Load(new Dictionary<string, string>(), Hocon.HoconReader.Read($"monitor.seed {{ {config} }}", "seed.conf")),

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net.Security;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
@@ -5,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
 using ClusterMonitor.Seed.Tests.ControlPlane.Auth;
 using ClusterMonitor.Seed.Web;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Web;
@@ -135,7 +137,7 @@ public sealed class WebSettingsTests : WebTestKit
 
     [Fact]
     [LinuxOnly]
-    public async Task Redirects_plain_HTTP_GET_requests_to_HTTPS_and_rejects_POST()
+    public async Task Serves_plain_HTTP_on_the_TLS_port_to_local_clients()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var site = CreateCaRequest("localhost", key)
@@ -144,12 +146,29 @@ public sealed class WebSettingsTests : WebTestKit
         await File.WriteAllTextAsync(certificate, site.ExportCertificatePem());
         await File.WriteAllTextAsync(keyFile, key.ExportPkcs8PrivateKeyPem());
         await using var server = await StartAsync(new WebSettings(IPAddress.Loopback, 0, (certificate, keyFile), []));
-        var httpUrl = new UriBuilder(server.Address) { Scheme = "http", Path = "/node", Query = "name=web-1" }.Uri;
-        using var getResponse = await Http.GetAsync(httpUrl);
-        Assert.Equal(new UriBuilder(httpUrl) { Scheme = "https" }.Uri, getResponse.Headers.Location);
-        using var postResponse = await Http.PostAsync(httpUrl, new StringContent("x"));
-        Assert.Equal(HttpStatusCode.BadRequest, postResponse.StatusCode);
-        Assert.Contains("https://", await postResponse.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var response = await Http.GetAsync(new UriBuilder(server.Address) { Scheme = "http", Path = "/look.css" }.Uri);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("GET", "text/html,application/xhtml+xml", "307 Temporary Redirect\r\nLocation: https://seed:4080/node?name=web-1\r\n")]
+    [InlineData("GET", "*/*", "400 Bad Request")]
+    [InlineData("HEAD", "*/*", "400 Bad Request")]
+    [InlineData("POST", "text/html,application/xhtml+xml", "400 Bad Request")]
+    public async Task Remote_plain_HTTP_is_redirected_only_for_a_browser(string method, string accept, string expected)
+    {
+        var request = $"{method} /node?name=web-1 HTTP/1.1\r\nHost: seed:4080\r\nAccept: {accept}\r\n\r\n";
+        using var response = new MemoryStream();
+        await using var connection = new DefaultConnectionContext
+        {
+            RemoteEndPoint = IPEndPoint.Parse("192.0.2.1:50000"),
+            Transport = new DuplexPipe(PipeReader.Create(new MemoryStream(Encoding.ASCII.GetBytes(request))), PipeWriter.Create(response)),
+        };
+        ConnectionDelegate serve = _ => throw new InvalidOperationException("The request must not be served.");
+
+        await HttpsRedirectMiddleware.OnConnectionAsync(connection, serve, serve);
+
+        Assert.StartsWith($"HTTP/1.1 {expected}", Encoding.ASCII.GetString(response.ToArray()), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -283,4 +302,6 @@ public sealed class WebSettingsTests : WebTestKit
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         return request;
     }
+
+    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

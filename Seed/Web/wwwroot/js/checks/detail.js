@@ -128,12 +128,15 @@ async function confirmDeleteCheck(entry) {
 /**
  * Uses the address of this page, because a seed without a configured address only knows its local one.
  * @param {string} url
+ * @param {string} [pin] Applies unless this page was loaded from another port, such as that of a proxy.
  */
-function renderPushUrl(url) {
+function renderPushUrl(url, pin) {
+  const pageUrl = new URL(`api/push/${url.split('/').at(-1)}`, location.href);
+  const pinOptions = pin && pageUrl.protocol === 'https:' && pageUrl.port === new URL(url).port ? `-k --pinnedpubkey ${pin} ` : '';
   return [
     h('header', {}, h('h2', {}, 'Push URL')),
     h('div', { class: 'body stack tight' },
-      renderCopyable(`curl -fsS --retry 3 ${quoteIfNeeded(new URL(`api/push/${url.split('/').at(-1)}`, location.href).href)}`),
+      renderCopyable(`curl -fsS --retry 3 ${pinOptions}${quoteIfNeeded(pageUrl.href)}`),
       h('p', { class: 'quiet' }, 'Call this secret URL after each run. You can append /start, /fail or the exit code.')),
   ];
 }
@@ -249,7 +252,7 @@ export function showCheck(name) {
     setText(find('#notes'), check.description ?? '');
     if (check.push_url !== pushUrl) {
       pushUrl = check.push_url;
-      find('#push').replaceChildren(...pushUrl ? renderPushUrl(pushUrl) : []);
+      find('#push').replaceChildren(...pushUrl ? renderPushUrl(pushUrl, check.push_public_key_pin) : []);
       find('#push').hidden = !pushUrl;
     }
     find('#toolbar').hidden = find('#charts').hidden = check.kind === 'push';

@@ -24,6 +24,7 @@ import { findType } from './catalog.js';
  * @property {Record<string, string>} labels
  * @property {{ last: string | null, deadline: string, duration_s: number | null }} [push]
  * @property {string} [push_url]
+ * @property {string} [push_public_key_pin]
  * @property {string} kind
  * @property {string} target
  * @property {string} state A node state, or `paused` for a check that is configured but disabled.
