@@ -93,14 +93,18 @@ internal sealed partial class SeedTrustManager : IDisposable
         _lastPollTime = time.SystemClock.GetUtcNow();
         var interval = renewalInterval ?? RenewalInterval;
         var dueTime = renewalInterval ?? (_authority is null ? JoinedSeedRenewalDelay : interval);
-        _renewalTimer = time.CreateTimer(_ => _ = RenewUnlessBusyAsync(), null, dueTime, interval);
-        _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, () =>
+        var renewalLoop = problems.CreateLoop("certificate renewal");
+        _renewalTimer = time.CreateTimer(
+            _ => _ = renewalLoop.RunOnceAsync(RenewUnlessBusyAsync, CancellationToken.None), null, dueTime, interval);
+        var reloadLoop = problems.CreateLoop("certificate list reload");
+        _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, () => reloadLoop.RunOnce(() =>
         {
             ReloadIfChanged();
+            problems.SetAndLog(SeedProblemKind.General, "certificate list", _lastError);
             _registrar.Flush();
             problems.Replace("rejected joins", rejections.GetProblems());
             RenewAfterClockJump(interval);
-        });
+        }));
     }
 
     public CertificateCallerResolver Callers { get; }
@@ -117,13 +121,14 @@ internal sealed partial class SeedTrustManager : IDisposable
     public static async Task<bool> PrepareAsync(
         DataFolder folder, string seedName, ClockMonitor time, ILogger logger, (string Name, string NodeId)? agent = null)
     {
+        var store = new EnrollmentStore(folder, time);
         if (IsJoinedSeed(folder))
         {
             // A joined seed receives its certificates when it joins and renews them at run time.
+            await store.EnsureCreatedAsync().ConfigureAwait(false);
             return false;
         }
 
-        var store = new EnrollmentStore(folder, time);
         var registry = store.Read();
         LocalCertificateManager.Prepare(folder, seedName, time, text => logger.LogInformation("{Text}", text), registry.IsRevoked, agent);
         var newEntries = LocalCertificateManager.GetAll(folder).Select(ReadEntry).Where(c => !registry.Certificates.ContainsKey(c.Serial))
@@ -299,7 +304,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private void ReloadIfChanged()
     {
         var stamp = _store.Stamp;
-        if (stamp == _registryFileStamp)
+        if (stamp == _registryFileStamp && _lastError.Length == 0)
         {
             return;
         }
@@ -330,11 +335,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         catch (UserError e)
         {
             // Keep the last loaded registry so that existing revocations remain in effect.
-            if (_lastError != e.Message)
-            {
-                _lastError = e.Message;
-                _logger.LogInformation("Failed to reload tokens and revocations; keeping the previous state: {Error}", e.Message);
-            }
+            _lastError = $"using the last known join tokens and revocations: {e.Message}";
         }
     }
 }

@@ -1,7 +1,6 @@
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Store;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Configuration;
@@ -16,7 +15,8 @@ internal sealed class RemoteAgentsService(
     DataFolder folder,
     SeedProblemRegistry problems,
     TimeProvider time,
-    ILogger<RemoteAgentsService> logger) : BackgroundService
+    ILogger<RemoteAgentsService> logger)
+    : PollingService("listener update", PollInterval, problems, time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -40,7 +40,7 @@ internal sealed class RemoteAgentsService(
         {
             var snapshot = config.Current;
             var entry = snapshot.Find(ListenersKind.Kind, ListenersKind.RemoteAgents);
-            if (_lastAttempt is { } last && last.Entry == entry && (last.Error is null || time.GetElapsedTime(last.Timestamp) < RetryDelay))
+            if (_lastAttempt is { } last && last.Entry == entry && (last.Error is null || Time.GetElapsedTime(last.Timestamp) < RetryDelay))
             {
                 return;
             }
@@ -55,18 +55,15 @@ internal sealed class RemoteAgentsService(
                 error = $"failed to apply {ListenersKind.Kind}/{ListenersKind.RemoteAgents}: {e.Message}";
             }
 
-            _lastAttempt = (entry, time.GetTimestamp(), error);
-            problems.SetAndLog(SeedProblemKind.General, ListenersKind.RemoteAgents, error ?? "");
+            _lastAttempt = (entry, Time.GetTimestamp(), error);
+            Problems.SetAndLog(SeedProblemKind.General, ListenersKind.RemoteAgents, error ?? "");
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task PollAsync(CancellationToken stoppingToken)
     {
-        using var timer = PollTimer.Create(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            Apply();
-        }
+        Apply();
+        return Task.CompletedTask;
     }
 
     private void Listen(RemoteAccess? access)

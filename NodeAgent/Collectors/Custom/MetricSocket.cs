@@ -39,7 +39,9 @@ internal sealed class MetricSocket : IDisposable
     public static MetricSocket? Open(string path, IProgramRunner programs, TimeProvider time)
     {
         var socket = new MetricSocket(time);
-        socket._listener = programs.Listen(path, MaxMessageBytes, socket.HandleMessage);
+        var loop = new BackgroundLoop("metrics socket", logError: socket.RecordInternalError, reportError: _ => { });
+        socket._listener = programs.Listen(
+            path, MaxMessageBytes, (message, uid) => loop.RunOnce(() => socket.HandleMessage(message, uid)));
         return socket._listener is null ? null : socket;
     }
 
@@ -64,6 +66,16 @@ internal sealed class MetricSocket : IDisposable
     }
 
     public void Dispose() => _listener?.Dispose();
+
+    /// <summary>Shows the error as that of a sender, because the errors of a collector are logged and reach the seed.</summary>
+    private void RecordInternalError(string text)
+    {
+        lock (_series)
+        {
+            GetOrAddSender(uid: null).Error = (text.Split('\n')[0], _time.GetTimestamp());
+            _hasChanged = true;
+        }
+    }
 
     private void HandleMessage(ReadOnlyMemory<byte> message, uint? uid)
     {

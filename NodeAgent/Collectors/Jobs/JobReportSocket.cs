@@ -21,7 +21,8 @@ internal sealed class JobReportSocket(IProgramRunner programs, string socketPath
     {
         try
         {
-            return programs.Listen(socketPath, MaxMessageBytes, message => HandleMessage(message.Span, jobs));
+            var loop = new BackgroundLoop("job report", log, error => ReportError(error, jobs));
+            return programs.Listen(socketPath, MaxMessageBytes, message => loop.RunOnce(() => HandleMessage(message.Span, jobs)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)
         {
@@ -45,6 +46,14 @@ internal sealed class JobReportSocket(IProgramRunner programs, string socketPath
     /// <summary>Requests the removal of a job. Returns false if no agent is listening.</summary>
     public bool TrySendRemove(string job) =>
         programs.TrySend(socketPath, Encoding.UTF8.GetBytes(new JsonObject { ["forget"] = job }.ToJsonString()));
+
+    private static void ReportError(string error, JobRegistry jobs)
+    {
+        if (error.Length > 0)
+        {
+            jobs.SetError(JobSource.Local, error);
+        }
+    }
 
     private static void HandleMessage(ReadOnlySpan<byte> message, JobRegistry jobs)
     {

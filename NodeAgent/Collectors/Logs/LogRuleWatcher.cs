@@ -157,7 +157,7 @@ internal sealed class LogRuleWatcher : IDisposable
 
             return "the helper stopped reading the log";
         }
-        catch (Exception e) when (e is IOException or FormatException)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
             return (e as HelperException)?.Reason ?? e.Message;
         }

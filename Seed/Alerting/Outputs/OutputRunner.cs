@@ -75,7 +75,7 @@ internal sealed class OutputRunner
             ? OutputProgress.StartingAt(sinceMs) with { IsTakeover = true }
             : dependencies.CheckpointStore.Read().Outputs.GetValueOrDefault(output.Name) ?? OutputProgress.StartingAt(NowMs);
         Events = new EventFeed(dependencies.Source, dependencies.EventSources, savedProgress, Clock);
-        Samples = new SampleFeed(dependencies.Source, output.Destination.SampleInterval ?? TimeSpan.FromMinutes(1), Clock);
+        Samples = new SampleFeed(dependencies.Source, output.Destination.SampleInterval ?? TimeSpan.FromMinutes(1));
         SaveProgress();
     }
 
@@ -92,9 +92,11 @@ internal sealed class OutputRunner
     /// <summary>Runs the output until cancellation is requested.</summary>
     public async Task RunAsync(CancellationToken stoppingToken)
     {
-        var collectTask = _output.Destination.SampleInterval is null
+        var collectTask = _output.Destination.SampleInterval is not { } interval
             ? Task.CompletedTask
-            : Task.WhenAll(Samples.CollectAsync(stoppingToken), SaveDroppedCountAsync(stoppingToken));
+            : Task.WhenAll(
+                RepeatAsync("sample collection", Samples.Collect, interval, stoppingToken),
+                RepeatAsync("status update", SaveDroppedCount, DroppedCountSaveInterval, stoppingToken));
         while (!stoppingToken.IsCancellationRequested)
         {
             await RunAttemptAsync(stoppingToken).ConfigureAwait(false);
@@ -166,16 +168,19 @@ internal sealed class OutputRunner
         }
     }
 
-    /// <summary>Periodically saves the dropped sample count so that <c>Seed output list</c> stays current during an outage.</summary>
-    private async Task SaveDroppedCountAsync(CancellationToken stoppingToken)
+    private async Task RepeatAsync(string name, Action iteration, TimeSpan interval, CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(DroppedCountSaveInterval, Clock);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        using var timer = new PeriodicTimer(interval, Clock);
+        var loop = _dependencies.Problems.CreateLoop($"{name} of output {_output.Name}");
+        await loop.RunAsync(iteration, timer, stoppingToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Saves the dropped sample count so that <c>Seed output list</c> stays current during an outage.</summary>
+    private void SaveDroppedCount()
+    {
+        if (Samples.DroppedCount != Interlocked.Read(ref _savedDroppedCount))
         {
-            if (Samples.DroppedCount != Interlocked.Read(ref _savedDroppedCount))
-            {
-                SaveProgress();
-            }
+            SaveProgress();
         }
     }
 

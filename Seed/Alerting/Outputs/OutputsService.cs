@@ -50,10 +50,11 @@ internal sealed class OutputsService(
 
     private async Task RunAsync(CancellationToken stoppingToken)
     {
+        var loop = dependencies.Problems.CreateLoop("output update");
         while (!stoppingToken.IsCancellationRequested)
         {
             var current = settings.Current;
-            await ApplyAsync(current.Outputs, stoppingToken).ConfigureAwait(false);
+            await loop.RunOnceAsync(() => ApplyAsync(current.Outputs, stoppingToken), stoppingToken).ConfigureAwait(false);
             await settings.WhenChanged(current)
                 .WaitAsync(current.Outputs.IsEmpty ? Timeout.InfiniteTimeSpan : PollInterval, time, stoppingToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -46,18 +46,14 @@ internal sealed class SampleFeed
     private static readonly TimeSpan BufferDuration = TimeSpan.FromMinutes(1);
 
     private readonly OutputStateCache _source;
-    private readonly TimeSpan _interval;
-    private readonly TimeProvider _time;
     private readonly Channel<IReadOnlyList<OutputSample>> _pendingBatches;
     private readonly Dictionary<string, NodeSampleReceived> _lastCollected = new(StringComparer.Ordinal);
     private IReadOnlyList<OutputSample>? _currentBatch;
     private long _droppedCount;
 
-    public SampleFeed(OutputStateCache source, TimeSpan interval, TimeProvider time)
+    public SampleFeed(OutputStateCache source, TimeSpan interval)
     {
         _source = source;
-        _interval = interval;
-        _time = time;
         var options = new BoundedChannelOptions(
             Math.Max(1, (int)(BufferDuration / interval)))
         { FullMode = BoundedChannelFullMode.DropOldest };
@@ -66,16 +62,6 @@ internal sealed class SampleFeed
 
     /// <summary>The number of samples dropped since the seed started.</summary>
     public long DroppedCount => Interlocked.Read(ref _droppedCount);
-
-    /// <summary>Collects a batch at each interval until cancellation is requested.</summary>
-    public async Task CollectAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(_interval, _time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            Collect();
-        }
-    }
 
     /// <summary>Enqueues a batch of the samples that have changed since the previous batch.</summary>
     public void Collect()

@@ -8,14 +8,15 @@ internal sealed class EnrollmentStore(DataFolder folder, ClockMonitor time)
 {
     public const string FileName = "enrolment.json";
 
+    private const string RecoveryHint = "restore it from a backup with `clustermonitor restore --keep-history FILE`";
+
     private static readonly TimeSpan ExpiredEntryRetention = TimeSpan.FromDays(30);
 
     private readonly JsonFileStore<EnrollmentDocument> _file = new(
         Path.Combine(folder.SeedDirectory, FileName),
         EnrollmentJsonContext.Default.EnrollmentDocument,
         EnrollmentDocument.FromRegistry(EnrollmentRegistry.Empty),
-        "restore it from a backup with `clustermonitor restore --keep-history FILE`; "
-            + "without this file, revoked certificates are accepted again")
+        RecoveryHint)
     {
         LockFile = Path.Combine(folder.SeedDirectory, "enrolment.lock"),
     };
@@ -23,15 +24,22 @@ internal sealed class EnrollmentStore(DataFolder folder, ClockMonitor time)
     /// <summary>Queues concurrent updates asynchronously, so that a burst of joining nodes does not block thread pool threads.</summary>
     private readonly SemaphoreSlim _updateLock = new(1);
 
+    private volatile bool _hasFileExisted;
+
     public FileStamp Stamp => _file.CurrentFileStamp;
 
-    /// <exception cref="UserError">The file is corrupt or cannot be read.</exception>
-    public EnrollmentRegistry Read() => _file.Read().Registry;
+    /// <exception cref="UserError">The file is corrupt, cannot be read or has been deleted.</exception>
+    public EnrollmentRegistry Read()
+    {
+        EnsureNotDeleted();
+        return _file.Read().Registry;
+    }
 
     /// <summary>Updates the registry. <paramref name="update"/> returns the new registry and a result for the caller.</summary>
     /// <exception cref="UserError">The file cannot be written, or acquiring the file lock timed out.</exception>
     public async Task<T> UpdateAsync<T>(Func<EnrollmentRegistry, (EnrollmentRegistry Document, T Result)> update)
     {
+        EnsureNotDeleted();
         if (!PathProbe.DirectoryExists(folder.SeedDirectory))
         {
             folder.CreateSubdirectory(folder.SeedDirectory);
@@ -51,6 +59,29 @@ internal sealed class EnrollmentStore(DataFolder folder, ClockMonitor time)
         finally
         {
             _updateLock.Release();
+        }
+    }
+
+    /// <summary>Creates an empty file if there is none, so that a missing file indicates a loss after the first start.</summary>
+    public async Task EnsureCreatedAsync()
+    {
+        if (Stamp == default)
+        {
+            await UpdateAsync(registry => (registry with { }, true)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>An empty registry would accept revoked certificates. The history marker is written after this file.</summary>
+    private void EnsureNotDeleted()
+    {
+        if (Stamp != default)
+        {
+            _hasFileExisted = true;
+        }
+        else if (_hasFileExisted || PathProbe.FileExists(Path.Combine(folder.SeedDirectory, HistoryMarker.FileName)))
+        {
+            throw new UserError(
+                $"{Path.Combine(folder.SeedDirectory, FileName)} is missing, so revoked certificates cannot be refused; {RecoveryHint}");
         }
     }
 }

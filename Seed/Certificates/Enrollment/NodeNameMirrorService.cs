@@ -1,6 +1,5 @@
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet;
-using Microsoft.Extensions.Hosting;
 
 namespace ClusterMonitor.Seed.Certificates.Enrollment;
 
@@ -8,7 +7,7 @@ namespace ClusterMonitor.Seed.Certificates.Enrollment;
 /// Copies the assigned node names to the enrollment registry, which commands use without a running seed or access to its database.
 /// </summary>
 internal sealed class NodeNameMirrorService(ConfigStore config, EnrollmentStore store, SeedProblemRegistry problems, TimeProvider time)
-    : BackgroundService
+    : PollingService("node name update", PollInterval, problems, time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -37,17 +36,10 @@ internal sealed class NodeNameMirrorService(ConfigStore config, EnrollmentStore 
             error = $"failed to record the names of renamed nodes: {e.Message}";
         }
 
-        problems.SetAndLog(SeedProblemKind.General, AssignedNames.Kind, error);
+        Problems.SetAndLog(SeedProblemKind.General, AssignedNames.Kind, error);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = PollTimer.Create(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            await ApplyAsync().ConfigureAwait(false);
-        }
-    }
+    protected override Task PollAsync(CancellationToken stoppingToken) => ApplyAsync();
 
     private AssignedNames ReadNames()
     {
@@ -57,7 +49,7 @@ internal sealed class NodeNameMirrorService(ConfigStore config, EnrollmentStore 
         }
         catch (UserError e)
         {
-            problems.SetAndLog(SeedProblemKind.General, AssignedNames.Kind, $"failed to read the names of renamed nodes: {e.Message}");
+            Problems.SetAndLog(SeedProblemKind.General, AssignedNames.Kind, $"failed to read the names of renamed nodes: {e.Message}");
             return AssignedNames.Empty;
         }
     }

@@ -2,7 +2,6 @@ using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.Store;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Certificates.Expiry;
@@ -15,8 +14,10 @@ internal sealed class ExpiryMonitor(
     ConfigStore store,
     string seedName,
     string? webCertificatePath,
+    SeedProblemRegistry problems,
     TimeProvider time,
-    ILogger<ExpiryMonitor> logger) : BackgroundService
+    ILogger<ExpiryMonitor> logger)
+    : PollingService("expiry check", CheckInterval, problems, time)
 {
     /// <summary>Each seed has its own web certificate, and reports it to the leader through an entry of this kind.</summary>
     private const string WebCertificateKind = "web-certificate-problems";
@@ -27,20 +28,14 @@ internal sealed class ExpiryMonitor(
 
     public IReadOnlyList<string> Warnings => _warnings;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = PollTimer.Create(CheckInterval, time);
-        do
-        {
-            // Database calls cannot be canceled, so shutdown stops waiting for them instead.
-            await Task.Run(Check, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
-        }
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false));
-    }
+    protected override bool PollsImmediately => true;
+
+    // Database calls cannot be canceled, so shutdown stops waiting for them instead.
+    protected override Task PollAsync(CancellationToken stoppingToken) => Task.Run(Check, stoppingToken).WaitAsync(stoppingToken);
 
     private void Check()
     {
-        var now = time.GetUtcNow();
+        var now = Time.GetUtcNow();
         CorrectTokenLifetimes();
         ReportWebCertificate(now);
         _warnings =

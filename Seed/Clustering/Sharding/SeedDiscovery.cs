@@ -53,51 +53,56 @@ internal sealed class SeedDiscovery(
     /// <summary>Polls the seed table until the actor system terminates.</summary>
     public async Task RunAsync()
     {
+        // This loop is not an actor, because busy actors must not delay the heartbeat.
+        var loop = dependencies.Problems.CreateLoop("seed discovery");
         while (!system.WhenTerminated.IsCompleted)
         {
-            try
-            {
-                var liveSeeds = await Task.Run(Poll).ConfigureAwait(false);
-                if (ProgramShutdown.Get(system).Reason is null && (liveSeeds is null || liveSeeds.IsDrained))
-                {
-                    system.Log.Warning(liveSeeds is null
-                        ? "This seed was removed from the cluster because it was unreachable or its certificate was revoked"
-                        : "Draining this seed at the request of an operator");
-                    _ = CoordinatedShutdown.Get(system).Run(liveSeeds is null
-                        ? CoordinatedShutdown.ClusterDowningReason.Instance
-                        : SeedDrainedShutdownReason.Instance);
-                }
-
-                if (liveSeeds is not null)
-                {
-                    JoinCluster(liveSeeds.Seeds, liveSeeds.SilentSeeds);
-                    EvictDisconnectedSeeds(liveSeeds.Seeds);
-                    CheckForDuplicateName(liveSeeds.Seeds);
-                }
-
-                dependencies.Health.IsDatabaseDown = false;
-            }
-            catch (DbException e)
-            {
-                if (!dependencies.Health.IsDatabaseDown)
-                {
-                    system.Log.Warning("Failed to read the seed table; retrying: {Error}", DatabaseErrors.Describe(e));
-                }
-
-                dependencies.Health.IsDatabaseDown = true;
-            }
-            catch (UserError e)
-            {
-                _ = CoordinatedShutdown.Get(system).Run(new SeedRejectedShutdownReason(e.Message));
-            }
-            catch (Exception e) when (!system.WhenTerminated.IsCompleted)
-            {
-                // This loop is not an actor, because busy actors must not delay the heartbeat.
-                system.Log.Error(e, "Failed to poll the seed table; retrying");
-                system.EventStream.Publish(new ActorFailed("seed discovery", e));
-            }
-
+            await loop.RunOnceAsync(UpdateClusterAsync, CancellationToken.None).ConfigureAwait(false);
             await Task.WhenAny(Task.Delay(PollInterval, time), system.WhenTerminated).ConfigureAwait(false);
+        }
+    }
+
+    private async Task UpdateClusterAsync()
+    {
+        try
+        {
+            var liveSeeds = await Task.Run(Poll).ConfigureAwait(false);
+            if (system.WhenTerminated.IsCompleted)
+            {
+                return;
+            }
+
+            if (ProgramShutdown.Get(system).Reason is null && (liveSeeds is null || liveSeeds.IsDrained))
+            {
+                system.Log.Warning(liveSeeds is null
+                    ? "This seed was removed from the cluster because it was unreachable or its certificate was revoked"
+                    : "Draining this seed at the request of an operator");
+                _ = CoordinatedShutdown.Get(system).Run(liveSeeds is null
+                    ? CoordinatedShutdown.ClusterDowningReason.Instance
+                    : SeedDrainedShutdownReason.Instance);
+            }
+
+            if (liveSeeds is not null)
+            {
+                JoinCluster(liveSeeds.Seeds, liveSeeds.SilentSeeds);
+                EvictDisconnectedSeeds(liveSeeds.Seeds);
+                CheckForDuplicateName(liveSeeds.Seeds);
+            }
+
+            dependencies.Health.IsDatabaseDown = false;
+        }
+        catch (DbException e)
+        {
+            if (!dependencies.Health.IsDatabaseDown)
+            {
+                system.Log.Warning("Failed to read the seed table; retrying: {Error}", DatabaseErrors.Describe(e));
+            }
+
+            dependencies.Health.IsDatabaseDown = true;
+        }
+        catch (UserError e)
+        {
+            _ = CoordinatedShutdown.Get(system).Run(new SeedRejectedShutdownReason(e.Message));
         }
     }
 

@@ -37,6 +37,10 @@ internal sealed class SeedProblemRegistry(TimeProvider time, ILogger logger, See
         }
     }
 
+    /// <summary>Creates a loop that raises a general problem for as long as its iterations fail.</summary>
+    public BackgroundLoop CreateLoop(string name) =>
+        new(name, text => logger.LogError("{Error}", text), error => Set(SeedProblemKind.General, $"{name} loop", error));
+
     /// <summary>Replaces all problems of a component, and returns true if they have changed.</summary>
     public bool Replace(string key, IReadOnlyList<SeedProblem> problems, TimeSpan? lifetime = null)
     {

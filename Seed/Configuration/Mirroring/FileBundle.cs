@@ -36,7 +36,8 @@ internal sealed record FileBundle(ImmutableSortedDictionary<string, string> File
         try
         {
             references = [.. FindSecrets(HoconFile.ReadChecked(path, environment, fallback: null, paths.Add)).Distinct()];
-            paths.AddRange(references.Select(s => s.FilePath).OfType<string>().Select(Relocate)
+            paths.AddRange(references.Select(s => s.FilePath).OfType<string>().Where(secret => !secret.Any(char.IsControl))
+                .Select(Relocate)
                 .Where(secret => IsContained(GetKey(path, secret)) && PathProbe.FileExists(secret)));
         }
         catch (HoconException)

@@ -1,14 +1,18 @@
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Configuration.Mirroring;
 
 /// <summary>Polls the mirrored files and reports any problems to the seed that evaluates alerts.</summary>
 internal sealed class FileMirrorService(
-    IReadOnlyList<FileMirror> mirrors, Func<MirrorSeed> getSeed, ConfigStore store, TimeProvider time, ILogger<FileMirrorService> logger)
-    : BackgroundService
+    IReadOnlyList<FileMirror> mirrors,
+    Func<MirrorSeed> getSeed,
+    ConfigStore store,
+    SeedProblemRegistry problems,
+    TimeProvider time,
+    ILogger<FileMirrorService> logger)
+    : PollingService("config file synchronization", PollInterval, problems, time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -16,8 +20,23 @@ internal sealed class FileMirrorService(
 
     private string _loggedProblems = "";
 
-    /// <summary>Polls once. Also called before monitoring starts, so that a seed that was offline does not load outdated files.</summary>
-    public void Poll()
+    /// <summary>Polls once before monitoring starts, so that a seed that was offline does not load outdated files.</summary>
+    public void Poll() => Loop.RunOnce(Synchronize);
+
+    /// <summary>A poll that is stuck on a hung mount must not prevent the shutdown.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(StopTimeout, Time);
+        await base.StopAsync(timeout.Token).ConfigureAwait(false);
+    }
+
+    protected override Task PollAsync(CancellationToken stoppingToken)
+    {
+        Synchronize();
+        return Task.CompletedTask;
+    }
+
+    private void Synchronize()
     {
         if (!store.IsSynchronized)
         {
@@ -34,22 +53,6 @@ internal sealed class FileMirrorService(
         ReportProblems(seed, string.Join("; ", problems));
     }
 
-    /// <summary>A poll that is stuck on a hung mount must not prevent the shutdown.</summary>
-    public override async Task StopAsync(CancellationToken cancellationToken)
-    {
-        using var timeout = new CancellationTokenSource(StopTimeout, time);
-        await base.StopAsync(timeout.Token).ConfigureAwait(false);
-    }
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = PollTimer.Create(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            Poll();
-        }
-    }
-
     private void ReportProblems(MirrorSeed seed, string problems)
     {
         // A standalone seed already logs the errors when it loads the files.
@@ -59,7 +62,7 @@ internal sealed class FileMirrorService(
         }
 
         _loggedProblems = problems;
-        if (ConfigProblems.GetChange(store.Current, seed.Name, problems, time.GetUtcNow().ToUnixTimeMilliseconds()) is { } change)
+        if (ConfigProblems.GetChange(store.Current, seed.Name, problems, Time.GetUtcNow().ToUnixTimeMilliseconds()) is { } change)
         {
             try
             {

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.ControlPlane.Audit;
@@ -10,8 +9,10 @@ internal sealed class AuditMaintenanceService(
     JournalAuditImporter importer,
     Func<TimeSpan> getRetention,
     Func<long?> getPurgeTimeMs,
+    SeedProblemRegistry problems,
     TimeProvider time,
-    ILogger<AuditMaintenanceService> logger) : BackgroundService
+    ILogger<AuditMaintenanceService> logger)
+    : PollingService("audit log maintenance", ImportInterval, problems, time)
 {
     private static readonly TimeSpan ImportInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
@@ -51,13 +52,6 @@ internal sealed class AuditMaintenanceService(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(ImportInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            // Database calls cannot be canceled, so use WaitAsync to avoid blocking shutdown.
-            await Task.Run(RunOnceAsync, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
-        }
-    }
+    // Database calls cannot be canceled, so shutdown stops waiting for them instead.
+    protected override Task PollAsync(CancellationToken stoppingToken) => Task.Run(RunOnceAsync, stoppingToken).WaitAsync(stoppingToken);
 }

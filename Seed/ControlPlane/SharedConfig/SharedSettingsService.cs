@@ -1,7 +1,6 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.ControlPlane.SharedConfig;
@@ -14,7 +13,8 @@ internal sealed class SharedSettingsService(
     RetentionUpdater retentionUpdater,
     SeedProblemRegistry problems,
     TimeProvider time,
-    ILogger<SharedSettingsService> logger) : BackgroundService
+    ILogger<SharedSettingsService> logger)
+    : PollingService("settings publication", PollInterval, problems, time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -29,17 +29,14 @@ internal sealed class SharedSettingsService(
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         // Publish before the seed reports readiness, so that commands and joining seeds find its settings.
-        Poll();
+        Loop.RunOnce(Poll);
         return base.StartAsync(cancellationToken);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task PollAsync(CancellationToken stoppingToken)
     {
-        using var timer = PollTimer.Create(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            Poll();
-        }
+        Poll();
+        return Task.CompletedTask;
     }
 
     private void Poll()
@@ -57,7 +54,7 @@ internal sealed class SharedSettingsService(
         }
 
         var settings = source.Current;
-        problems.SetAndLog(SeedProblemKind.Notice, "settings", string.Join("; ", GetWarnings(settings)));
+        Problems.SetAndLog(SeedProblemKind.Notice, "settings", string.Join("; ", GetWarnings(settings)));
         if (settings.IsComplete)
         {
             LogRetention(FormatRetention(settings), hasPeers: settings.Seeds.Length > 1);
@@ -84,11 +81,11 @@ internal sealed class SharedSettingsService(
         {
             store.Update(source.Local.Explicit.Seed, s => GetChanges(s).Where(c => s.Find(c.Kind, c.Name)?.Body != c.Body));
             _isPublished = true;
-            problems.SetAndLog(SeedProblemKind.Persistence, "seed settings", "");
+            Problems.SetAndLog(SeedProblemKind.Persistence, "seed settings", "");
         }
         catch (DatabaseUnavailableError e)
         {
-            problems.SetAndLog(
+            Problems.SetAndLog(
                 "seed settings", new SeedProblem(SeedProblemKind.Persistence, "failed to share the settings of this seed", e.Message));
         }
     }
@@ -119,7 +116,7 @@ internal sealed class SharedSettingsService(
         var messages = settings.Warnings.Concat(revoked.Select(s =>
             $"the settings of the revoked seed {s.Seed} still apply; remove them with "
                 + $"`clustermonitor config delete {SharedKinds.SeedSettings} {ShellQuoting.QuoteIfNeeded(s.Seed)}`"));
-        return settings.IsComplete || time.GetElapsedTime(_startTimestamp) < SyncGracePeriod
+        return settings.IsComplete || Time.GetElapsedTime(_startTimestamp) < SyncGracePeriod
             ? messages
             : messages.Append(
                 "the first seed has not shared its settings, so only explicitly configured retention periods apply; "

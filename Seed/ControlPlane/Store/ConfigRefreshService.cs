@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Storage;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.ControlPlane.Store;
@@ -15,7 +14,7 @@ internal sealed class ConfigRefreshService(
     Action<ConfigRollback> auditRollback,
     TimeProvider time,
     ILogger<ConfigRefreshService> logger)
-    : BackgroundService
+    : PollingService("settings refresh", PollInterval, problems, time)
 {
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -29,6 +28,8 @@ internal sealed class ConfigRefreshService(
         new(folder, "pending-pushes.json", "pushes", entry => entry.Kind.StartsWith(ConfigEntry.PushKindPrefix, StringComparison.Ordinal)),
     ];
 
+    private SeedProblem? _lastProblem;
+    private string _lastClockWarning = "";
     private bool _wasDeleted;
     private long _clockSavedTimestamp;
 
@@ -56,7 +57,7 @@ internal sealed class ConfigRefreshService(
         SaveClock();
         try
         {
-            await Task.Run(Save, cancellationToken).WaitAsync(FinalFlushTimeout, time, cancellationToken).ConfigureAwait(false);
+            await Task.Run(Save, cancellationToken).WaitAsync(FinalFlushTimeout, Time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is UserError or TimeoutException)
         {
@@ -72,59 +73,53 @@ internal sealed class ConfigRefreshService(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task PollAsync(CancellationToken stoppingToken)
     {
-        SeedProblem? lastProblem = null;
-        var lastClockWarning = "";
-        using var timer = PollTimer.Create(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        var problem = await RefreshAsync(stoppingToken).ConfigureAwait(false);
+        if (problem != _lastProblem && problem is not null)
         {
-            var problem = await PollAsync(stoppingToken).ConfigureAwait(false);
-            if (problem != lastProblem && problem is not null)
-            {
-                logger.LogWarning("Using the last known settings: {Error}", problem.Text);
-            }
+            logger.LogWarning("Using the last known settings: {Error}", problem.Text);
+        }
 
-            // Skip the warning for a shared database, because a separate alert reports its outages.
-            if (problem != lastProblem && !store.IsShared)
-            {
-                problems.Set("settings database", problem);
-            }
+        // Skip the warning for a shared database, because a separate alert reports its outages.
+        if (problem != _lastProblem && !store.IsShared)
+        {
+            Problems.Set("settings database", problem);
+        }
 
-            var clockWarning = store.Clock.GetWarning();
-            if (time.GetElapsedTime(_clockSavedTimestamp) >= ClockSaveInterval || clockWarning != lastClockWarning)
-            {
-                SaveClock();
-            }
+        var clockWarning = store.Clock.GetWarning();
+        if (Time.GetElapsedTime(_clockSavedTimestamp) >= ClockSaveInterval || clockWarning != _lastClockWarning)
+        {
+            SaveClock();
+        }
 
-            lastProblem = problem;
-            lastClockWarning = clockWarning;
-            problems.SetAndLog(SeedProblemKind.Notice, "clock", clockWarning);
-            problems.SetAndLog(SeedProblemKind.Notice, "database encoding", store.EncodingWarning);
-            while (store.TakeRollback() is { } rollback)
-            {
-                logger.LogWarning("Detected a rollback: {Summary}; {Detail}", rollback.Summary, rollback.Detail);
-                var text = $"{rollback.Summary}; see `clustermonitor audit list --action config.rollback`";
-                problems.Set(SeedProblemKind.Notice, "settings rollback", text);
-                auditRollback(rollback);
-            }
+        _lastProblem = problem;
+        _lastClockWarning = clockWarning;
+        Problems.SetAndLog(SeedProblemKind.Notice, "clock", clockWarning);
+        Problems.SetAndLog(SeedProblemKind.Notice, "database encoding", store.EncodingWarning);
+        while (store.TakeRollback() is { } rollback)
+        {
+            logger.LogWarning("Detected a rollback: {Summary}; {Detail}", rollback.Summary, rollback.Detail);
+            var text = $"{rollback.Summary}; see `clustermonitor audit list --action config.rollback`";
+            Problems.Set(SeedProblemKind.Notice, "settings rollback", text);
+            auditRollback(rollback);
         }
     }
 
     /// <summary>Also saves the pending entries locally while it waits, because an unresponsive database blocks for seconds.</summary>
     /// <returns>The problem, or null on success.</returns>
-    private async Task<SeedProblem?> PollAsync(CancellationToken stoppingToken)
+    private async Task<SeedProblem?> RefreshAsync(CancellationToken stoppingToken)
     {
         var poll = Task.Run(Poll, stoppingToken);
         do
         {
             // Database calls cannot be canceled, so shutdown stops waiting for them instead.
-            Task wait = poll.WaitAsync(PollInterval, time, stoppingToken);
+            Task wait = poll.WaitAsync(PollInterval, Time, stoppingToken);
             await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stoppingToken.ThrowIfCancellationRequested();
             foreach (var file in _pendingFiles)
             {
-                problems.SetAndLog($"pending {file.Description}", SavePendingFile(file));
+                Problems.SetAndLog($"pending {file.Description}", SavePendingFile(file));
             }
         }
         while (!poll.IsCompleted);
@@ -185,7 +180,7 @@ internal sealed class ConfigRefreshService(
 
     private void SaveClock()
     {
-        _clockSavedTimestamp = time.GetTimestamp();
+        _clockSavedTimestamp = Time.GetTimestamp();
         try
         {
             ClockFile.Save(folder, store.Clock);
@@ -210,6 +205,6 @@ internal sealed class ConfigRefreshService(
         var text = $"{folder.ConfigDatabaseFile} was deleted while the seed was running; users and settings were written to a new file, "
             + "but the audit log was lost";
         logger.LogWarning("{Text}", text);
-        problems.Set(SeedProblemKind.General, "deleted settings database", text, lifetime: TimeSpan.FromDays(1));
+        Problems.Set(SeedProblemKind.General, "deleted settings database", text, lifetime: TimeSpan.FromDays(1));
     }
 }

@@ -186,6 +186,7 @@ internal static class BackupFile
             var settings = new ControlDatabaseBackup(folder);
             var messages = settings.Restore(entries.Find(entry => entry.Path == settings.EntryPath), files, timestamp);
             messages.AddRange(files.Run(target));
+            messages.AddRange(settings.RecordUnconfirmedAccess(context.Time));
             if ((restoresHistory || files.IsDifferentInstallation) && SqliteFiles.AnyExists(target))
             {
                 var preservedPath = $"{target}.{BackupFileSet.PreRestorePrefix}{timestamp}";

@@ -25,7 +25,8 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         "lock", "*.lock", // Lock files held by running processes.
         "address", // The seed's last listen address.
         WebUrlFile.FileName,
-        DataFolder.RecordedConfigName, Web.SelfSignedCertificateProvider.FileName, // Valid only on this host.
+        ControlPlane.Auth.Accounts.UnconfirmedAccess.FileName, // Each restore writes its own.
+        DataFolder.RecordedConfigName, // Valid only on this host.
         "journal.db*", // The database, disk reserve and replaced databases.
         UnwrittenStateFile.FilePattern, // Belongs to the current database.
         "config.db*", // Copied through SQLite by ControlDatabaseBackup.

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Host.Backup;
@@ -10,12 +9,22 @@ namespace ClusterMonitor.Seed.Host.Backup;
 /// <param name="schedule">Null if no backups are scheduled.</param>
 /// <param name="getSources">Called only after the database has been opened.</param>
 internal sealed class BackupService(
-    BackupSchedule? schedule, Func<List<BackupSource>> getSources, string seed, ConfigStore store, TimeProvider time, ILogger logger)
-    : BackgroundService
+    BackupSchedule? schedule,
+    Func<List<BackupSource>> getSources,
+    string seed,
+    ConfigStore store,
+    SeedProblemRegistry problems,
+    TimeProvider time,
+    ILogger logger)
+    : PollingService("backup schedule", GetPollInterval(schedule), problems, time)
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(30);
 
-    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    private bool _hasStarted;
+
+    protected override bool PollsImmediately => true;
+
+    private long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <param name="isShared">Whether other seeds use the same database.</param>
     public static List<BackupSource> CreateSources(string seed, DataFolder folder, HistoryDatabase database, bool isShared)
@@ -61,7 +70,26 @@ internal sealed class BackupService(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task PollAsync(CancellationToken stoppingToken)
+    {
+        var isStartup = !_hasStarted;
+        if (isStartup)
+        {
+            DeleteObsoleteStatuses();
+            _hasStarted = true;
+        }
+
+        if (schedule is not null)
+        {
+            // SQLite cannot be interrupted here, so a shutdown abandons the backup. The next one deletes its files.
+            await DedicatedThread.Run(() => Poll(isStartup, stoppingToken)).WaitAsync(stoppingToken).ConfigureAwait(false);
+        }
+    }
+
+    private static TimeSpan GetPollInterval(BackupSchedule? schedule) =>
+        schedule is not null && schedule.Interval / 10 < MaxPollInterval ? schedule.Interval / 10 : MaxPollInterval;
+
+    private void DeleteObsoleteStatuses()
     {
         var names = schedule is null ? [] : getSources().Select(source => source.Name);
         var obsolete = store.Current.GetAll(BackupStatus.ConfigKind).Keys.Except(names)
@@ -70,17 +98,6 @@ internal sealed class BackupService(
         if (obsolete.Count > 0)
         {
             store.UpdateEventually(seed, obsolete);
-        }
-
-        for (var isStartup = true; schedule is not null; isStartup = false)
-        {
-            // SQLite cannot be interrupted here, so a shutdown abandons the backup. The next one deletes its files.
-            var isFirst = isStartup;
-            await Task.Factory
-                .StartNew(() => Poll(isFirst, stoppingToken), stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                .WaitAsync(stoppingToken).ConfigureAwait(false);
-            await Task.Delay(TimeSpan.FromTicks(Math.Min(MaxPollInterval.Ticks, schedule.Interval.Ticks / 10)), time, stoppingToken)
-                .ConfigureAwait(false);
         }
     }
 

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
+using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Data.Sqlite;
 
@@ -87,6 +89,7 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
 
             if (entry is not null)
             {
+                UnconfirmedAccess.All.Save(folder);
                 SqliteFiles.Move(tempPath, _file.FilePath);
                 _file.MarkInitialized();
                 messages.Add($"Restored the users, settings and audit log in {_file.FilePath}");
@@ -98,6 +101,36 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
         {
             SqliteFiles.Delete(tempPath);
         }
+    }
+
+    /// <summary>Limits the suspension that a restore has started to the users and credentials that it has restored.</summary>
+    /// <returns>The messages to display.</returns>
+    public List<string> RecordUnconfirmedAccess(TimeProvider time)
+    {
+        List<string> messages = [];
+        if (UnconfirmedAccess.Read(folder) == UnconfirmedAccess.All)
+        {
+            try
+            {
+                var store = ConfigStore.Create(ControlDatabase.CreateSqlite(_file.FilePath), folder, new ClockMonitor(time));
+                WebJsonImporter.Import(folder, store, time);
+                var accounts = new AccountStore(store, time, messages.Add).GetSnapshot(store.Refresh());
+                UnconfirmedAccess.From(accounts.WithSuspended()).Save(folder);
+            }
+            catch (UserError e)
+            {
+                messages.Add($"Cannot list the restored users and tokens: {e.Message}");
+            }
+        }
+
+        if (!UnconfirmedAccess.Read(folder).IsEmpty)
+        {
+            messages.Add(
+                "The restored users and tokens have no access yet, because some may have been revoked after the backup. "
+                    + $"To review and confirm them, run `clustermonitor user confirm {folder.CommandLineOption}`");
+        }
+
+        return messages;
     }
 
     /// <summary>Verifies the database. Can be called while the seed is running.</summary>

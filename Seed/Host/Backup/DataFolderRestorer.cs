@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Seed.Certificates.Enrollment;
+using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Host.Backup;
@@ -63,6 +64,11 @@ internal sealed partial class DataFolderRestorer
         {
             if (!PathProbe.FileExists(path))
             {
+                if (path == WebJsonImporter.GetPath(_folder))
+                {
+                    UnconfirmedAccess.All.Save(_folder);
+                }
+
                 _folder.CreateSubdirectory(Path.GetDirectoryName(path)!);
                 FileModes.WriteAtomically(
                     path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
@@ -138,7 +144,7 @@ internal sealed partial class DataFolderRestorer
             .SelectMany(folder => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
             .Where(path => !path.StartsWith(database, StringComparison.Ordinal))
             .Where(path => !path.StartsWith(_folder.ConfigDatabaseFile, StringComparison.Ordinal))
-            .Where(path => Path.GetFileName(path) is not ("lock" or DiskReserve.FileName));
+            .Where(path => Path.GetFileName(path) is not ("lock" or DiskReserve.FileName or UnconfirmedAccess.FileName));
         var replaced = _files.Keys.Where(path => PathProbe.FileExists(path) && DiffersFromBackup(path));
 
         // Move the identity files last so that the other installation is still detected after an interrupted restore.

@@ -25,6 +25,7 @@ internal static class UnifiedCommand
         ClientCommands.AddTo(root, new SeedEntryCommands());
         SeedEntryCommands.AddTo(root);
         DrainCommand.AddTo(seed, SeedLookup.Local);
+        ConfirmAccessCommand.AddTo(root.GetOrAddGroup("user"));
         OutputCommand.AddTestCommand(root.GetOrAddGroup("output"));
         return runner;
     }

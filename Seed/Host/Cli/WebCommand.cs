@@ -218,7 +218,7 @@ internal static class WebCommand
                     + $"specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
     }
 
-    private static AccountStore OpenAccounts(CommandInvocation run)
+    public static AccountStore OpenAccounts(CommandInvocation run)
     {
         var folder = GetSeedDataFolder(run);
         var store = run.OpenConfigStore();

@@ -20,6 +20,8 @@ internal static class AccountServiceCollectionExtensions
         .AddSingleton<IConfigKind>(provider => new UserKind(provider.GetRequiredService<AccountStore>(), options.Time))
         .AddSingleton<IConfigKind>(provider => new TokenKind(provider.GetRequiredService<AccountStore>(), options.Time))
         .AddSingleton<IConfigKind>(provider => new SecondFactorKind(provider.GetRequiredService<AccountStore>()))
+        .AddSingleton<IHostedService>(provider => new UnconfirmedAccessService(
+            provider.GetRequiredService<AccountStore>(), options.Folder, provider.GetRequiredService<SeedProblemRegistry>(), options.Time))
         .AddStartupStep(provider =>
         {
             try
@@ -39,6 +41,7 @@ internal static class AccountServiceCollectionExtensions
             () => provider.GetRequiredService<WebServerStarter>().ListeningUrl,
             provider.WatchSetting(s => s.ExternalUrl),
             options.Name,
+            provider.GetRequiredService<SeedProblemRegistry>(),
             options.Time,
             provider.GetLogger<FirstAdminService>()))
             .AddSingleton<IHostedService>(provider => provider.GetRequiredService<FirstAdminService>());

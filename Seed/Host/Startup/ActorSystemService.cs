@@ -1,7 +1,6 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Certificates;
-using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration.Mirroring;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet.Membership;
@@ -44,7 +43,6 @@ internal sealed class ActorSystemService(
             var reserve = new DiskReserve(options.Folder.SeedDirectory);
             reserve.Refill();
             reserve.ReleaseIfNeeded();
-            ReportMissingEnrollmentFile();
             await SeedTrustManager.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
             var marker = new HistoryMarker(options.Folder, SeedStorageOptions.FromSettings(options.Settings));
             marker.Validate();
@@ -86,21 +84,6 @@ internal sealed class ActorSystemService(
         }
 
         EmergencyBackupPath = await topology.StopAsync(system).ConfigureAwait(false);
-    }
-
-    /// <summary>The first seed registers its own certificates when it creates them. Other seeds receive the file from it.</summary>
-    private void ReportMissingEnrollmentFile()
-    {
-        var path = Path.Combine(options.Folder.SeedDirectory, EnrollmentStore.FileName);
-        var hasRunBefore = PathProbe.FileExists(Path.Combine(options.Folder.SeedDirectory, HistoryMarker.FileName));
-        if (hasRunBefore && !SeedTrustManager.IsJoinedSeed(options.Folder) && !PathProbe.FileExists(path))
-        {
-            var text = $"{path} was missing, so revoked certificates are accepted again; restore it with "
-                + "`clustermonitor restore --keep-history FILE`, or revoke them again";
-            logger.LogWarning("{Text}", text);
-            services.GetRequiredService<SeedProblemRegistry>()
-                .Set(SeedProblemKind.General, "certificate list", text, lifetime: TimeSpan.FromDays(1));
-        }
     }
 
     private void LoadConfigStore()
@@ -146,24 +129,31 @@ internal sealed class ActorSystemService(
     /// </summary>
     private async Task PersistSeedListAsync()
     {
+        var loop = services.GetRequiredService<SeedProblemRegistry>().CreateLoop("seed list update");
         while (true)
         {
             var changed = options.Seeds.Changed;
-            var roster = options.Seeds.Current;
-            if (roster.Seeds.Length > 1 || roster.Removed.Length > 0)
-            {
-                try
-                {
-                    SeedRosterStore.Write(options.Folder.SeedListFile, roster, FileModes.OwnerFile);
-                    SeedRosterStore.Write(options.Folder.DashboardSeedListFile, roster, FileModes.GroupFile);
-                }
-                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-                {
-                    logger.LogInformation("Failed to save the seed list: {Reason}", e.Message);
-                }
-            }
-
+            loop.RunOnce(SaveSeedList);
             await changed.ConfigureAwait(false);
+        }
+    }
+
+    private void SaveSeedList()
+    {
+        var roster = options.Seeds.Current;
+        if (roster.Seeds.Length <= 1 && roster.Removed.IsEmpty)
+        {
+            return;
+        }
+
+        try
+        {
+            SeedRosterStore.Write(options.Folder.SeedListFile, roster, FileModes.OwnerFile);
+            SeedRosterStore.Write(options.Folder.DashboardSeedListFile, roster, FileModes.GroupFile);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            logger.LogInformation("Failed to save the seed list: {Reason}", e.Message);
         }
     }
 }

@@ -57,7 +57,9 @@ internal static class HostServiceCollectionExtensions
         .AddSingleton<IHostedService>(provider =>
         {
             var store = provider.GetRequiredService<ConfigStore>();
-            return new BackupService(options.Backups, GetSources, options.Name, store, options.Time, provider.GetLogger<BackupService>());
+            var problems = provider.GetRequiredService<SeedProblemRegistry>();
+            return new BackupService(
+                options.Backups, GetSources, options.Name, store, problems, options.Time, provider.GetLogger<BackupService>());
 
             List<BackupSource> GetSources() => BackupService.CreateSources(
                 options.Name, options.Folder, provider.GetRequiredService<SqlHistoryStore>().Database, store.IsShared);
@@ -92,6 +94,7 @@ internal static class HostServiceCollectionExtensions
             provider.GetRequiredService<ConfigStore>(),
             options.Name,
             options.Web?.Certificate?.Certificate,
+            provider.GetRequiredService<SeedProblemRegistry>(),
             options.Time,
             provider.GetLogger<ExpiryMonitor>()))
         .AddSingleton<IHostedService>(provider => provider.GetRequiredService<ExpiryMonitor>());
@@ -198,6 +201,8 @@ internal static class HostServiceCollectionExtensions
                 GetShared = SharedWebSettings.Watch(
                     provider.GetRequiredService<SharedSettingsSource>(), provider.GetRequiredService<SeedProblemRegistry>()),
             };
+            settings.SelfSignedCertificate?.OnReplaced = text => provider.GetRequiredService<SeedProblemRegistry>()
+                .Set(SeedProblemKind.Notice, "web certificate", text, lifetime: TimeSpan.FromDays(1));
             var agents = new Web.Endpoints.AgentEndpoints(
                 PeerLinkManager.Get(provider.GetRequiredService<ActorSystem>()), provider.GetRequiredService<IDownloadHandler>(), current);
             return new WebServerStarter(

@@ -24,6 +24,7 @@ internal static class MirroringServiceCollectionExtensions
                 [.. files.Select(file => new FileMirror(file, options.Folder, store, environment, provider.GetLogger<FileMirror>()))],
                 () => new MirrorSeed(options.Name, options.Folder.HasCaKey, options.HasPeers),
                 store,
+                provider.GetRequiredService<SeedProblemRegistry>(),
                 options.Time,
                 provider.GetLogger<FileMirrorService>());
         })

@@ -29,12 +29,29 @@ internal static class OutageMonitor
 
     /// <summary>Runs until the actor system shuts down.</summary>
     public static async Task RunAsync(
-        ActorSystem system, SeedOptions options, AlertingConfigService config, SeedHealthTracker health, ILogger logger)
+        ActorSystem system,
+        SeedOptions options,
+        AlertingConfigService config,
+        SeedHealthTracker health,
+        BackgroundLoop loop,
+        ILogger logger)
     {
         var notifier = CreateNotifier(options, config, logger);
         var cluster = Cluster.Get(system);
         var shutdown = ProgramShutdown.Get(system);
         while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)
+        {
+            await loop.RunOnceAsync(NotifyAsync, CancellationToken.None).ConfigureAwait(false);
+            await Task.WhenAny(Task.Delay(Interval, options.Time, shutdown.ShutdownStarted), system.WhenTerminated).ConfigureAwait(false);
+        }
+
+        // The last seed downs itself when it has neither a database connection nor a majority.
+        if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason && !IsDatabaseReachable(options))
+        {
+            await notifier.ReportAsync(isShuttingDown: true).ConfigureAwait(false);
+        }
+
+        async Task NotifyAsync()
         {
             if (health.IsEvaluatingAlerts)
             {
@@ -44,14 +61,6 @@ internal static class OutageMonitor
             {
                 await notifier.ReportAsync().ConfigureAwait(false);
             }
-
-            await Task.WhenAny(Task.Delay(Interval, options.Time, shutdown.ShutdownStarted), system.WhenTerminated).ConfigureAwait(false);
-        }
-
-        // The last seed downs itself when it has neither a database connection nor a majority.
-        if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason && !IsDatabaseReachable(options))
-        {
-            await notifier.ReportAsync(isShuttingDown: true).ConfigureAwait(false);
         }
     }
 

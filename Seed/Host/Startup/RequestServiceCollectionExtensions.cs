@@ -77,6 +77,7 @@ internal static class RequestServiceCollectionExtensions
             provider.GetRequiredService<JournalAuditImporter>(),
             provider.WatchSetting(s => s.GetRetention(SettingDefinition.AuditRetention)),
             provider.GetRequiredService<ConfigStore>().GetPurgeTimeMs,
+            provider.GetRequiredService<SeedProblemRegistry>(),
             options.Time,
             provider.GetLogger<AuditMaintenanceService>()))
         .AddRequestHandler<AuditQuery>(async (provider, query, caller) =>

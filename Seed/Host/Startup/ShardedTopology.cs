@@ -122,7 +122,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         };
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
         var alertingConfig = services.GetRequiredService<AlertingConfigService>();
-        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, alertingConfig, health, logger));
+        var outageLoop = Problems.CreateLoop("outage notification");
+        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, alertingConfig, health, outageLoop, logger));
         return pipeline;
     }
 

@@ -62,13 +62,15 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
     public Task ChallengeAsync(AuthenticationProperties? properties)
     {
         var request = _context.Request;
+        var notice = authenticator.RestoreNotice is { } text ? $"The {text}." : "";
         _context.Response.Headers.WWWAuthenticate = "Bearer realm=\"ClusterMonitor\"";
         return request.Path.StartsWithSegments("/api") || PrometheusEndpoints.Handles(request)
             ? ErrorMiddleware.WriteErrorAsync(
                 _context,
                 StatusCodes.Status401Unauthorized,
-                "authentication required; sign in, or create an API token with `clustermonitor token create NAME`")
-            : SignInPages.CreatePasswordPage(returnUrl: (request.Path + request.QueryString)[1..], authenticator.HasAdmin)
+                "authentication required; "
+                    + (authenticator.RestoreNotice ?? "sign in, or create an API token with `clustermonitor token create NAME`"))
+            : SignInPages.CreatePasswordPage(returnUrl: (request.Path + request.QueryString)[1..], authenticator.HasAdmin, error: notice)
                 .SendAsync(_context, StatusCodes.Status401Unauthorized);
     }
 

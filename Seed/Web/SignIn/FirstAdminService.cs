@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
@@ -11,37 +10,35 @@ internal sealed class FirstAdminService(
     Func<string?> getListeningUrl,
     Func<string> getExternalUrl,
     string seedName,
+    SeedProblemRegistry problems,
     TimeProvider time,
-    ILogger<FirstAdminService> logger) : BackgroundService
+    ILogger<FirstAdminService> logger)
+    : PollingService("admin setup link", PollInterval, problems, time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LinkLifetime = TimeSpan.FromDays(1);
 
+    private string _lastError = "";
     private string _linkHash = "";
     private volatile string _link = "";
 
     /// <summary>Gets the current setup link, or an empty string if there is none. Never send this link to a remote peer.</summary>
     public string Link => _link;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task PollAsync(CancellationToken stoppingToken)
     {
-        var lastError = "";
-        using var timer = PollTimer.Create(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        try
         {
-            try
+            // Use WaitAsync so that shutdown is not blocked by database calls, which cannot be canceled.
+            await Task.Run(Poll, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
+            _lastError = "";
+        }
+        catch (UserError e)
+        {
+            if (e.Message != _lastError)
             {
-                // Use WaitAsync so that shutdown is not blocked by database calls, which cannot be canceled.
-                await Task.Run(Poll, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
-                lastError = "";
-            }
-            catch (UserError e)
-            {
-                if (e.Message != lastError)
-                {
-                    lastError = e.Message;
-                    logger.LogWarning("Failed to update the admin setup link: {Error}", e.Message);
-                }
+                _lastError = e.Message;
+                logger.LogWarning("Failed to update the admin setup link: {Error}", e.Message);
             }
         }
     }
@@ -54,7 +51,7 @@ internal sealed class FirstAdminService(
             return;
         }
 
-        var now = time.GetUtcNow();
+        var now = Time.GetUtcNow();
         var snapshot = accounts.Current;
         var links = snapshot.Invitations.Values.OfType<SetupInvitation>().ToList();
         if (snapshot.HasAdmin(now))

@@ -30,6 +30,9 @@ internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider t
 
     public bool HasAdmin => accounts.Current.HasAdmin(time.GetUtcNow());
 
+    /// <summary>Gets the reason why valid credentials may currently be refused, or null if there is none.</summary>
+    public string? RestoreNotice => accounts.Unconfirmed.IsEmpty ? null : UnconfirmedAccess.Message;
+
     /// <summary>Returns the credential in the <c>Authorization: Bearer</c> header or a session cookie, or null if there is none.</summary>
     public ValueTask<Credential?> AuthenticateAsync(HttpRequest request)
     {
@@ -111,8 +114,17 @@ internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider t
         await RefreshAsync().ConfigureAwait(false);
         return Find();
 
-        T? Find() => hashes.Select(hash => find(accounts.Current, hash, time.GetUtcNow())).FirstOrDefault(value => value is not null);
+        T? Find() => hashes.Where(hash => !accounts.Unconfirmed.Contains(hash))
+            .Select(hash => find(accounts.Current, hash, time.GetUtcNow()))
+            .FirstOrDefault(value => value is not null && !HasUnconfirmedUser(value));
     }
+
+    private bool HasUnconfirmedUser(object credential) => credential switch
+    {
+        Credential { User: { } user } => accounts.Unconfirmed.Contains(user.Id),
+        SignInChallenge challenge => accounts.Unconfirmed.Contains(challenge.UserId),
+        _ => false,
+    };
 
     /// <summary>Schedules a new refresh instead of joining one in progress, which could miss a newly created secret.</summary>
     private Task ScheduleRefresh()

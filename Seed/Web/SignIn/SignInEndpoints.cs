@@ -93,7 +93,8 @@ internal sealed class SignInEndpoints(
         if (await authenticator.FindChallengeAsync(secret).ConfigureAwait(false) is not { } challenge)
         {
             var expired = TwoFactorPages.CreateError(new CodeVerification(CodeResult.Expired));
-            await SignInPages.CreatePasswordPage(returnUrl, authenticator.HasAdmin, error: expired.Message)
+            var message = authenticator.RestoreNotice is { } notice ? $"The {notice}." : expired.Message;
+            await SignInPages.CreatePasswordPage(returnUrl, authenticator.HasAdmin, error: message)
                 .SendAsync(context, expired.StatusCode).ConfigureAwait(false);
             return;
         }

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web.StatusPage;
@@ -8,25 +7,32 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// </summary>
 internal sealed class IncidentImportService(
     LegacyIncidentsFile file, IncidentStore store, SeedProblemRegistry problems, TimeProvider time, ILogger<IncidentImportService> logger)
-    : BackgroundService
+    : PollingService("incident import", RetryDelay, problems, time)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
-    // Make the first attempt before the web server starts so that new incident numbers cannot collide with imported ones.
-    public override Task StartAsync(CancellationToken cancellationToken) =>
-        TryImport() ? Task.CompletedTask : base.StartAsync(cancellationToken);
+    private bool _isImported;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    // Make the first attempt before the web server starts so that new incident numbers cannot collide with imported ones.
+    public override Task StartAsync(CancellationToken cancellationToken)
     {
-        do
-        {
-            await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
-        }
-        while (!TryImport());
+        Loop.RunOnce(Import);
+        return _isImported ? Task.CompletedTask : base.StartAsync(cancellationToken);
     }
 
-    private bool TryImport()
+    protected override Task PollAsync(CancellationToken stoppingToken)
     {
+        Import();
+        return Task.CompletedTask;
+    }
+
+    private void Import()
+    {
+        if (_isImported)
+        {
+            return;
+        }
+
         try
         {
             if (file.ImportInto(store) is { } message)
@@ -34,13 +40,12 @@ internal sealed class IncidentImportService(
                 logger.LogInformation("{Text}", message);
             }
 
-            problems.SetAndLog(SeedProblemKind.Persistence, "incidents", "");
-            return true;
+            Problems.SetAndLog(SeedProblemKind.Persistence, "incidents", "");
+            _isImported = true;
         }
         catch (UserError e)
         {
-            problems.SetAndLog("incidents", new SeedProblem(SeedProblemKind.Persistence, "failed to import incidents", e.Message));
-            return false;
+            Problems.SetAndLog("incidents", new SeedProblem(SeedProblemKind.Persistence, "failed to import incidents", e.Message));
         }
     }
 }

@@ -41,6 +41,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private Dictionary<string, IReadOnlyDictionary<string, ServicePast>> _historiesByPage = [];
     private List<string> _warnings = [];
     private List<string> _reportedWarnings = [];
+    private string _lastError = "";
     private long _lastRefreshMs;
     private (object? Histories, object? Incidents, string Maintenance) _renderedInputs = (null, null, "");
     private volatile Dictionary<string, StatusPageCache> _responses = [];
@@ -141,34 +142,38 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
     private async Task RunAsync()
     {
-        var lastError = "";
+        var loop = _problems.CreateLoop("status page refresh");
         while (!_shutdown.IsCancellationRequested)
         {
             var settings = _settings.Current;
-            try
-            {
-                ApplySettings(settings);
-                if (!_pages.IsEmpty)
-                {
-                    await RefreshAsync(settings).ConfigureAwait(false);
-                }
-
-                lastError = "";
-            }
-            catch (Exception e) when (!_shutdown.IsCancellationRequested)
-            {
-                // Keep serving the last rendered pages, with their original timestamp, until a refresh succeeds.
-                if (e.Message != lastError)
-                {
-                    _logger.LogWarning("Failed to refresh the status page: {Error}", e.Message);
-                }
-
-                lastError = e.Message;
-            }
-
+            await loop.RunOnceAsync(() => UpdateAsync(settings), _shutdown.Token).ConfigureAwait(false);
             await _settings.WhenChanged(settings)
                 .WaitAsync(_pages.IsEmpty ? Timeout.InfiniteTimeSpan : RefreshInterval, _time, _shutdown.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task UpdateAsync(SharedSettings settings)
+    {
+        try
+        {
+            ApplySettings(settings);
+            if (!_pages.IsEmpty)
+            {
+                await RefreshAsync(settings).ConfigureAwait(false);
+            }
+
+            _lastError = "";
+        }
+        catch (Exception e) when (e is UserError or AskTimeoutException or BadHttpRequestException or ArgumentException or IOException)
+        {
+            // Keep serving the last rendered pages, with their original timestamp, until a refresh succeeds.
+            if (e.Message != _lastError)
+            {
+                _logger.LogWarning("Failed to refresh the status page: {Error}", e.Message);
+            }
+
+            _lastError = e.Message;
         }
     }
 

@@ -209,7 +209,7 @@ public sealed class EnrollmentTests : DataFolderTestBase
         await File.WriteAllTextAsync(_file, text);
         var error = Assert.Throws<UserError>(() => CreateStore().Read());
         Assert.StartsWith(_file, error.Message, StringComparison.Ordinal);
-        Assert.EndsWith("without this file, revoked certificates are accepted again", error.Message, StringComparison.Ordinal);
+        Assert.EndsWith("`clustermonitor restore --keep-history FILE`", error.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<UserError>(() => CreateStore().UpdateAsync(_ => (EnrollmentRegistry.Empty, true)));
         Assert.Equal(text, await File.ReadAllTextAsync(_file));
     }

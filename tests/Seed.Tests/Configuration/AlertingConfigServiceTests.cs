@@ -107,11 +107,11 @@ public sealed class AlertingConfigServiceTests : ConfigTestBase
         var channels = new ChannelDependencies(TimeProvider.System, _ => throw new NotSupportedException());
         var config = new AlertingConfigService(Folder.RulesFile, Folder.ChecksFile, channels, Store);
         var problems = TestProblems.Create();
-        using var poller = new AlertingConfigPoller(config, problems, TimeProvider.System, NullLogger<AlertingConfigPoller>.Instance);
+        var loop = problems.CreateLoop("config reload");
         WriteAndPoll("rules.first.state = down");
 
         WriteAndPoll("rules.second.state = ${STATE}");
-        Assert.Contains("cannot reload rules and checks: NotSupportedException", problems.GetWarning(), StringComparison.Ordinal);
+        Assert.Contains("internal error (NotSupportedException)", problems.GetWarning(), StringComparison.Ordinal);
         Assert.NotNull(config.LastLoaded!.Rules.RuleSet.Find("first"));
 
         WriteAndPoll("rules.corrected.state = down");
@@ -121,8 +121,8 @@ public sealed class AlertingConfigServiceTests : ConfigTestBase
         void WriteAndPoll(string text)
         {
             File.WriteAllText(Folder.RulesFile, text);
-            poller.Poll();
-            poller.Poll();
+            loop.RunOnce(config.Poll);
+            loop.RunOnce(config.Poll);
         }
     }
 

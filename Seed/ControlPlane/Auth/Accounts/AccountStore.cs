@@ -54,6 +54,9 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
 
     public ConfigStore Store => store;
 
+    /// <summary>Gets or sets the users and credentials that are refused although they are in <see cref="Current"/>.</summary>
+    public UnconfirmedAccess Unconfirmed { get; set; } = UnconfirmedAccess.None;
+
     /// <summary>Gets the latest accounts without accessing the database.</summary>
     public AccountSnapshot Current
     {

@@ -11,11 +11,13 @@ internal static partial class WebJsonImporter
     private const string MetaKind = "meta";
     private const string RecoveryHint = "delete the file and invite all users again";
 
+    public static string GetPath(DataFolder folder) => Path.Combine(folder.SeedDirectory, "web.json");
+
     /// <summary>Imports the file in one transaction unless it has already been imported. The file is left in place.</summary>
     /// <exception cref="UserError">The file is corrupt or cannot be read, or the database is unavailable.</exception>
     public static void Import(DataFolder folder, ConfigStore store, TimeProvider time)
     {
-        var path = Path.Combine(folder.SeedDirectory, "web.json");
+        var path = GetPath(folder);
         if (ReadFile(path) is not { } content)
         {
             return;

@@ -14,7 +14,7 @@ public sealed class SampleFeedTests
     [Fact]
     public async Task Buffers_one_minute_of_samples_and_counts_dropped_ones()
     {
-        var feed = new SampleFeed(_source, TimeSpan.FromSeconds(10), TimeProvider.System);
+        var feed = new SampleFeed(_source, TimeSpan.FromSeconds(10));
         for (var i = 1; i <= 10; i++)
         {
             PublishSample(i, Schema, [0, i * 100]);
@@ -41,7 +41,7 @@ public sealed class SampleFeedTests
     [InlineData(1_000, long.MinValue, 1UL, double.NaN)]
     public async Task Computes_counter_rates_across_a_schema_change(long previous, long current, ulong incarnation, double rate)
     {
-        var feed = new SampleFeed(_source, TimeSpan.FromSeconds(10), TimeProvider.System);
+        var feed = new SampleFeed(_source, TimeSpan.FromSeconds(10));
         PublishSample(0, Schema, [previous, 1]);
         feed.Collect();
         await feed.PeekBatchAsync(default);

@@ -68,7 +68,13 @@ public sealed class AuditMaintenanceTests : DataFolderTestBase
         _store.Append([Create("old", now.AddDays(-401)), Create("recent", now.AddDays(-399))]);
         long? purgeTimeMs = null;
         using var service = new AuditMaintenanceService(
-            _store, CreateImporter(), () => Retention, () => purgeTimeMs, _time, NullLogger<AuditMaintenanceService>.Instance);
+            _store,
+            CreateImporter(),
+            () => Retention,
+            () => purgeTimeMs,
+            TestProblems.Create(),
+            _time,
+            NullLogger<AuditMaintenanceService>.Instance);
 
         Assert.Equal(["old", "recent"], await RunAsync(null));
         Assert.Equal(["recent", "audit.purge count 1"], await RunAsync(now));

@@ -183,7 +183,8 @@ public sealed class ScheduledBackupTests : DataFolderTestBase
 
     private void Poll(List<BackupSource> sources, BackupSchedule? schedule = null, string seed = "a")
     {
-        using var service = new BackupService(schedule ?? _schedule, () => sources, seed, _store, _time, NullLogger.Instance);
+        using var service = new BackupService(
+            schedule ?? _schedule, () => sources, seed, _store, TestProblems.Create(), _time, NullLogger.Instance);
         service.Poll(isStartup: false, CancellationToken.None);
     }
 }

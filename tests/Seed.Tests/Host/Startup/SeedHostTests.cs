@@ -244,16 +244,21 @@ public sealed class SeedHostTests : DataFolderTestBase
             [.. Enumerable.Range(0, agents).Select(i => "a" + i)], [.. Enumerable.Range(0, viewers).Select(i => "v" + i)])));
 
     [Fact]
-    public async Task A_missing_certificate_list_is_reported_except_at_the_first_start()
+    public async Task A_missing_certificate_list_is_not_replaced_with_an_empty_one()
     {
-        const string Warning = "enrolment.json was missing, so revoked certificates are accepted again";
-        await (await StartAsync()).StopAsync();
-        Assert.DoesNotContain(Warning, _log.ToString(), StringComparison.Ordinal);
-        File.Delete(Path.Combine(Folder.SeedDirectory, "enrolment.json"));
+        var path = Path.Combine(Folder.SeedDirectory, "enrolment.json");
+        var seed = await StartAsync();
+        var certificateCount = seed.Trust.Certificates.Count();
 
-        await (await StartAsync()).StopAsync();
+        File.Delete(path);
+        await Fleet.Nodes.NodeRegistryHarness.WaitUntilAsync(
+            () => _log.ToString().Contains("enrolment.json is missing", StringComparison.Ordinal));
+        Assert.Equal(certificateCount, seed.Trust.Certificates.Count());
+        await seed.StopAsync();
 
-        Assert.Contains(Warning, _log.ToString(), StringComparison.Ordinal);
+        var error = await Assert.ThrowsAsync<UserError>(() => StartAsync());
+        Assert.Contains("enrolment.json is missing", error.Message, StringComparison.Ordinal);
+        Assert.False(File.Exists(path));
     }
 
     [Fact]

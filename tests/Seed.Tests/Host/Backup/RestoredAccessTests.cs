@@ -1,0 +1,68 @@
+using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
+using ClusterMonitor.Seed.Host.Backup;
+
+namespace ClusterMonitor.Seed.Tests.Host.Backup;
+
+public sealed class RestoredAccessTests : SeedApiTestBase
+{
+    private string BackupPath => Path.Combine(Folder.Path, "saved-test.backup");
+
+    [Fact]
+    public async Task Restored_tokens_are_refused_until_they_are_confirmed()
+    {
+        var (kept, revoked) = ("", "");
+        await RunAsync(async _ =>
+        {
+            kept = await CreateTokenAsync("kept");
+            revoked = await CreateTokenAsync("revoked");
+        });
+        BackupFile.Write(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
+        Directory.Delete(Folder.SeedDirectory, recursive: true);
+
+        var messages = BackupFile.Restore(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
+
+        Assert.Contains(messages, message => message.Contains("clustermonitor user confirm", StringComparison.Ordinal));
+        await RunAsync(async _ =>
+        {
+            var (status, body) = await SendAsync(kept, "GET", "nodes");
+            Assert.Equal(401, status);
+            Assert.Contains("user confirm", body, StringComparison.Ordinal);
+            Assert.Equal(200, (await SendAsync(await CreateTokenAsync("new"), "GET", "nodes")).Status);
+
+            var (exitCode, list) = await RunCommandAsync("user", "confirm");
+            Assert.Equal(ExitCodes.Usage, exitCode);
+            Assert.Matches(@"kept +token +viewer +confirm", list);
+            Assert.DoesNotContain("new", list, StringComparison.Ordinal);
+            Assert.Equal(ExitCodes.Failure, (await RunCommandAsync("user", "confirm", "--yes", "--revoke", "typo")).ExitCode);
+            Assert.Equal(401, (await SendAsync(kept, "GET", "nodes")).Status);
+
+            Assert.Equal(ExitCodes.Success, (await RunCommandAsync("user", "confirm", "--yes", "--revoke", "revoked")).ExitCode);
+            Assert.Equal(200, (await SendAsync(kept, "GET", "nodes")).Status);
+            Assert.Equal(401, (await SendAsync(revoked, "GET", "nodes")).Status);
+        });
+    }
+
+    [Fact]
+    public async Task A_restore_that_keeps_the_users_needs_no_confirmation()
+    {
+        await RunAsync(_ => CreateTokenAsync("kept"));
+        BackupFile.Write(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
+
+        BackupFile.Restore(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
+
+        Assert.True(UnconfirmedAccess.Read(Folder).IsEmpty);
+    }
+
+    private async Task<string> CreateTokenAsync(string name)
+    {
+        var (exitCode, output, error) = await TestCli.RunSeedAsync(["web", "token", name, "--data", Folder.Path]);
+        Assert.True(exitCode == ExitCodes.Success, error);
+        return output.Trim();
+    }
+
+    private async Task<(int ExitCode, string Output)> RunCommandAsync(params string[] arguments)
+    {
+        var (exitCode, output, _) = await TestCli.RunUnifiedAsync(arguments, terminalInput: null, new() { ["MONITOR_DATA"] = Folder.Path });
+        return (exitCode, output);
+    }
+}
