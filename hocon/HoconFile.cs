@@ -6,6 +6,9 @@ public static class HoconFile
     /// <summary>The hint for errors that a Windows path can cause, because a backslash starts an escape sequence.</summary>
     public const string BackslashHint = "in a Windows path, use forward slashes or double each backslash";
 
+    /// <summary>Gets the maximum length of a file in UTF-16 code units, which is lower for a program with a small heap.</summary>
+    public static int MaxLength => (int)Math.Min(HoconLimits.MaxTextLength, Parsing.HoconBudget.ForCurrentHeap().MaxSize);
+
     /// <summary>
     /// Reads a file and its includes. Error messages show the file's path as specified and use relative paths for included files.
     /// </summary>
@@ -77,8 +80,8 @@ public static class HoconFile
             }
 
             beforeRead?.Invoke(path);
-            return TextFile.Read(path, HoconLimits.MaxTextLength)
-                ?? throw CreateReadException(path, $"the file exceeds the limit of {HoconLimits.MaxTextLength} characters");
+            return TextFile.Read(path, MaxLength)
+                ?? throw CreateReadException(path, $"the file exceeds the limit of {MaxLength} characters");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {

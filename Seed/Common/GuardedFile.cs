@@ -18,9 +18,6 @@ internal static class GuardedFile
     /// <summary>Applies while another path is stuck, because the paths are probably on the same mount.</summary>
     private const int MaxSlicesWhileStuck = 3;
 
-    /// <summary>The limit of the HOCON parser.</summary>
-    private const int MaxTextLength = 4 << 20;
-
     /// <summary>
     /// How long a path still counts as stuck after its call has returned. This covers two polls, so that a file whose read timed out is
     /// always read again.
@@ -150,7 +147,7 @@ internal static class GuardedFile
     {
         try
         {
-            return PathProbe.FileExists(path) ? TextFile.Read(path, MaxTextLength) : null;
+            return PathProbe.FileExists(path) ? TextFile.Read(path, HoconFile.MaxLength) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {

@@ -13,6 +13,7 @@ public sealed class BackupTests
         "seed/address", "dashboard/address", // Last listen address.
         "seed/config-path", // Valid only on the host that wrote it.
         "agents/*/last-run", // An outdated record would report an outage.
+        "seed/unconfirmed-access", // Written by the restore.
         "seed/lock", "agents/*/lock", "seed/*.lock",
     ];
 

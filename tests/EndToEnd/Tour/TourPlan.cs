@@ -13,7 +13,7 @@ internal static class TourPlan
         "run", "stop", "install", "uninstall", "join", "drain", "announce", "login", "logout", "dashboard", "job", "forget", "add", "edit",
         "remove", "retire", "rename", "label", "clone", "pause", "resume", "replace-url", "create", "revoke", "ack", "mute", "unmute",
         "test-heartbeat", "start", "end", "schedule", "open", "update", "resolve", "invite", "reset-2fa", "set", "delete", "backup",
-        "restore", "migrate",
+        "restore", "confirm", "migrate",
     ];
 
     private static readonly string[] ActiveCommands = ["receiver add", "receiver test", "output test", "import"];
