@@ -25,7 +25,7 @@ public readonly record struct FileStamp(long LastWriteTicks, long Length)
             _ = file.Attributes;
             return file.Exists ? new FileStamp(file.LastWriteTimeUtc.Ticks, file.Length) : default;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The error is reported when the file is read.
             return Unreadable;

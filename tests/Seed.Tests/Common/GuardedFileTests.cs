@@ -22,6 +22,9 @@ public sealed class GuardedFileTests : IDisposable
     }
 
     [Fact]
+    public void A_path_with_a_null_character_is_unreadable() => Assert.Equal(FileStamp.Unreadable, GuardedFile.GetStamp("/run/a\0b"));
+
+    [Fact]
     [LinuxOnly]
     public async Task Rules_and_their_secrets_stay_in_effect_while_their_mount_hangs()
     {
