@@ -12,6 +12,9 @@ public sealed class PartitionTests
     public void A_second_network_outage_during_an_isolation_pages_nobody() => AssertInvariantsHold(firstSeed: 1383, count: 1);
 
     [Fact]
+    public void An_incident_that_a_delayed_attempt_reopens_is_resolved_again() => AssertInvariantsHold(firstSeed: 849, count: 1);
+
+    [Fact]
     public void A_held_alert_waits_for_its_delay_again_if_the_next_leader_loses_the_agents() =>
         AssertInvariantsHold(firstSeed: 1128, count: 1);
 

@@ -191,18 +191,22 @@ internal sealed class PartitionChecker(PartitionWorld world)
         }
     }
 
-    /// <summary>When the alerts of two seeds become one, both IDs get the firing time of one of them.</summary>
+    /// <summary>A merge can give an ID the firing time of the other seed's alert for the same occurrence.</summary>
     private void CheckAlertIds(IReadOnlyList<AlertInfo> history)
     {
         foreach (var alert in SeenAlerts)
         {
-            var merged = history.FirstOrDefault(known => known.MergedIds.Count > 0 && known.MergedIds.Append(known.Id).Contains(alert.Id));
-            var isAfterMerge = merged is not null && Describe(merged) == Describe(alert);
+            var own = history.FirstOrDefault(known => known.MergedIds.Append(known.Id).Contains(alert.Id));
+            var source = history.FirstOrDefault(known => Describe(known) == Describe(alert));
+            var isAfterMerge = own is not null && source is not null && (own == source ? own.MergedIds.Count > 0 : Overlap(own, source));
             if (!isAfterMerge)
             {
                 RecordMeaning(alert.Id, Describe(alert));
             }
         }
+
+        static bool Overlap(AlertInfo first, AlertInfo second) => (first.Rule, first.Node) == (second.Rule, second.Node)
+            && first.FiredMs <= second.ResolvedMs && second.FiredMs <= first.ResolvedMs;
     }
 
     private void CheckHistory(SeedSite site, IReadOnlyList<AlertInfo> history)

@@ -127,8 +127,13 @@ internal sealed class GroupMerger(
     /// <param name="isHandled">Whether the alert needs no announcement from this record, but at most a recovery.</param>
     private bool IsStillOwed(string alertId, PageMark record, Copy own, Copy opposite, bool isHandled)
     {
-        // A seed can crash before it records a result, and a resolved notification for an unknown incident is harmless.
-        if (tracksIncidents(record.Receiver) || own.Side.FindFailure(record) is not { MayHaveArrived: false })
+        // An attempt without a result can arrive after the other seed's recovery, and resolving an incident twice is harmless.
+        if (tracksIncidents(record.Receiver))
+        {
+            return true;
+        }
+
+        if (own.Side.FindFailure(record) is not { MayHaveArrived: false })
         {
             return !IsRecovered(alertId, record, own, opposite);
         }
