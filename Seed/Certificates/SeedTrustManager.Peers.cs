@@ -114,7 +114,7 @@ internal sealed partial class SeedTrustManager : ICanTell
         c.Serial,
         c.Name,
         c.Role,
-        c.Token.Length > 0 ? c.Token : "another seed",
+        c.Token.Length > 0 ? c.Token : CertificateEntry.PeerSource,
         DateTimeOffset.FromUnixTimeMilliseconds(c.IssuedMs),
         DateTimeOffset.FromUnixTimeMilliseconds(c.ExpiresMs),
         c.RevokedMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(c.RevokedMs),

@@ -86,6 +86,7 @@ internal sealed partial class SeedTrustManager : IDisposable
                 _authority, _store, nodes, auditor, rejections, time, () => _registry.HasJoinedPeers, LogInformation, OnEnrollmentRejected)
             {
                 LocalNodeName = localNodeName,
+                GetTokenRefusal = id => RestoredCredentials.GetRefusal(folder, id),
             };
         PeerLinkManager.Get(system).StartAccepting(
             new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer) { Time = time, DownloadHandler = downloads });
@@ -199,7 +200,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         }
 
         string? reason = null;
-        if (registry.FindOrRecover(peer, _time.GetUtcNow()) is { Revoked: { } revoked } entry)
+        var entry = registry.FindOrRecover(peer, _time.GetUtcNow());
+        if (entry is { Revoked: { } revoked })
         {
             reason = $"{RejoinPolicy.FormatRevocation(peer.Name, revoked, _time.GetUtcNow())}; "
                 + (entry.Token.Length == 0 ? "restart the seed to reissue it" : "rejoin with a new token from this seed");
@@ -218,6 +220,10 @@ internal sealed partial class SeedTrustManager : IDisposable
         {
             reason = "this certificate is only valid for agents on the seed host; run `clustermonitor agent join` on this host with a "
                 + "token from `clustermonitor node add`";
+        }
+        else if (entry.IsLogin())
+        {
+            reason = RestoredCredentials.GetRefusal(_folder, entry.GetFirstSerial());
         }
 
         if (reason is not null)

@@ -22,6 +22,13 @@ internal sealed record CertificateEntry(
     /// <summary>The source of a certificate that was registered when its holder connected.</summary>
     public const string RecoveredSource = "recovered";
 
+    /// <summary>The source of a local certificate of another seed.</summary>
+    public const string PeerSource = "another seed";
+
+    /// <summary>Returns whether the certificate belongs to a user of <c>clustermonitor login</c>, and not to a program.</summary>
+    public bool IsLogin() => Role is PeerRoles.Dashboard or PeerRoles.Operator or PeerRoles.Admin
+        && Token is not ("" or PeerSource) && !Token.StartsWith("seed ", StringComparison.Ordinal);
+
     public static CertificateEntry Recover(PeerIdentity peer)
     {
         // The start of the validity period is backdated, and its end is rounded down to a second.

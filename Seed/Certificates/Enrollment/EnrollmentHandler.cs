@@ -27,6 +27,9 @@ internal sealed class EnrollmentHandler(
     /// <summary>Gets the name of the seed's own node, which is taken although it has no certificate. Empty if there is none.</summary>
     public string LocalNodeName { get; init; } = "";
 
+    /// <summary>Gets a function that returns why a valid token cannot be used yet, or null if it can.</summary>
+    public Func<string, string?> GetTokenRefusal { get; init; } = _ => null;
+
     // Clients abort on clock skew. Send the system time until a host has joined, so that the first host can confirm a clock correction.
     public byte[] Greeting => CreateGreeting(authority.Certificate, hasJoinedPeers() ? time : time.SystemClock);
 
@@ -216,6 +219,11 @@ internal sealed class EnrollmentHandler(
         }
 
         var token = preview.Token!;
+        if (GetTokenRefusal(token.Id) is { } refusal)
+        {
+            return new EnrolmentAnswer { Refusal = refusal, Transient = true };
+        }
+
         if (!IsRoleAllowed(token.Role, request.Role))
         {
             return new EnrolmentAnswer

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
@@ -115,7 +116,8 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
                 var store = ConfigStore.Create(ControlDatabase.CreateSqlite(_file.FilePath), folder, new ClockMonitor(time));
                 WebJsonImporter.Import(folder, store, time);
                 var accounts = new AccountStore(store, time, messages.Add).GetSnapshot(store.Refresh());
-                UnconfirmedAccess.From(accounts.WithSuspended()).Save(folder);
+                var registry = new EnrollmentStore(folder, new ClockMonitor(time)).Read();
+                UnconfirmedAccess.From(accounts.WithSuspended(), RestoredCredentials.GetIds(registry, time.GetUtcNow())).Save(folder);
             }
             catch (UserError e)
             {

@@ -74,7 +74,7 @@ internal sealed partial class DataFolderRestorer
                     path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
                 if (Path.GetFileName(path) == EnrollmentStore.FileName)
                 {
-                    _messages.Add("Restored the join tokens and certificates. Repeat any revocations that were made after the backup");
+                    _messages.Add("Restored the join tokens and certificates. Revoke again any agent or seed that was revoked after the backup");
                 }
             }
             else if (DiffersFromBackup(path))

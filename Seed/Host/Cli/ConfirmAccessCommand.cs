@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.Store;
@@ -36,7 +37,11 @@ internal static class ConfirmAccessCommand
         }
 
         var accounts = WebCommand.OpenAccounts(run);
-        var rows = GetRows(accounts.GetSnapshot(accounts.Store.Refresh())).Where(row => unconfirmed.Contains(row.Id)).ToList();
+        var enrollment = TrustCommand.OpenEnrollmentStore(run);
+        var now = run.Context.Time.GetUtcNow();
+        var rows = GetRows(accounts.GetSnapshot(accounts.Store.Refresh())).Concat(GetRows(enrollment.Read(), now))
+            .Where(row => unconfirmed.Contains(row.Id))
+            .ToList();
         if (revokedNames.Except(rows.Select(row => row.Name), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
         {
             throw new UserError(
@@ -54,6 +59,8 @@ internal static class ConfirmAccessCommand
 
         var author = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
         accounts.Update(author, _ => revoked.SelectMany(row => row.Deletions));
+        await enrollment.UpdateAsync(registry => (revoked.Aggregate(registry, (current, row) => row.Revoke(current)), true))
+            .ConfigureAwait(false);
         var summary = $"{rows.Count - revoked.Count} confirmed, {revoked.Count} revoked";
         var revokedList = string.Concat(revoked.Select(row => $"; revoked {row.Type} {row.Name}"));
         run.Audit(new AuditEvent("access.confirm", "", summary + revokedList) { IsAdminOnly = true });
@@ -93,5 +100,22 @@ internal static class ConfirmAccessCommand
             link.Hash, link.Name, "wall link", "-", [new ConfigChange(WallLink.Kind, link.Name, null), Revocation.Create(link.Hash)])),
     ];
 
-    private sealed record Row(string Id, string Name, string Type, string Role, IEnumerable<ConfigChange> Deletions);
+    private static IEnumerable<Row> GetRows(EnrollmentRegistry registry, DateTimeOffset now) =>
+    [
+        .. from login in RestoredCredentials.GetLogins(registry, now)
+        select new Row(login.GetFirstSerial(), login.Name, "login", PeerRoles.GetDisplayName(login.Role), [])
+        {
+            Revoke = current => current.RevokeCertificates(login.Serial, now).Document,
+        },
+        .. from token in RestoredCredentials.GetTokens(registry, now)
+        select new Row(token.Id, token.Id, "join token", PeerRoles.GetDisplayName(token.Role), [])
+        {
+            Revoke = current => current.RevokeToken(token.Id, now).Document,
+        },
+    ];
+
+    private sealed record Row(string Id, string Name, string Type, string Role, IEnumerable<ConfigChange> Deletions)
+    {
+        public Func<EnrollmentRegistry, EnrollmentRegistry> Revoke { get; init; } = registry => registry;
+    }
 }

@@ -118,6 +118,6 @@ internal static class TrustCommand
         run.Context.Time);
 
     /// <summary>Uses the saved state of the seed's clock, so that a system clock that is ahead cannot prune valid entries.</summary>
-    private static EnrollmentStore OpenEnrollmentStore(CommandInvocation run) =>
+    public static EnrollmentStore OpenEnrollmentStore(CommandInvocation run) =>
         new(run.GetDataFolder(), ClockFile.Load(run.GetDataFolder(), run.Context.Time));
 }

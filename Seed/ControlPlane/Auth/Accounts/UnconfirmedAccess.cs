@@ -12,7 +12,7 @@ internal sealed class UnconfirmedAccess
         "users and tokens that were restored from a backup have no access until an admin runs `clustermonitor user confirm` on the "
             + "seed host";
 
-    /// <summary>The user IDs and the hashes of tokens and links, or null for all of them.</summary>
+    /// <summary>The IDs of the users and credentials, or null for all of them.</summary>
     private readonly HashSet<string>? _ids;
 
     private UnconfirmedAccess(HashSet<string>? ids) => _ids = ids;
@@ -47,15 +47,17 @@ internal sealed class UnconfirmedAccess
     }
 
     /// <summary>Returns all users and credentials of a snapshot. Sessions are covered by their users.</summary>
-    public static UnconfirmedAccess From(AccountSnapshot accounts) => new(
+    /// <param name="otherIds">The IDs of the credentials that are not accounts.</param>
+    public static UnconfirmedAccess From(AccountSnapshot accounts, IEnumerable<string> otherIds) => new(
     [
+        .. otherIds,
         .. accounts.Users.Values.Select(user => user.Id),
         .. accounts.Tokens.Values.Select(token => token.Hash),
         .. accounts.WallLinks.Values.Select(link => link.Hash),
         .. accounts.Invitations.Values.Select(invitation => invitation.Hash),
     ]);
 
-    /// <param name="id">A user ID, or the hash of a token or link.</param>
+    /// <param name="id">The ID of a user or join token, the hash of an API token or link, or the serial number of a login.</param>
     public bool Contains(string id) => _ids?.Contains(id) ?? true;
 
     /// <exception cref="UserError">The file cannot be written or deleted.</exception>

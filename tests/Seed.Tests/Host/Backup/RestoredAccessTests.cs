@@ -43,6 +43,36 @@ public sealed class RestoredAccessTests : SeedApiTestBase
     }
 
     [Fact]
+    public async Task Restored_logins_and_join_tokens_are_refused_until_they_are_confirmed()
+    {
+        var joinToken = "";
+        await RunAsync(async seed =>
+        {
+            await RunAsUserAsync("ann", "login", seed.Address.ToString(), "--token", await CreateJoinTokenAsync(), "--name", "ann");
+            await RunAsUserAsync("bob", "login", seed.Address.ToString(), "--token", await CreateJoinTokenAsync(), "--name", "bob");
+            joinToken = await CreateJoinTokenAsync();
+        });
+        BackupFile.Write(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
+        Directory.Delete(Folder.SeedDirectory, recursive: true);
+        BackupFile.Restore(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
+
+        await RunAsync(async seed =>
+        {
+            var address = seed.Address.ToString();
+            Assert.Contains("user confirm", await RunAsUserAsync("ann", "node", "list", "--seed", address), StringComparison.Ordinal);
+            Assert.Contains("user confirm", await RunAsUserAsync("eve", "login", address, "--token", joinToken), StringComparison.Ordinal);
+
+            var (exitCode, list) = await RunCommandAsync("user", "confirm", "--yes", "--revoke", "bob");
+
+            Assert.Equal(ExitCodes.Success, exitCode);
+            Assert.Matches(@"(?s)ann +login +admin +confirm.*join token +admin +confirm", list);
+            Assert.Equal("", await RunAsUserAsync("ann", "node", "list", "--seed", address));
+            Assert.Contains("revoked", await RunAsUserAsync("bob", "node", "list", "--seed", address), StringComparison.Ordinal);
+            Assert.Equal("", await RunAsUserAsync("eve", "login", address, "--token", joinToken));
+        });
+    }
+
+    [Fact]
     public async Task A_restore_that_keeps_the_users_needs_no_confirmation()
     {
         await RunAsync(_ => CreateTokenAsync("kept"));
@@ -58,6 +88,20 @@ public sealed class RestoredAccessTests : SeedApiTestBase
         var (exitCode, output, error) = await TestCli.RunSeedAsync(["web", "token", name, "--data", Folder.Path]);
         Assert.True(exitCode == ExitCodes.Success, error);
         return output.Trim();
+    }
+
+    private async Task<string> CreateJoinTokenAsync()
+    {
+        var (_, output, _) = await TestCli.RunSeedAsync(["token", "create", "--role", "admin", "--data", Folder.Path]);
+        return output.Trim().Split(' ')[^1];
+    }
+
+    /// <summary>Returns the error, or an empty string if the command succeeds.</summary>
+    private async Task<string> RunAsUserAsync(string user, params string[] arguments)
+    {
+        var (exitCode, _, error) =
+            await TestCli.RunUnifiedAsync(arguments, environment: new() { ["HOME"] = Path.Combine(Folder.Path, user), ["USER"] = user });
+        return exitCode == ExitCodes.Success ? "" : error;
     }
 
     private async Task<(int ExitCode, string Output)> RunCommandAsync(params string[] arguments)
