@@ -286,7 +286,9 @@ internal static class HostMetricCatalog
         new("hw.power", "Power draw", "W", "device", "type"),
         CreateRatio("hw.battery.charge", "Battery charge", "device", "type"),
         new("hw.battery.time_left", "Remaining time on battery", "s", "device", "type"),
-        new("hw.ups.utilization", "Load on a UPS", "1", "device", "type"),
+
+        // An overloaded UPS reports up to 200% (upsOutputPercentLoad in RFC 1628).
+        new("hw.ups.utilization", "Load on a UPS", "1", "device", "type") { MaxValue = 2 },
         CreateFlag("hw.printer.status", "a printer is in the given state", "device", "state") with
         {
             WhenPositive = "a printer {state}",

@@ -11,7 +11,7 @@ namespace ClusterMonitor.Client.Catalog;
 internal sealed record KnownMetric(string Name, string Description, string Unit, params string[] Attributes)
 {
     public double MinValue { get; init; }
-    public double MaxValue { get; private init; } = double.PositiveInfinity;
+    public double MaxValue { get; init; } = double.PositiveInfinity;
 
     /// <summary>Gets whether the value is either 0 or 1.</summary>
     public bool IsFlag { get; private init; }

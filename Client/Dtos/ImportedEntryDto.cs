@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ClusterMonitor.Client.Dtos;
 
 /// <summary>One line of the report of <c>clustermonitor import</c>.</summary>
@@ -37,7 +39,7 @@ internal sealed record ImportedEntryDto(
 /// <param name="AppriseUrl">The Apprise API server for notification services that have no built-in receiver.</param>
 /// <param name="Variables">The values of the environment variables in a Gatus config.</param>
 /// <param name="Jobs">Mappings of Prometheus job names, in the format OLD=NEW.</param>
-/// <param name="Replace">Whether to replace an imported check or receiver that has the same name but another address.</param>
+/// <param name="Replace">Whether to replace a different imported check, receiver or schedule that has the same name.</param>
 internal sealed record ImportRequest(
     IReadOnlyList<ImportFileDto>? Files,
     string? Name = null,
@@ -51,6 +53,7 @@ internal sealed record ImportRequest(
     public const int MaxTotalBytes = 2 << 20;
 }
 
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ImportFileDto(string? Name, string? Text);
 
 internal sealed record ImportReportDto(IEnumerable<ImportedEntryDto> Entries, IReadOnlyList<string> Warnings);

@@ -154,4 +154,5 @@ internal sealed record IncidentRequest(
     string? For);
 
 /// <summary>A component of one status page.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record PageComponentRequest(string? Page, string? Name);

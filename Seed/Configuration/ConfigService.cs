@@ -310,8 +310,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
     private static HoconObject AddOmittedKeys(HoconObject body, ConfigItem? current)
     {
         var stored = current is null ? HoconObject.Empty : HoconReader.Read(current.Body, current.Name);
-        var fields = body.Fields.UnionBy(stored.Fields, field => field.Key).Where(field => field.Value is not HoconScalar { IsNull: true });
-        return new HoconObject([.. fields], body.Origin);
+        return new HoconObject([.. body.Fields.UnionBy(stored.Fields, field => field.Key)], body.Origin);
     }
 
     private static PreparedChange PrepareBody(IConfigKind kind, string name, HoconObject body, ConfigSnapshot snapshot, Caller caller)

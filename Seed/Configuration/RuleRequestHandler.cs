@@ -2,6 +2,8 @@ using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration.Kinds;
+using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Configuration;
 
@@ -42,16 +44,27 @@ internal sealed class RuleRequestHandler(ICanTell router)
         return new ConfigList { Items = { list.Items.Select(item => Describe(item, statuses?.GetValueOrDefault(item.Name))) } };
     }
 
-    public async Task<IMessage> AddWarningsAsync(PutConfig request, ConfigResult result)
+    /// <summary>Stores an entry. A rule is first compared with the metrics that the nodes report.</summary>
+    public async Task<IMessage> PutAsync(PutConfig request, ConfigService service, Caller caller)
     {
-        if (request.Kind == RulesDocument.RulesKey)
+        if (request.Kind != RulesDocument.RulesKey)
         {
-            result.Item = AdjustDefaults(request.Kind, result.Item);
-            var warnings = await GetWarningsAsync(request.Name, result.Item.Body).ConfigureAwait(false);
-            result.Warnings.Add(warnings.Select(warning => warning.Text));
-            result.FieldWarnings.Add(warnings.Where(warning => warning.Field.Length > 0));
+            return service.Put(request, caller);
         }
 
+        var draft = service.Preview(request.Kind, request.Name, request.Body, caller);
+        var warnings = await GetWarningsAsync(request.Name, ConfigJson.Serialize(draft)).ConfigureAwait(false);
+        if (warnings.Exists(warning => warning.Field == "metric") && draft.Find(["metric"]) is HoconScalar metric
+            && SummaryColumn.All.FirstOrDefault(column => column.FilterWord == metric.Text) is { } column)
+        {
+            var detail = $"must be a full name, such as {column.Metric}; only `rule add` and the forms accept {metric.Text}";
+            throw new ConfigError(QueryRefusal.Unspecified, $"metric {detail}") { Field = "metric", Detail = detail };
+        }
+
+        var result = service.Put(request, caller);
+        result.Item = AdjustDefaults(request.Kind, result.Item);
+        result.Warnings.Add(warnings.Select(warning => warning.Text));
+        result.FieldWarnings.Add(warnings.Where(warning => warning.Field.Length > 0));
         return result;
     }
 

@@ -16,7 +16,7 @@ internal abstract class CheckImportForm(string format) : Form
     };
 
     protected FormField Replace { get; } =
-        FormField.CreateCheckBox("Replace", false, "Replace imported entries that have the same name but another address");
+        FormField.CreateCheckBox("Replace", false, "Replace a different imported entry that has the same name");
 
     /// <summary>Rejects pipes and devices, which would block the dashboard. Their length is 0.</summary>
     protected static string RequireRegularFile(string path)

@@ -15,7 +15,7 @@ internal static class BoardWarnings
     {
         var board = Board.Read(name, body);
         var samples = QueryTemplate.CreateSamples(board.Variables);
-        foreach (var (panel, fields) in board.Panels.Zip(new ConfigBlock(body, name).GetSections("panels")))
+        foreach (var panel in board.Panels)
         {
             foreach (var (expression, _, unit) in panel.Queries)
             {
@@ -35,12 +35,19 @@ internal static class BoardWarnings
                     yield return $"{single} is a ratio, so the unit % shows 50% as 0.5 %; use the unit {PercentName}";
                 }
             }
+        }
+    }
 
+    /// <exception cref="HoconException">A panel shows a percentage, and one of its limits is a number above 1 without a unit.</exception>
+    public static void RejectMisleadingLimits(Board board, ConfigBlock body)
+    {
+        foreach (var (panel, fields) in board.Panels.Zip(body.GetSections("panels")))
+        {
             foreach (var key in LimitKeys.Where(_ => panel.Unit == PanelUnits.Parse(PercentName)))
             {
                 if (double.TryParse(fields.GetOptionalString(key), CultureInfo.InvariantCulture, out var value) && value > 1)
                 {
-                    yield return FormattableString.Invariant($"{key} = {value} means {value * 100:0.##}%; did you mean {value}%?");
+                    throw fields.CreateError(key, FormattableString.Invariant($"must include a unit, such as {value}% or {value * 100}%"));
                 }
             }
         }

@@ -58,7 +58,8 @@ internal static partial class GrafanaThresholds
         {
             if (value / divisor is { } scaled && double.IsFinite(scaled))
             {
-                result[key] = scaled.ToString("0.###############", CultureInfo.InvariantCulture);
+                var (number, suffix) = scaled > 1 && (string?)result["unit"] == "percent" ? (scaled * 100, "%") : (scaled, "");
+                result[key] = number.ToString("0.###############", CultureInfo.InvariantCulture) + suffix;
             }
         }
     }

@@ -8,11 +8,22 @@ internal sealed class ImportHandler(ConfigService service, BoardRequestHandler b
 {
     public Task<IMessage> ImportAsync(ImportConfig request, Caller caller) => request.Format switch
     {
+        _ when FindUnusedOption(request) is { } option => throw UserError.ForField(option, $"must not be set for {request.Format}"),
         "prometheus-rules" => ImportQueriesAsync(request, caller, jobs => PrometheusRuleConverter.Convert(request.Files, jobs)),
         "grafana" => ImportQueriesAsync(request, caller, jobs => ConvertDashboard(request, jobs)),
         "uptime-kuma" => Task.FromResult<IMessage>(KumaConverter.Convert(request, service, time.GetUtcNow()).Apply(caller)),
         "gatus" => Task.FromResult<IMessage>(GatusConverter.Convert(request, service).Apply(caller)),
         _ => throw new UserError($"unknown format \"{FreeTextTruncator.Truncate(request.Format)}\"; upgrade the seed"),
+    };
+
+    private static string? FindUnusedOption(ImportConfig request) => request switch
+    {
+        { Name.Length: > 0, Format: "prometheus-rules" or "uptime-kuma" or "gatus" } => "name",
+        { Jobs.Count: > 0, Format: "uptime-kuma" or "gatus" } => "jobs",
+        { Variables.Count: > 0, Format: "prometheus-rules" or "grafana" or "uptime-kuma" } => "variables",
+        { AppriseUrl.Length: > 0, Format: "prometheus-rules" or "grafana" } => "apprise_url",
+        { Replace: true, Format: "prometheus-rules" or "grafana" } => "replace",
+        _ => null,
     };
 
     private static List<ConvertedEntry> ConvertDashboard(ImportConfig request, JobMap jobs)

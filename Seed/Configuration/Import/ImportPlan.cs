@@ -16,6 +16,9 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
     private const string CatchAllRoute = "all-alerts";
     private const int MaxReceiversPerCheck = 32;
 
+    /// <summary>The number of names of the maximum length that fit in one entry.</summary>
+    private const int MaxChecksPerSchedule = 900;
+
     /// <summary>Leaves room for a title hash and the prefix of a receiver label within 63 characters.</summary>
     private const int MaxStemLength = 40;
 
@@ -54,10 +57,16 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
     {
         var plan = new ImportPlan(request, service);
         convert(plan);
-        if (!request.Replace && plan.FindAlternativeNames() is { Count: > 0 } names)
+
+        // Schedules are compared last, because they contain the names of their checks.
+        string[][] rounds = [[RulesDocument.ReceiversKey, ChecksFile.Kind], [RulesDocument.MaintenanceKey]];
+        foreach (var kinds in rounds)
         {
-            plan = new ImportPlan(request, service) { _alternativeNames = names };
-            convert(plan);
+            if (plan.FindAlternativeNames(kinds) is { Count: > 0 } names)
+            {
+                plan = new ImportPlan(request, service) { _alternativeNames = plan._alternativeNames.Concat(names).ToDictionary() };
+                convert(plan);
+            }
         }
 
         return plan;
@@ -106,18 +115,28 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         };
     }
 
-    /// <param name="checks">The affected checks, or null for all checks of this product.</param>
+    /// <param name="checks">The affected checks, or null for all checks of this import.</param>
     public PlannedEntry AddMaintenance(string title, string id, string source, IEnumerable<PlannedEntry>? checks)
     {
         var schedule = Add(RulesDocument.MaintenanceKey, $"{_prefix}-{GetName(title, "maintenance", id)}", title, id, source);
         schedule.GetBlock("nodes")["labels"] = new JsonObject { [OriginLabel] = request.Format };
-        schedule.Complete = checks is null ? null : () =>
+        if (checks is null && _entries[ChecksFile.Kind].Count > MaxChecksPerSchedule)
         {
-            var names = PlannedEntry.ToArray(checks.Where(check => !check.IsSkipped).Select(check => check.Name).Distinct());
-            Require(names.Count > 0, "it applies to no imported check");
-            schedule.GetBlock("nodes")["name"] = names;
-        };
+            schedule.Note($"applies to every check from {request.Format}, because they are too many to list; narrow it with a label");
+            return schedule;
+        }
+
+        var affected = (checks ?? _entries[ChecksFile.Kind].Values).Distinct().ToList();
+        SelectChecks();
+        schedule.Complete = () => Require(SelectChecks() > 0, "it applies to no imported check");
         return schedule;
+
+        int SelectChecks()
+        {
+            var names = PlannedEntry.ToArray(affected.Where(check => !check.IsSkipped).Select(check => check.Name));
+            schedule.GetBlock("nodes")["name"] = names;
+            return names.Count;
+        }
     }
 
     public PlannedEntry AddStatusPage(string slug, string id, string source) =>
@@ -193,11 +212,10 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
     /// <summary>Reports only the keys, because their values can be secret.</summary>
     private static void NoteChanges(PlannedEntry entry, HoconObject imported, HoconObject stored)
     {
-        var targets = ImportTargets.GetDifferences(entry.Report.Kind, imported, stored);
-        var subject = entry.Report.Kind == ChecksFile.Kind ? "target" : "destination";
-        entry.NoteIf(targets.Count > 0, $"changes the {subject} ({string.Join(", ", targets)}); to keep both, import without --replace");
+        var targets = ImportIdentity.GetDifferences(entry.Report.Kind, imported, stored);
+        entry.NoteIf(targets.Count > 0, $"changes {string.Join(", ", targets)}; to keep both entries, import without --replace");
 
-        var replaced = ImportTargets.GetDifferingKeys(stored, imported).Except(targets).ToList();
+        var replaced = ImportIdentity.GetDifferingKeys(stored, imported).Except(targets).ToList();
         entry.NoteIf(replaced.Count > 0, $"replaces the current value of {string.Join(", ", replaced)}; reapply any manual changes");
     }
 
@@ -210,38 +228,30 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         var entry = Add(new PlannedEntry(kind, name, source, origin));
         entry.NoteIf(
             name != preferred && service.Snapshot.Find(kind, name) is null,
-            $"added beside {preferred}, which has a different address; to replace that entry instead, import with --replace");
+            $"added beside {preferred}, which differs from it; if that entry is obsolete, delete it");
         return entry;
     }
 
-    /// <summary>Returns a new name for each entry that would replace an imported entry with a different target or destination.</summary>
-    private Dictionary<(string Kind, string Name), string> FindAlternativeNames()
+    /// <summary>Returns a new name for each entry that would replace a different imported entry.</summary>
+    private Dictionary<(string Kind, string Name), string> FindAlternativeNames(string[] kinds)
     {
         var names = new Dictionary<(string Kind, string Name), string>();
-        foreach (var kind in new[] { RulesDocument.ReceiversKey, ChecksFile.Kind })
+        foreach (var kind in kinds)
         {
             var planned = _entries[kind];
             var imported = _ownership.GetOrigins(kind);
             foreach (var entry in planned.Values.Where(entry => !entry.IsSkipped && imported.ContainsKey(entry.Name)))
             {
-                var body = entry.ToHocon();
-                var name = entry.Name;
-                for (var number = 2; HasOtherTarget(kind, name, body) || (name != entry.Name && planned.ContainsKey(name)); number++)
-                {
-                    name = $"{entry.Name}-{number}";
-                }
-
-                if (name != entry.Name)
+                if (ImportIdentity.ChooseName(entry, request.Replace, FindStored, planned.ContainsKey) is var name && name != entry.Name)
                 {
                     names[(kind, entry.Name)] = name;
                 }
             }
+
+            HoconObject? FindStored(string name) => service.Snapshot.Find(kind, name) is { } stored ? ConfigService.ReadBody(stored) : null;
         }
 
         return names;
-
-        bool HasOtherTarget(string kind, string name, HoconObject body) => service.Snapshot.Find(kind, name) is { } stored
-            && ImportTargets.GetDifferences(kind, body, ConfigService.ReadBody(stored)).Count > 0;
     }
 
     private PlannedEntry Add(PlannedEntry entry)

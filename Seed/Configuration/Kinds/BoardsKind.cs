@@ -32,7 +32,7 @@ internal sealed class BoardsKind : IConfigKind
             throw new ConfigError(QueryRefusal.Conflict, $"the board {name} is built in; choose another name") { Field = "name" };
         }
 
-        Board.Read(name, body, validate: true);
+        BoardWarnings.RejectMisleadingLimits(Board.Read(name, body, validate: true), new ConfigBlock(body, name));
         return KindHelpers.CreateChange(Name, name, body);
     }
 }

@@ -42,6 +42,7 @@ internal sealed class SettingsKind(
         if (body is not null)
         {
             Validate(name, body);
+            body = new HoconObject([.. body.Fields.Where(field => field.Value is not HoconScalar { IsNull: true })], body.Origin);
         }
 
         var change = new ConfigChange(Name, name, body?.ToHocon());

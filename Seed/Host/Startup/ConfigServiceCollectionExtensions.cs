@@ -58,8 +58,7 @@ internal static class ConfigServiceCollectionExtensions
             .AddHandler<ConfigService, ExportConfig>((service, request, _) => service.Export(request.Kind))
             .AddRequestHandler<PutConfig>((provider, request, caller) => request.Kind == BoardFormat.Kind
                 ? provider.GetRequiredService<BoardRequestHandler>().PutAsync(request, caller)
-                : provider.GetRequiredService<RuleRequestHandler>()
-                    .AddWarningsAsync(request, provider.GetRequiredService<ConfigService>().Put(request, caller)))
+                : provider.GetRequiredService<RuleRequestHandler>().PutAsync(request, provider.GetRequiredService<ConfigService>(), caller))
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
             .AddSingleton<IConfigKind, BoardsKind>()
             .AddSingleton<LateSampleSignal>()

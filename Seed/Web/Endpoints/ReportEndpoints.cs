@@ -29,6 +29,7 @@ internal sealed class ReportEndpoints(IActorRef router, TimeProvider time)
 
     private async Task HandleCsvAsync(HttpContext context)
     {
+        UnknownInput.RejectQueryParameters(context, ["period", "zone", "table", "decimal"]);
         var name = context.Request.Query["table"].ToString() is { Length: > 0 } requestedTable
             ? requestedTable
             : ReportCsvWriter.NodesTableName;

@@ -11,7 +11,11 @@ internal static class UnknownInput
     public static void RejectQueryParameters(HttpContext context)
     {
         var declared = context.GetEndpoint()!.Metadata.GetMetadata<ApiOperation>()?.QueryParameters ?? [];
-        List<string> valid = [.. declared.Select(parameter => parameter.Name)];
+        RejectQueryParameters(context, [.. declared.Select(parameter => parameter.Name)]);
+    }
+
+    public static void RejectQueryParameters(HttpContext context, List<string> valid)
+    {
         if (context.Request.Query.Keys.FirstOrDefault(name => !valid.Contains(name)) is { } unknown)
         {
             throw new BadHttpRequestException(FormatError("query parameter", unknown, valid));

@@ -251,6 +251,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
 
     private async Task HandleMetricsAsync(HttpContext context)
     {
+        UnknownInput.RejectQueryParameters(context, ["include"]);
         var request = new ApiRequest(context, router, time);
         var fleet = FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false));
 

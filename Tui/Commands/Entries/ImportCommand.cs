@@ -84,7 +84,7 @@ internal static class ImportCommand
         }.WithValidator(text => HostNames.TryParseUrl(text, out _) ? null : "must be a URL such as http://apprise.example:8000");
         var replace = new Option<bool>("--replace")
         {
-            Description = "Replace imported checks and receivers that have the same name but another address [default: keep both]",
+            Description = "Replace a different imported entry that has the same name [default: keep both]",
         };
         command.Add(apprise, replace);
         Configure(command, "entry", run => new ImportConfig(readInput(run))

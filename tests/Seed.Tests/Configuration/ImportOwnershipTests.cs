@@ -106,7 +106,7 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
         var report = Import("gatus", CreateFile(second, 2), isDryRun);
 
         Assert.Equal(
-            [$"changes the destination ({key})", "changes the target (tcp)", "replaces the current value of every"],
+            [$"changes {key}", "changes tcp", "replaces the current value of every"],
             report.Entries.SelectMany(entry => entry.Notes, (_, note) => note.Split(';')[0]));
         Assert.DoesNotContain("secret", report.ToString(), StringComparison.Ordinal);
     }
@@ -127,6 +127,46 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
             AssertStored("receivers", $"gatus-slack{suffix}", $"url = \"https://a{index + 1}.example/\"");
             AssertStored("routes", $"gatus-slack{suffix}", $"receivers = [gatus-slack{suffix}]");
         }
+    }
+
+    [Theory]
+    [InlineData("endpoints: [{ name: a, url: 'http://a/', headers: { Host: h#.example }, conditions: ['[STATUS] == 200'] }]")]
+    [InlineData("endpoints: [{ name: a, url: 'http://a/', method: POST, body: b#, conditions: ['[STATUS] == 200'] }]")]
+    [InlineData("endpoints: [{ name: a, url: 'http://a/', conditions: ['[STATUS] == 20#'] }]")]
+    [InlineData("external-endpoints: [{ name: a, token: t, heartbeat: { interval: #h } }]")]
+    public void Checks_that_differ_in_more_than_their_address_are_kept(string template)
+    {
+        Assert.Equal("a created", ImportInstance(1));
+        Assert.Equal("a-2 created", ImportInstance(2));
+
+        Replaces = true;
+        Assert.Equal("a-2 unchanged", ImportInstance(2));
+        Assert.Equal("a unchanged", ImportInstance(1));
+        Assert.Equal("a-3 created", ImportInstance(3));
+
+        string ImportInstance(int number)
+        {
+            var file = new ImportFile { Name = "config.yaml", Text = template.Replace("#", $"{number}", StringComparison.Ordinal) };
+            var entry = Assert.Single(Import("gatus", file).Entries);
+            return $"{entry.Name} {entry.Change}";
+        }
+    }
+
+    [Fact]
+    public void Each_file_keeps_its_own_maintenance()
+    {
+        foreach (var name in new[] { "a", "b", "a", "b" })
+        {
+            var text = $$"""
+                maintenance: { start: "03:00", duration: 1h }
+                endpoints: [{ name: {{name}}, url: "tcp://{{name}}:1", conditions: ["[CONNECTED] == true"] }]
+                """;
+            Import("gatus", new ImportFile { Name = "config.yaml", Text = text });
+        }
+
+        Assert.Equal(2, Store.Current.GetAll("maintenance").Count);
+        AssertStored("maintenance", "gatus-maintenance", "nodes.name = [a]");
+        AssertStored("maintenance", "gatus-maintenance-2", "nodes.name = [b]");
     }
 
     private static ImportFile CreateFile(string provider, int instance) => new()

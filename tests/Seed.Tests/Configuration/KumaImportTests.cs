@@ -92,9 +92,7 @@ public sealed class KumaImportTests : CheckImportTestBase
         AssertStored("checks", "front-page", "http = \"https://shop.example/\", from = [web-1]");
         AssertStored("routes", "all-alerts", "receivers = [chat]");
         AssertStored("receivers", "kuma-ops", "restricted = true");
-        Assert.Equal(
-            ["changes the target (tcp, http); to keep both, import without --replace"],
-            entries["checks/front-page"].Notes);
+        Assert.Matches("^changes tcp, http.*; to keep both entries", Assert.Single(entries["checks/front-page"].Notes));
         Assert.Contains("was not imported has this name", entries["checks/mine"].Reason, StringComparison.Ordinal);
         Assert.Contains("ask an admin", entries["status-pages/shop"].Reason, StringComparison.Ordinal);
     }
@@ -175,6 +173,7 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData(":false", """{"ok": false}""")]
     public void Keyword_matches_the_spellings_of_json_encoders(string keyword, string body)
     {
+        Replaces = true;
         ImportExport($"type = keyword, invertKeyword = true, keyword = \"{keyword}\"");
 
         var pattern = Assert.IsType<HoconScalar>(Store.Current.Find("checks", "it")!.ParseBody().FindAt(["not-regex"])).Text;

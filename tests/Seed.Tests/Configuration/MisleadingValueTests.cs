@@ -112,6 +112,10 @@ public sealed class MisleadingValueTests : ConfigTestBase
     [InlineData($"{Cpu}, above = 90%, overrides.db.above = 95", "overrides.db.above", "did you mean 95%?")]
     [InlineData("metric = system.filesystem.utilization, reaches = 95", "reaches", "did you mean 95%?")]
     [InlineData("""query = "rate(errors_total[5m]) / rate(requests_total[5m])", above = 5""", "above", "did you mean 5%?")]
+    [InlineData("query = system_cpu_utilization_ratio, above = 95", "above", "did you mean 95%?")]
+    [InlineData("""query = "avg(max_over_time(system_memory_utilization[5m]))", below = 5""", "below", "did you mean 5%?")]
+    [InlineData("query = \"system_cpu_utilization_ratio > 95\"", "query", "did you mean 0.95?")]
+    [InlineData("metric = hw.ups.utilization, above = 95", "above", "did you mean 95%?")]
     public void An_unreachable_threshold_is_refused_but_a_stored_one_is_loaded_and_reported(string body, string field, string hint)
     {
         var error = PutInvalid("rules", "hot", body);
@@ -123,6 +127,17 @@ public sealed class MisleadingValueTests : ConfigTestBase
         var loaded = Reload(Files).Rules;
         Assert.NotNull(loaded.RuleSet.Find("hot"));
         Assert.Contains(hint, Assert.Single(loaded.Problems).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_limit_of_a_percentage_panel_requires_a_unit_above_1()
+    {
+        const string Board = "panels = [{ title = Load, type = value, query = load_ratio, unit = percent, warning = # }]";
+
+        var error = PutInvalid("boards", "it", Board.Replace("#", "80", StringComparison.Ordinal));
+
+        Assert.Equal(("panels.0.warning", "must include a unit, such as 80% or 8000%"), (error.Field, error.Detail));
+        Assert.True(Put("boards", "it", Board.Replace("#", "150%", StringComparison.Ordinal)).Created);
     }
 
     [Fact]

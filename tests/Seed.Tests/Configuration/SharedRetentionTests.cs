@@ -62,6 +62,7 @@ public sealed class SharedRetentionTests : DataFolderTestBase
         Assert.Equal((Days(1), Days(365), Days(730)), Set("keep-minutes = 365d"));
         Assert.Equal((Days(7), Days(365), Days(730)), Set("keep-raw = 7d"));
         Assert.Equal((Days(7), Days(30), Days(730)), Set("keep-minutes = null"));
+        Assert.Throws<ConfigError>(() => Set("keep-minuts = null"));
 
         (TimeSpan, TimeSpan, TimeSpan) Set(string body)
         {

@@ -103,7 +103,8 @@ internal sealed class RuleBacktester(INodeHistory history)
     private static Rule? ReadConfigEntry(string name, HoconObject body)
     {
         var enabledBody = new HoconObject([.. body.Fields.Where(field => field.Key != "enabled")], body.Origin);
-        return StoredRuleReader.ReadRule(name, LegacyKeyMap.RulesFile.Upgrade(enabledBody, [RulesDocument.RulesKey, name])).Rule;
+        var (rule, warnings) = StoredRuleReader.ReadRule(name, LegacyKeyMap.RulesFile.Upgrade(enabledBody, [RulesDocument.RulesKey, name]));
+        return warnings.FirstOrDefault(warning => warning.IsError) is { } error ? throw CreateRejection(error.Text) : rule;
     }
 
     private static List<FleetNode> GetMatchingNodes(Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes)

@@ -24,8 +24,8 @@ internal static class RuleLinter
         .. rules.SelectMany(r => file.Find(["rules", r.Name, "query"]) is HoconScalar text && r.Condition is QueryCondition query
             ? LintQuery($"rules.{r.Name}.query", text, query)
             : []),
-        .. rules.SelectMany(r => file.Find(["rules", r.Name, "above"]) is HoconScalar above && r.Condition is QueryCondition query
-            ? LintErrorRatio($"rules.{r.Name}.above", above, query)
+        .. rules.SelectMany(r => file.Find(["rules", r.Name]) is HoconObject block && r.Condition is QueryCondition query
+            ? RatioQueryLinter.Lint($"rules.{r.Name}", block, query)
             : []),
     ];
 
@@ -82,40 +82,6 @@ internal static class RuleLinter
         // The difference of two totals is an increase or a backlog.
         BinaryExpression { Operator: "-" } when expression.Children.All(child => child.Type == QueryResultType.Vector) => [],
         _ => expression.Children.SelectMany(FindCounterTotals),
-    };
-
-    private static IEnumerable<RuleWarning> LintErrorRatio(string path, HoconScalar above, QueryCondition condition)
-    {
-        if (condition.ThresholdValue >= 1 && !above.Text.EndsWith('%') && IsErrorRatio(condition.Query.Root))
-        {
-            var problem = $"but an error ratio is at most 1; did you mean {above.Text}%?";
-            yield return RuleWarning.ForValue(above, path, problem) with { IsError = true };
-        }
-    }
-
-    /// <summary>Recognizes the rate of errors, or of a subset of a counter, divided by the rate of all requests.</summary>
-    private static bool IsErrorRatio(Expression expression)
-    {
-        if (expression is not BinaryExpression { Operator: "/", Children: [var left, var right] }
-            || GetRateSelector(left) is not { } part
-            || GetRateSelector(right) is not { } total)
-        {
-            return false;
-        }
-
-        return (CountsErrors(part) && !CountsErrors(total)) || GetMatchers(part).IsProperSupersetOf(GetMatchers(total));
-
-        static HashSet<(string, string)> GetMatchers(SelectorExpression selector) => [.. selector.Matchers.Select(m => (m.Name, m.Value))];
-
-        static bool CountsErrors(SelectorExpression selector) => selector.Matchers
-            .Any(m => m.Value.Contains("error", StringComparison.Ordinal) || m.Value.Contains("fail", StringComparison.Ordinal));
-    }
-
-    private static SelectorExpression? GetRateSelector(Expression expression) => expression switch
-    {
-        AggregateExpression { Operator: "sum", Children: [var inner] } => GetRateSelector(inner),
-        CallExpression { Name: "rate" or "irate" or "increase", Children: [SelectorExpression selector] } => selector,
-        _ => null,
     };
 
     private static IEnumerable<RuleWarning> LintQuery(string path, HoconScalar text, QueryCondition condition)

@@ -33,7 +33,6 @@ public sealed class BoardTests
     [InlineData("query = mem", "no node reports the metric \"mem\"; did you mean system_memory_utilization_ratio?")]
     [InlineData("query = \"load_ratio{node='$host'}\"", "the board has no variable $host")]
     [InlineData("query = load_ratio, unit = \"%\"", "load_ratio is a ratio, so the unit % shows 50% as 0.5 %; use the unit percent")]
-    [InlineData("query = load_ratio, unit = percent, warning = 80", "warning = 80 means 8000%; did you mean 80%?")]
     [InlineData("query = load_ratio, unit = percent, warning = 0.8, critical = 150%", "")]
     [InlineData("query = \"load_ratio * 100\", unit = \"%\", warning = 80", "")]
     [InlineData("query = \"load_$kind\"", "")]

@@ -178,11 +178,20 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task A_stored_rule_cannot_have_a_metric_shorthand()
+    {
+        var (code, _, error) = await RunAsync("config", "set", "rules", "hot", "metric = cpu, above = 95");
+
+        Assert.NotEqual(ExitCodes.Success, code);
+        Assert.Contains("must be a full name, such as system.cpu.utilization", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_metric_shorthand_replaces_the_series_filter_of_the_previous_metric()
     {
         await RunSuccessfullyAsync("rule", "add", "busy", "metric=rx", "above=90MB");
         Assert.True((await GetJsonAsync("rule show busy")).GetProperty("body").TryGetProperty("sum", out _));
-        Assert.Matches("^busy would have fired 0 times", await RunSuccessfullyAsync("rule", "test", "busy", "metric=memory"));
+        Assert.Matches("^busy would have fired 0 times", await RunSuccessfullyAsync("rule", "test", "busy", "metric=memory", "above=90%"));
 
         await RunSuccessfullyAsync("rule", "edit", "busy", "metric=load", "above=4");
 

@@ -112,7 +112,7 @@ export async function openImportDialog({
     path: 'apprise_url', label: 'Apprise API server (optional)', hint: 'For notification services that have no built-in receiver.',
   });
   const replaceField = apprise && renderField({
-    path: 'replace', label: 'Replace imported entries that have the same name but another address', type: 'checkbox',
+    path: 'replace', label: 'Replace a different imported entry that has the same name', type: 'checkbox',
   });
   const report = h('div', { class: 'import-report stack', 'aria-live': 'polite' });
   const optionFields = [nameField, appriseField, replaceField, ...fields.map(spec => renderField(spec))]
