@@ -50,7 +50,7 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         var change = new ApiToken(name, displayName, rights, hash, expiresAt)
         {
             Origin = existing?.Origin,
-            CreatedBy = existing?.GetCreator(snapshot) ?? caller.Name,
+            CreatedBy = (existing ?? FindCallerToken(current, caller))?.GetCreator(snapshot) ?? caller.Name,
             LinkHash = existing?.LinkHash,
         }.ToChange();
 
@@ -62,6 +62,11 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
             Warnings = [.. GetOmittedLimitWarnings(name, existing?.Rights, body)],
         };
     }
+
+    /// <summary>A token passes its creator on to the tokens that it creates, so that they are revoked together.</summary>
+    private static ApiToken? FindCallerToken(AccountSnapshot accounts, Caller caller) => caller.Credential == "token"
+        ? accounts.Tokens.Values.FirstOrDefault(token => token.Name == caller.Name && token.Origin is null)
+        : null;
 
     private static void EnsureAdminRemains(
         AccountSnapshot snapshot, Caller caller, ApiToken? existing, AccessRights? updated, DateTimeOffset now)

@@ -42,9 +42,15 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
             EnsureAdminRemains(current, caller, existing, updated: null, now);
             var deletions = existing is null ? [new ConfigChange(Name, name, null)] : current.GetDeletions(existing);
             var remainingTokens = current.Tokens.Values.Where(token => token.ExpiresAt > now);
-            return new PreparedChange([.. deletions, .. current.GetGuestDeletions(name)])
+            var invitations = FindInvitations(current, name, snapshot, now).ToList();
+            var cancellations = invitations.SelectMany(item => new[] { item.Link.ToDeletion(), Revocation.Create(item.Link.Hash) });
+            return new PreparedChange([.. deletions, .. current.GetGuestDeletions(name), .. cancellations])
             {
-                Warnings = [.. remainingTokens.Select(token => DescribeRelatedToken(token, name, snapshot)).OfType<string>()],
+                Warnings =
+                [
+                    .. remainingTokens.Select(token => DescribeRelatedToken(token, name, snapshot)).OfType<string>(),
+                    .. invitations.Select(item => $"canceled the unused invitation that {name} created for {item.Recipient}"),
+                ],
             };
         }
 
@@ -72,6 +78,15 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
 
         return new PreparedChange([user.ToChange(), .. signOutChanges]) { Warnings = [.. warnings] };
     }
+
+    /// <summary>Returns the unused links that a user created for other people. Their author could still open them.</summary>
+    private static IEnumerable<(Invitation Link, string Recipient)> FindInvitations(
+        AccountSnapshot accounts, string userName, ConfigSnapshot snapshot, DateTimeOffset now) =>
+        from invitation in accounts.Invitations.Values
+        let recipient = (invitation as GuestInvitation)?.Name ?? (invitation as UserInvitation)?.UserName
+        where recipient is not null && !userName.Equals(recipient, StringComparison.OrdinalIgnoreCase) && invitation.ExpiresAt > now
+            && userName.Equals(snapshot.Find(Invitation.Kind, invitation.Hash)?.Author, StringComparison.OrdinalIgnoreCase)
+        select (invitation, recipient);
 
     private static string? DescribeRelatedToken(ApiToken token, string userName, ConfigSnapshot snapshot)
     {
