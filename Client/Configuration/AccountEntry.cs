@@ -30,7 +30,7 @@ internal static class AccountEntry
     [
         .. from token in tokens.Items
            let block = new ConfigBlock(HoconReader.Read(token.Body, token.Name), "")
-           where !block.Contains("origin")
+           where !block.Contains("origin") || block.Contains(CreatedByKey)
            where userName.Equals(block.GetOptionalString(CreatedByKey) ?? token.Author, StringComparison.OrdinalIgnoreCase)
            select token.Name,
     ];

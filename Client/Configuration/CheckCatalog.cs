@@ -74,10 +74,10 @@ internal sealed record CheckType(
         },
         Duration(CheckCatalog.SlowWarningKey, "Warn if slower than", "", "such as 800ms or 2s. The check stays up") with
         {
-            IsAdvanced = false, Unit = "ms", DefaultDescription = "no warning",
+            IsAdvanced = false, DefaultDescription = "no warning",
         },
         Duration("timeout", "Timeout", $"{DefaultTimeoutMs / 1000}s", "must not exceed the interval"),
-        Duration("slower-than", "Fail if slower than", "", "such as 800ms or 2s") with { Unit = "ms", DefaultDescription = "no limit" },
+        Duration("slower-than", "Fail if slower than", "", "such as 800ms or 2s") with { DefaultDescription = "no limit" },
         Advanced("locations", "Number of locations", "the number of agents that run the check, or all") with
         {
             Default = IsPerNode ? "all" : $"{DefaultLocationCount}",
@@ -247,7 +247,7 @@ internal static class CheckCatalog
             ("Time server", "such as time.example. The default port is 123"),
             Duration("max-offset", "Maximum offset", "", "from the agent's clock, such as 500ms") with
             {
-                IsAdvanced = false, Unit = "ms", DefaultDescription = "no limit",
+                IsAdvanced = false, DefaultDescription = "no limit",
             },
             IpFamily)
         {

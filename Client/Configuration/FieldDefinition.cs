@@ -105,7 +105,7 @@ internal sealed record FieldDefinition(string Key, string Label, string Hint = "
         Advanced(key, label) with { Type = FieldType.Boolean, Default = defaultValue };
 
     public static FieldDefinition Duration(string key, string label, string defaultValue, string hint) =>
-        Advanced(key, label, hint) with { Type = FieldType.Duration, Default = defaultValue, Unit = "s" };
+        Advanced(key, label, hint) with { Type = FieldType.Duration, Default = defaultValue };
 
     /// <param name="choices">The allowed values, starting with the default.</param>
     public static FieldDefinition Choice(string key, string label, params ImmutableArray<FieldChoice> choices) =>

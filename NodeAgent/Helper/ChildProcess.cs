@@ -253,8 +253,11 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         var candidates = new List<byte[]>();
         foreach (var range in path.Split((byte)':'))
         {
-            // POSIX treats an empty PATH entry as the current directory.
-            candidates.Add([.. path[range].IsEmpty ? "."u8 : path[range], (byte)'/', .. name]);
+            // POSIX treats an empty entry as the current directory, which a stray colon would add by accident.
+            if (path[range] is not ([] or [(byte)'.']))
+            {
+                candidates.Add([.. path[range], (byte)'/', .. name]);
+            }
         }
 
         return candidates;

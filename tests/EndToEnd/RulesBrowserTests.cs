@@ -35,6 +35,8 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForTextAsync(".field:has([name=clear]) .error", "Resolve below: must be at or below the threshold");
         await FillAsync(("clear", "0"));
         await FillAsync(("for", "60"));
+        await WaitForTextAsync(".field:has([name=for]) .error", "must include a unit, such as 60s");
+        await FillAsync(("for", "60s"));
         await FillAsync(("metric", "no_such_metric"));
         await Page.ClickAsync("#save");
         await WaitForTextAsync("#warnings", "has not been saved yet");

@@ -44,7 +44,7 @@ public sealed class ScrapeTargetTests : WebUiTestBase
 
         await ClickButtonAsync("Add target");
         await ClickAsync("dialog summary");
-        await FillAsync(("$name", "shop"), ("prometheus", url), ("nodes", "role=web"), ("interval", "1"));
+        await FillAsync(("$name", "shop"), ("prometheus", url), ("nodes", "role=web"), ("interval", "1s"));
         await AssertAccessibleAsync();
         await SaveAsync();
         await WaitForTextAsync("#targets-tab", "no node matches");

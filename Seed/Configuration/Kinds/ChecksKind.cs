@@ -71,7 +71,7 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
         var warnings = GetWarnings(check).ToList();
         if (warnings.Count > 0 && snapshot.Find(Name, name) is { } previous)
         {
-            warnings = [.. warnings.Except(GetWarnings(TryRead(name, () => previous.ParseBody())))];
+            warnings = [.. warnings.Except(GetWarnings(TryRead(name, previous.ParseBody)))];
         }
 
         if (check.Push is { } push && PushEntries.FindChecks(snapshot, push.Token).FirstOrDefault(found => found != name) is { } other)
@@ -131,7 +131,7 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
     private bool BecomesHostOfHiddenCheck(Check device, ControlPlane.Auth.Scope scope, ConfigSnapshot snapshot)
     {
         var checks = files.ReadCheckEntries().Select(entry => TryRead(entry.Key, () => entry.Value))
-            .Concat(snapshot.GetAll(Name).Values.Select(entry => TryRead(entry.Name, () => entry.ParseBody())))
+            .Concat(snapshot.GetAll(Name).Values.Select(entry => TryRead(entry.Name, entry.ParseBody)))
             .OfType<Check>()
             .ToList();
         var current = checks.Find(check => check.IsDevice && check.Name == device.Name);

@@ -18,10 +18,23 @@ internal sealed record ConfigEntry(string Kind, string Name, long Revision, stri
     public const string PushKindPrefix = "push-";
 
     /// <summary>Parses the body without includes or substitutions from the environment.</summary>
-    /// <param name="durationsWithoutUnit">Receives the durations to which <see cref="ImplicitDurations"/> added a unit.</param>
     /// <exception cref="HoconException">The body is not valid HOCON.</exception>
-    public HoconObject ParseBody(ICollection<MisleadingValue>? durationsWithoutUnit = null) =>
-        ImplicitDurations.AddUnits(HoconReader.Read(Body ?? "", $"{Kind}/{Name}"), [Kind, Name], durationsWithoutUnit);
+    public HoconObject ParseBody() => ImplicitDurations.AddUnits(ReadBody(), [Kind, Name]);
+
+    /// <summary>Returns no values for a corrupt entry, which the component that uses it reports.</summary>
+    public List<MisleadingValue> FindDurationsWithoutUnit()
+    {
+        try
+        {
+            List<MisleadingValue> found = [];
+            ImplicitDurations.AddUnits(ReadBody(), [Kind, Name], found);
+            return found;
+        }
+        catch (HoconException)
+        {
+            return [];
+        }
+    }
 
     public bool IsExpired(long nowMs) => ExpiresMs != 0 && ExpiresMs <= nowMs;
 
@@ -50,6 +63,8 @@ internal sealed record ConfigEntry(string Kind, string Name, long Revision, stri
 
         return order > 0;
     }
+
+    private HoconObject ReadBody() => HoconReader.Read(Body ?? "", $"{Kind}/{Name}");
 }
 
 /// <param name="Body">The new HOCON block, or null to delete the entry.</param>

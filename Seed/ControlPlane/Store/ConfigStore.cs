@@ -89,8 +89,11 @@ internal sealed class ConfigStore(ControlDatabase database, ClockMonitor time) :
     /// <exception cref="DatabaseUnavailableError">The database cannot be written.</exception>
     public ConfigSnapshot Update(string author, Func<ConfigSnapshot, IEnumerable<ConfigChange>> getChanges)
     {
-        AccessDatabase(() => Commit(snapshot => _cache.CreateEntries(snapshot, getChanges(snapshot), author), usesDiskReserve: true));
+        AccessDatabase(() => Commit(snapshot => _cache.CreateEntries(snapshot, GetChanges(snapshot), author), usesDiskReserve: true));
         return _cache.Current;
+
+        IEnumerable<ConfigChange> GetChanges(ConfigSnapshot snapshot) =>
+            getChanges(snapshot).Select(change => ImplicitDurations.KeepUncorrected(change, snapshot.Find(change.Kind, change.Name)));
     }
 
     /// <summary>

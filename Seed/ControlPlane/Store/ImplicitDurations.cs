@@ -48,6 +48,26 @@ internal static class ImplicitDurations
         return node is null ? block : (HoconObject)Visit(block, node, HoconPath.Render(path), found);
     }
 
+    /// <summary>
+    /// Removes the units that <see cref="AddUnits"/> has added and that a change has left as they are. Otherwise, pausing or renaming
+    /// would resolve the problem although nobody has looked at the value.
+    /// </summary>
+    public static ConfigChange KeepUncorrected(ConfigChange change, ConfigEntry? previous)
+    {
+        if (change.Body is null || previous is null || Root.Find(change.Kind) is null || previous.FindDurationsWithoutUnit().Count == 0)
+        {
+            return change;
+        }
+
+        var stored = HoconReader.Read(previous.Body!, previous.Name);
+        var body = HoconReader.Read(change.Body, change.Name).ReplaceScalars(
+            (path, value) => stored.FindAt(path) is HoconScalar original && value.Text == AppendUnit(original) ? original : value);
+        return change with { Body = ConfigJson.Serialize(body) };
+    }
+
+    /// <summary>The space distinguishes the result from a correction such as <c>500ms</c>.</summary>
+    private static string AppendUnit(HoconScalar number) => $"{number.Text.Trim()} ms";
+
     private static HoconValue Visit(HoconValue value, PathNode node, string path, ICollection<MisleadingValue>? found)
     {
         switch (value)
@@ -55,7 +75,7 @@ internal static class ImplicitDurations
             case HoconScalar scalar when node.Children.Count == 0 && HoconUnits.GetMissingUnitError(scalar.Text) is { } error:
                 var name = scalar.Origin.OriginalPath ?? path;
                 found?.Add(new MisleadingValue(scalar.Origin, $"{name} is {scalar.Text}, which is read as milliseconds; it {error}"));
-                return new HoconScalar($"{scalar.Text.Trim()}ms", quoted: true, scalar.Origin);
+                return new HoconScalar(AppendUnit(scalar), quoted: true, scalar.Origin);
             case HoconArray list when node.Find(AnyKey) is { } itemNode:
                 var items = list.Items.Select((item, index) => Visit(item, itemNode, $"{path}[{index}]", found)).ToList();
                 return items.SequenceEqual(list.Items) ? list : new HoconArray(items, list.Origin);

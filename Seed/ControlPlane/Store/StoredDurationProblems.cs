@@ -19,24 +19,9 @@ internal sealed class StoredDurationProblems
         var problems =
             from kind in ImplicitDurations.Kinds
             from entry in snapshot.GetAll(kind).Values
-            from value in _valuesByEntry.GetValue(entry, FindValues).Take(1)
+            from value in _valuesByEntry.GetValue(entry, key => key.FindDurationsWithoutUnit()).Take(1)
             select new ConfigProblem($"{kind}/{entry.Name} (duration)", $"edit the stored entry {kind}/{entry.Name}: {value.Text}");
         _snapshot = snapshot;
         return _problems = ConfigProblems.Truncate("stored durations", [.. problems]);
-    }
-
-    private static List<MisleadingValue> FindValues(ConfigEntry entry)
-    {
-        List<MisleadingValue> found = [];
-        try
-        {
-            entry.ParseBody(found);
-        }
-        catch (HoconException)
-        {
-            // The component that uses a corrupt entry reports it.
-        }
-
-        return found;
     }
 }

@@ -74,7 +74,8 @@ internal sealed partial class DataFolderRestorer
                     path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
                 if (Path.GetFileName(path) == EnrollmentStore.FileName)
                 {
-                    _messages.Add("Restored the join tokens and certificates. Revoke again any agent or seed that was revoked after the backup");
+                    _messages.Add(
+                        "Restored the certificates. Revoke again any agent, seed or push URL that was revoked after the backup");
                 }
             }
             else if (DiffersFromBackup(path))

@@ -136,6 +136,13 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
         }
 
         UnknownInput.RejectKeys<T>(body.Select(field => field.Key));
+        foreach (var (key, value) in body)
+        {
+            if (key is "for" or "duration" or "wait" && value?.GetValueKind() == JsonValueKind.Number)
+            {
+                throw UserError.ForField(key, "must be a string with a unit, such as \"30m\"");
+            }
+        }
     }
 
     private long ParseTimeMs(string name, string text) => TimeParser.TryParse(text, time, out var timestamp)

@@ -24,7 +24,6 @@ internal static partial class FieldText
         null or HoconScalar { IsNull: true } => "",
         HoconScalar flag when info.Type == "boolean" =>
             HoconUnits.TryBoolean(flag.Text, out var isOn) && isOn ? FormField.On : FormField.Off,
-        HoconScalar number when info.Type == "duration" && FormField.IsNumber(number.Text) && number.Text != "0" => number.Text + "ms",
 
         // A field has one line. Comments are removed from a query, because they would extend to its end.
         HoconScalar query when info.Key == "query" =>
@@ -47,9 +46,9 @@ internal static partial class FieldText
         "number" => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
             ? (new HoconScalar(text, quoted: false, default), null)
             : (null, "must be a whole number"),
-        "duration" => FormField.IsNumber(text) ? (Quote(text + info.Unit), null)
-            : text == FormField.Off || HoconUnits.TryDuration(text, out _) ? (Quote(text), null)
-            : (null, "must be a duration such as 30s, 5m or 1h"),
+        "duration" => text == FormField.Off || HoconUnits.TryDuration(text, out _)
+            ? (Quote(text), null)
+            : (null, HoconUnits.GetMissingUnitError(text) ?? "must be a duration such as 30s, 5m or 1h"),
         "list" => (ToList(SplitList(text is ['[', .. var items, ']'] ? items : text)), null),
         "comparisons" => (ToList(SplitList(text, index => IsInsideBrackets(text, index))), null),
         "selector" => (ToList(SplitTerms(text)), null),

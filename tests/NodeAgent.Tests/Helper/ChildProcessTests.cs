@@ -55,12 +55,15 @@ public sealed class ChildProcessTests : IDisposable
         Assert.Equal("a b\n", await ReadOutputAsync(CreateStartInfo(script, "a b") with { UseShellFallback = true }));
     }
 
-    [Fact]
-    public void Does_not_search_the_working_directory_for_the_executable()
+    [Theory]
+    [InlineData("/usr/bin:/bin")]
+    [InlineData("/bin:")]
+    [InlineData(".:/bin")]
+    public void Does_not_search_the_working_directory_for_the_executable(string path)
     {
         File.CreateSymbolicLink(Path.Combine(_folder, "only-here"), "/bin/sh");
         var error = Assert.Throws<Win32Exception>(
-            () => ChildProcess.Start(CreateStartInfo("only-here") with { WorkingDirectory = _folder }));
+            () => ChildProcess.Start(ChildStartInfo.Create(["only-here"], [new("PATH", path)]) with { WorkingDirectory = _folder }));
         Assert.Equal(ChildProcess.FileNotFoundErrno, error.NativeErrorCode);
     }
 

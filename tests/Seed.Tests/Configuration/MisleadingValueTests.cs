@@ -52,7 +52,7 @@ public sealed class MisleadingValueTests : ConfigTestBase
 
     [Theory]
     [MemberData(nameof(Durations))]
-    public void A_stored_duration_keeps_its_meaning_and_is_reported_until_it_is_saved(
+    public void A_stored_duration_keeps_its_meaning_and_is_reported_until_it_is_corrected(
         string kind, string name, string body, long milliseconds)
     {
         var problems = new StoredDurationProblems();
@@ -61,9 +61,11 @@ public sealed class MisleadingValueTests : ConfigTestBase
         var item = Service.Get(kind, name);
 
         Assert.Equal("", item.Problem);
-        Assert.Contains($"\"{milliseconds}ms\"", item.Body, StringComparison.Ordinal);
+        Assert.Contains($"\"{milliseconds} ms\"", item.Body, StringComparison.Ordinal);
         Assert.Contains($"{kind}/{name}", Assert.Single(problems.Find(Store.Current)).Text, StringComparison.Ordinal);
         Put(kind, name, item.Body);
+        Assert.Single(problems.Find(Store.Current));
+        Put(kind, name, body.Replace("#", $"{milliseconds}ms", StringComparison.Ordinal));
         Assert.Empty(problems.Find(Store.Current));
     }
 
@@ -89,7 +91,7 @@ public sealed class MisleadingValueTests : ConfigTestBase
         Assert.All(paths, path =>
         {
             var document = ImplicitDurations.AddUnits(HoconReader.Read($"{HoconPath.Render(path)} = 60", "test"), []);
-            Assert.Equal("60ms", Assert.IsType<HoconScalar>(document.Find(path)).Text);
+            Assert.Equal("60 ms", Assert.IsType<HoconScalar>(document.Find(path)).Text);
         });
     }
 

@@ -13,8 +13,8 @@ public sealed class EntryFormTests : EntryFormTestBase
         Set("URL", "www.shop.example/health");
         Assert.Equal("shop.example", GetField("Name").Default);
         Set("Name", " My Shop ");
-        Set("Interval", "60");
-        Set("Fail if slower than", "800");
+        Set("Interval", "60s");
+        Set("Fail if slower than", "800ms");
         Set("Request headers", "Accept: text/html, text/plain, X-Token=a=b");
         var put = Save();
 
@@ -25,6 +25,18 @@ public sealed class EntryFormTests : EntryFormTestBase
             headers { Accept = "text/html, text/plain", X-Token = "a=b" }
             """,
             put);
+    }
+
+    [Fact]
+    public void Every_duration_field_requires_a_unit()
+    {
+        var fields = new[] { "checks", "rules", "receivers", "applications" }.SelectMany(EntryTypes.Describe)
+            .SelectMany(type => type.Fields)
+            .Where(field => field.Type == "duration")
+            .ToList();
+
+        Assert.NotEmpty(fields);
+        Assert.All(fields, field => Assert.Equal((null, "must include a unit, such as 5s, 5m or 5h"), FieldText.Parse(field, "5")));
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class GuidedFormTests : EntryFormTestBase
     {
         _state.Form = new CheckForm(item: null);
         Set("URL", "shop.example");
-        Set("Warn if slower than", "800");
+        Set("Warn if slower than", "800ms");
         var failure = new PlaceSeen { Node = "oslo", Says = PlaceSays.Bad, Last = new CheckResult { Reason = "HTTP 502" } };
 
         var draft = Run<TestCheckDraft>("Test", new CheckTried { Places = { failure } });

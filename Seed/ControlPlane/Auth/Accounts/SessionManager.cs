@@ -182,6 +182,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             {
                 Origin = ApiToken.GuestOrigin,
                 LinkHash = invitation.Hash,
+                CreatedBy = accounts.Store.Current.Find(Invitation.Kind, invitation.Hash)?.Author,
             };
             return [invitation.ToDeletion(), token.ToChange()];
         }

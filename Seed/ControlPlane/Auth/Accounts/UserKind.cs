@@ -90,7 +90,8 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
 
     private static string? DescribeRelatedToken(ApiToken token, string userName, ConfigSnapshot snapshot)
     {
-        if (token.Origin is null && userName.Equals(token.GetCreator(snapshot), StringComparison.OrdinalIgnoreCase))
+        var creator = token.Origin is null ? token.GetCreator(snapshot) : token.CreatedBy;
+        if (userName.Equals(creator, StringComparison.OrdinalIgnoreCase))
         {
             return $"tokens/{token.Key} was created by {userName} and remains valid; "
                 + $"to revoke it, run `clustermonitor token revoke {ShellQuoting.QuoteIfNeeded(token.Key)}`";

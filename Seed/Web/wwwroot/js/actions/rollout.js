@@ -75,7 +75,7 @@ async function confirm(plan) {
       h('p', {}, `${plan.summary}. It stops at the first failure.`),
       h('div', { class: 'fields' },
         renderField({ path: 'parallel', label: 'Nodes at a time', type: 'number', placeholder: String(plan.parallel) }),
-        renderField({ path: 'wait', label: 'Wait', placeholder: '5m', unit: 'm', hint: 'For each node to come back.' }),
+        renderField({ path: 'wait', label: 'Wait', placeholder: '5m', hint: 'For each node to come back.' }),
         renderField({ path: 'why', label: 'Reason' })),
       renderNodes(plan),
     ],

@@ -15,7 +15,6 @@ import { toBoolean } from './fields.js';
  * @property {boolean} advanced
  * @property {string | null} default
  * @property {{ value: string, label: string, presets?: Record<string, string> }[]} choices
- * @property {string} [unit] The unit of a bare number.
  * @property {string} [section] The heading of an advanced field.
  * @property {string} [default_description]
  * @property {{ key: string, values: string[] }} [when] The field applies only while another field has one of the values.
@@ -69,8 +68,6 @@ export function toFieldSpec(field, value) {
         type: 'select',
         options: field.choices.map(choice => [choice.value === field.default && choice.value !== value ? '' : choice.value, choice.label]),
       };
-    case 'duration':
-      return { ...spec, placeholder, unit: field.unit };
     case 'list': case 'selector': case 'locations':
       return { ...spec, placeholder, type: 'list' };
     case 'map': case 'number': case 'multiline':

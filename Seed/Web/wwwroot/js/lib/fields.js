@@ -12,7 +12,6 @@ import { h } from './dom.js';
  * @property {(string | [value: string, label: string])[]} [options] The choices of a `select`, or suggestions for other types.
  * @property {string} [hint]
  * @property {string} [placeholder]
- * @property {string} [unit] Appended to a bare number.
  * @property {boolean} [required]
  * @property {boolean} [readonly]
  * @property {boolean} [default] The state of a `checkbox` when the value is absent.
@@ -179,7 +178,7 @@ function splitLabels(line) {
  * @param {string} state
  * @param {string} initialState
  */
-function parseValue({ path, type, unit, default: checkedByDefault = false }, state, initialState) {
+function parseValue({ path, type, default: checkedByDefault = false }, state, initialState) {
   const text = type === 'secret' || (type === 'multiline' && state.trim()) ? state : state.trim();
   if (text === '') {
     return undefined;
@@ -207,7 +206,7 @@ function parseValue({ path, type, unit, default: checkedByDefault = false }, sta
       }));
     }
     default:
-      return unit && /^\d+(\.\d+)?$/.test(text) ? text + unit : text;
+      return text;
   }
 }
 

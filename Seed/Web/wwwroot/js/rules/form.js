@@ -18,7 +18,6 @@ import { createErrorRatioQuery, deriveClear, suggestName } from './suggestions.j
 
 const MAX_ATTRIBUTE_EXAMPLES = 4;
 const FILESYSTEM_METRIC = /^(disk$|system\.filesystem\.)/;
-const DURATION_PATH = /(^|\.)(for|clear-for|average|within|over)$/;
 
 /** @type {Record<string, string>} */
 const UNIT_HINTS = {
@@ -31,7 +30,7 @@ const UNIT_HINTS = {
  * @param {FormValues} values
  */
 function renderConditional({ when, ...spec }, values) {
-  const element = renderField(DURATION_PATH.test(spec.path) ? { ...spec, unit: 's' } : spec, values);
+  const element = renderField(spec, values);
   if (when) {
     element.dataset.when = when;
   }

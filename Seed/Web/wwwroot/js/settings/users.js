@@ -114,7 +114,7 @@ async function resetTwoFactor({ name }) {
 async function deleteUser(row) {
   const { name } = row;
   const tokens = (await listEntries('tokens'))
-    .filter(({ body, author }) => !body.origin && String(body['created-by'] ?? author).toLowerCase() === name.toLowerCase());
+    .filter(({ body, author }) => String(body['created-by'] ?? (body.origin ? '' : author)).toLowerCase() === name.toLowerCase());
   const revoke = /** @type {HTMLInputElement} */ (h('input', { type: 'checkbox', checked: true }));
   const tokenNames = tokens.map(token => token.name).join(', ');
   return openDialog({
