@@ -39,6 +39,8 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
     public static string AddDefaultScheme(CheckKind kind, string url) =>
         SchemeOrPortRegex().IsMatch(url) ? url : GetSecureScheme(kind) + url;
 
+    public static bool IsUrl(string target) => target.Contains("://", StringComparison.Ordinal);
+
     /// <summary>Masks every query value of a check's URL, because any parameter can be a credential.</summary>
     public static string RedactUrl(string url) => url.Split('?', 2) is [var path, var query]
         ? $"{RedactCredentials(path)}?{string.Join('&', query.Split('&').Select(RedactParameter))}"

@@ -36,7 +36,7 @@ internal static partial class RequestSecretRedactor
         }
 
         // A value alone, as in "view=status", could match unrelated text.
-        if (task.Kind is CheckKind.Http or CheckKind.Websocket && task.Target.Split('?', 2) is [_, var query])
+        if (task.Target.Contains("://", StringComparison.Ordinal) && task.Target.Split('?', 2) is [_, var query])
         {
             foreach (var parameter in query.Split('&'))
             {

@@ -18,10 +18,13 @@ public sealed class RequestSecretRedactorTests
             .AssertFailedAsync(reason);
     }
 
-    [Fact]
-    public void A_query_parameter_echoed_by_the_server_is_redacted()
+    public static TheoryData<CheckKind> Kinds => [.. Enum.GetValues<CheckKind>()];
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_query_parameter_echoed_by_the_server_is_redacted(CheckKind kind)
     {
-        var task = ProbeHelpers.CreateHttpTask("http://web.test/?view=status&k=hunter22", _ => { });
+        var task = new CheckTask { Kind = kind, Target = "http://web.test/?view=status&k=hunter22" };
         Assert.Equal("status 404 no page /?***&***", RequestSecretRedactor.Redact("status 404 no page /?view=status&k=hunter22", task));
     }
 

@@ -90,6 +90,17 @@ public sealed class ConfigSecretsTests : ConfigTestBase
         Assert.DoesNotContain(Secret, Service.Get("checks", "a").Body, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Every_type_of_check_with_a_URL_masks_its_query_values() => Assert.All(
+        CheckCatalog.Types.Where(type => type.Syntax == TargetSyntax.Url),
+        type =>
+        {
+            var url = CheckTarget.AddDefaultScheme(type.Kind, "a.example/?k=");
+            Put("checks", "a", $"{type.Key} = \"{url}{Secret}\"\n{(type.Kind == CheckKind.Version ? "current-version = v1" : "")}");
+
+            Assert.Equal($"{url}***", Assert.Single(CreateChecksFile().Read().Enabled).DisplayTarget);
+        });
+
     [Theory]
     [InlineData($"""a = "https://ann:{Secret}@a.example/?token={Secret}" """)]
     [InlineData($"""a.http = "https://ann:a {Secret}@a.example/?api_key=a {Secret}" """)]

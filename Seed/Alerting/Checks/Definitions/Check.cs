@@ -43,7 +43,7 @@ internal sealed record Check(string Name, CheckTask Task)
     public PushSettings? Push { get; init; }
 
     /// <summary>The target for display, with URL secrets redacted.</summary>
-    public string DisplayTarget { get; init; } = Task.Kind is CheckKind.Http or CheckKind.Websocket
+    public string DisplayTarget { get; init; } = CheckTarget.IsUrl(Task.Target)
         ? CheckTarget.RedactUrl(Task.Target)
         : CheckTarget.RedactCredentials(Task.Target);
 
