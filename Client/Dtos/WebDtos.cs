@@ -127,7 +127,15 @@ internal sealed record TextRequest(string? Text);
 /// <param name="At">The start time, such as <c>02:00</c>.</param>
 /// <param name="Zone">The time zone. Defaults to the seed's time zone.</param>
 internal sealed record MaintenanceRequest(
-    string? Name, string? Nodes, string? Every, string? At, string? For, string? Zone, string? Why, string? Public);
+    string? Name,
+    string? Nodes,
+    string? Every,
+    string? At,
+    string? For,
+    string? Zone,
+    string? Why,
+    string? Public,
+    IReadOnlyList<string?>? Pages);
 
 /// <param name="From">The start of the current or next window, or null if there is none.</param>
 internal sealed record MaintenanceDto(

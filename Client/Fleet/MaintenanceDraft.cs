@@ -14,6 +14,9 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
     /// <summary>Gets the text shown on the status page. If empty, the window is not shown there.</summary>
     public string Announcement { get; init; } = "";
 
+    /// <summary>Gets the status pages that show the announcement, or null to let the seed assign or keep them.</summary>
+    public IReadOnlyList<string>? Pages { get; init; }
+
     /// <summary>Gets the name patterns and label terms in <see cref="Nodes"/>.</summary>
     public IReadOnlyList<string> NodeTerms { get => field ?? Split(Nodes, ' ', ','); init; }
 
@@ -81,6 +84,11 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
                     .Select(f => new KeyValuePair<string, HoconValue>(f.Key, new HoconScalar(f.Value, quoted: true, origin))),
             ],
             origin);
+        if (Pages is not null)
+        {
+            block = block.WithValue(["pages"], CreateArray(Pages));
+        }
+
         return new KeepMaintenance
         {
             Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"),

@@ -17,6 +17,9 @@ internal sealed record MaintenanceSchedule(
 
     public bool IsEnabled { get; init; } = true;
 
+    /// <summary>Gets the status pages that show the announcement, or null if all of them do.</summary>
+    public ImmutableArray<string>? Pages { get; init; }
+
     /// <summary>Returns the current maintenance window, or null if there is none.</summary>
     /// <remarks>Windows are announced one at a time, so a removed schedule suppresses alerts only until its current window ends.</remarks>
     public MaintenanceDue? GetActiveWindow(long nowMs) =>
@@ -41,6 +44,8 @@ internal sealed record MaintenanceSchedule(
             FromMs = fromMs,
             ToMs = toMs,
             Announcement = Announcement,
+            IsLimitedToPages = Pages is not null,
+            Pages = { Pages ?? [] },
         };
     }
 

@@ -28,8 +28,8 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         (RulesDocument.ReceiversKey, 200, ["quiet", "zone", "timeout", "enabled"]),
         (RulesDocument.RoutesKey, 201, ["escalate", "repeat", "enabled"]),
         (ChecksFile.Kind, CheckReader.MaxChecks, ["from", "locations", "quorum", "runs-on"]),
-        (RulesDocument.MaintenanceKey, 500, []),
         (SharedKinds.StatusPages, 100, ["logo"]),
+        (RulesDocument.MaintenanceKey, 500, []),
         (RulesDocument.RulesKey, ConfigService.MaxEntriesPerKind, []),
         (BoardFormat.Kind, 1, []),
     ];

@@ -14,6 +14,7 @@ internal sealed class KumaConverter
     private const int DefaultExpiryDays = 21;
 
     private readonly ImportPlan _plan;
+    private readonly Dictionary<string, PlannedEntry> _statusPages = [];
     private readonly KumaData _data;
     private readonly Dictionary<string, SourceRecord> _monitors;
     private readonly Dictionary<string, PlannedEntry> _receivers = [];
@@ -124,8 +125,20 @@ internal sealed class KumaConverter
             _plan.AddMaintenance(row.GetRaw("title"), id, Describe("maintenance", row, "title"), checks).Convert(schedule =>
             {
                 KumaMaintenanceConverter.Convert(row, schedule, GetSetting("serverTimezone").Trim('"'), now);
-                schedule.Set("public", pages.Contains(id) ? Clean(row["title"], 200) : null);
+                schedule.Complete += () => Announce(schedule, Clean(row["title"], 200), pages[id]);
             });
+        }
+    }
+
+    private void Announce(PlannedEntry schedule, string text, IEnumerable<SourceRecord> links)
+    {
+        var pages = links.Select(link => _statusPages.GetValueOrDefault(link.GetRaw("status_page_id"))).Distinct().ToList();
+        var names = pages.OfType<PlannedEntry>().Where(page => !page.IsSkipped).Select(page => page.Name).ToList();
+        schedule.NoteIf(names.Count < pages.Count, "is not announced on the status pages that were not imported");
+        if (names.Count > 0)
+        {
+            schedule.Set("public", text);
+            schedule.Body["pages"] = PlannedEntry.ToArray(names);
         }
     }
 
@@ -138,7 +151,8 @@ internal sealed class KumaConverter
         _ = ById("group");
         foreach (var (id, row) in ById("status_page"))
         {
-            _plan.AddStatusPage(row.GetRaw("slug"), id, Describe("status page", row, "title")).Convert(page => ConvertPage(id, row, page));
+            _statusPages[id] = _plan.AddStatusPage(row.GetRaw("slug"), id, Describe("status page", row, "title"))
+                .Convert(page => ConvertPage(id, row, page));
         }
 
         void ConvertPage(string id, SourceRecord row, PlannedEntry page)

@@ -1,11 +1,13 @@
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Maintenance;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
-internal sealed class MaintenanceKind(AlertingConfigService files) : IConfigKind
+internal sealed class MaintenanceKind(AlertingConfigService files, SharedSettingsSource settings, TimeProvider time) : IConfigKind
 {
     public string Name => RulesDocument.MaintenanceKey;
 
@@ -19,12 +21,32 @@ internal sealed class MaintenanceKind(AlertingConfigService files) : IConfigKind
 
     public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
     {
+        var previous = FindStored(name, snapshot);
+        MaintenanceSchedule? schedule = null;
         if (body is not null)
         {
             body = LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]);
-            RuleSetReader.ReadMaintenance(name, body);
+            schedule = RuleSetReader.ReadMaintenance(name, body);
+            body = MaintenancePages.Assign(body, schedule, previous, settings.Resolve(snapshot).StatusPages);
         }
 
-        return KindHelpers.CreateChange(Name, name, body);
+        var prepared = KindHelpers.CreateChange(Name, name, body);
+        var cancellations = CanceledWindow.GetChanges(previous, schedule, snapshot, time.GetUtcNow().ToUnixTimeMilliseconds());
+        return prepared with { Changes = [.. prepared.Changes, .. cancellations] };
+    }
+
+    /// <summary>An invalid entry counts as missing, so that it can be replaced or deleted.</summary>
+    private MaintenanceSchedule? FindStored(string name, ConfigSnapshot snapshot)
+    {
+        try
+        {
+            return snapshot.Find(Name, name) is { } entry
+                ? RuleSetReader.ReadMaintenance(name, LegacyKeyMap.RulesFile.Upgrade(entry.ParseBody(), [Name, name]))
+                : null;
+        }
+        catch (HoconException)
+        {
+            return null;
+        }
     }
 }

@@ -13,5 +13,7 @@ internal static class HoconBuilder
 
     public static HoconScalar CreateString(string text) => new(text, quoted: true, Origin);
 
+    public static HoconScalar CreateBoolean(bool value) => new(value ? "true" : "false", quoted: false, Origin);
+
     public static HoconScalar CreateNumber(long number) => new(number.ToString(CultureInfo.InvariantCulture), quoted: false, Origin);
 }

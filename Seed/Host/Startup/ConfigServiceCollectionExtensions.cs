@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.Web;
@@ -26,7 +27,8 @@ internal static class ConfigServiceCollectionExtensions
             .AddSingleton<IConfigKind>(
                 provider => new ReceiversKind(GetFiles(provider), provider.GetRequiredService<RoutesKind>(), CreateChannels()))
             .AddSingleton<IConfigKind>(provider => new RulesKind(GetFiles(provider)))
-            .AddSingleton<IConfigKind>(provider => new MaintenanceKind(GetFiles(provider)))
+            .AddSingleton<IConfigKind>(
+                provider => new MaintenanceKind(GetFiles(provider), provider.GetRequiredService<SharedSettingsSource>(), options.Time))
             .AddSingleton<IConfigKind>(provider => new ChecksKind(GetFiles(provider)))
             .AddSingleton<ReceiverRequestHandler>()
             .AddSingleton(provider => new ConfigCommandHandler(

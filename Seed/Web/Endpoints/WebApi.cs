@@ -199,6 +199,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
                     body.Why ?? "")
                 {
                     Announcement = body.Public ?? "",
+                    Pages = body.Pages?.Select(page => page ?? "").ToList(),
                 };
                 return draft.ToCommand(body.Name ?? "", userName, out var error) ?? throw new UserError(error!);
             });

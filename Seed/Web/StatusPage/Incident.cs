@@ -24,16 +24,24 @@ internal sealed record Incident(
     DateTimeOffset? Ended,
     ImmutableArray<IncidentUpdate> Updates)
 {
-    /// <summary>Gets the Atom entry ID of an imported incident. The ID is preserved even if the incident is renumbered on import.</summary>
+    /// <summary>Gets the Atom entry ID of an imported incident or of recurring maintenance, whose numbers can change.</summary>
     [JsonIgnore]
     public string? FeedEntryId { get; init; }
 
     /// <summary>
-    /// Gets the pages and components of the incident. Null if it is on all pages, or if a release before 0.7.0 stored only
-    /// <see cref="Services"/>. Use <see cref="IncidentPlacer.GetCurrent"/> to display it.
+    /// Gets the pages and components of the incident. Null if it was stored before any page existed, or by a release before 0.7.0.
+    /// Use <see cref="IncidentPlacer.GetCurrent"/> to display it.
     /// </summary>
     [JsonIgnore]
     public IncidentPlacement? Placement { get; init; }
+
+    /// <summary>Gets the names in <see cref="Services"/> whose components were removed from the page that is being displayed.</summary>
+    [JsonIgnore]
+    public ImmutableArray<string> RemovedServices { get; init; } = [];
+
+    /// <summary>Gets the time at which a window of recurring maintenance was published. Such a window has no updates.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? Announced { get; init; }
 
     /// <summary>Gets the actual or planned end time, or null if the end is unknown.</summary>
     [JsonIgnore]
@@ -109,27 +117,20 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
             from incident in Incidents
             let placement = IncidentPlacer.GetCurrent(incident, allPages)
             where placement is null || placement.Pages.Contains(page.Name)
-            let names = (placement?.Components ?? []).Where(component => component.Page == page.Name).Select(component => component.Name)
-            select incident with { Services = [.. names], Placement = null };
+            let byName = (placement?.Components ?? []).Where(component => component.Page == page.Name).ToLookup(component => component.Name)
+            select incident with
+            {
+                Services = [.. byName.Select(named => named.Key)],
+                RemovedServices = [.. byName.Where(named => named.All(component => component.IsRemoved)).Select(named => named.Key)],
+                Placement = null,
+            };
         return this with { Incidents = [.. visible] };
     }
 
-    /// <summary>
-    /// Returns a copy for display that includes the current or next window of each public recurring maintenance schedule. The result is not
-    /// persisted.
-    /// </summary>
-    public IncidentsDocument WithRecurringMaintenance(IEnumerable<PlannedMaintenance> schedules) => this with
+    /// <summary>Returns a copy for display that includes the windows of recurring maintenance. The result is not persisted.</summary>
+    public IncidentsDocument WithRecurringMaintenance(IEnumerable<AnnouncedWindow> windows) => this with
     {
-        Incidents =
-        [
-            .. Incidents,
-            .. schedules.Where(p => p.Announcement.Length > 0 && p.FromMs > 0).Select((p, i) =>
-            {
-                var from = DateTimeOffset.FromUnixTimeMilliseconds(p.FromMs);
-                var to = DateTimeOffset.FromUnixTimeMilliseconds(p.ToMs);
-                return new Incident(-1 - i, p.Announcement, [], "", from, to, null, []);
-            }),
-        ],
+        Incidents = [.. Incidents, .. windows.Select((window, i) => window.ToIncident(-1 - i, Feed ?? FeedIdentity.Unassigned))],
     };
 
     /// <summary>Adds an update to an unresolved incident.</summary>

@@ -25,6 +25,11 @@ internal sealed class IncidentEndpoints(TimeProvider time)
             throw UserError.ForField("from", $"must be {IncidentTimes.ExpectedStart}");
         }
 
+        if (body.Pages is [])
+        {
+            throw UserError.ForField("pages", "must not be empty; omit it to select the pages of the components, or all pages");
+        }
+
         var command = new OpenIncident
         {
             Title = body.Title ?? "",

@@ -5,34 +5,52 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// <summary>Assigns incidents to status pages and components, and keeps them there when a page is edited.</summary>
 internal static class IncidentPlacer
 {
-    /// <summary>Assigns a new or edited incident to the pages and components that its author has selected.</summary>
+    /// <summary>Assigns an incident to the selected pages, or else to those of its components, or else to all.</summary>
     /// <param name="selected">The selected pages, and the components whose page is known.</param>
     /// <param name="names">The components that were selected only by name.</param>
-    /// <param name="previous">The placement before an edit. Its pages and components may no longer exist.</param>
     /// <exception cref="UserError">A page or component does not exist, or a name is ambiguous.</exception>
+    public static Incident PlaceNew(
+        Incident incident, IncidentPlacement selected, IEnumerable<string> names, IReadOnlyList<StatusPageSettings> pages)
+    {
+        if (selected.Pages.IsEmpty)
+        {
+            var found = names.Except(selected.ComponentNames).SelectMany(name => FindOnAnyPage(name, pages));
+            selected = selected with { Components = [.. selected.Components, .. found] };
+        }
+
+        if (selected is { Pages.IsEmpty: true, Components.IsEmpty: true })
+        {
+            return incident.WithPlacement(pages.Count == 0 ? null : IncidentPlacement.ForPages(pages));
+        }
+
+        return Place(incident, selected, names, pages, previous: IncidentPlacement.Empty);
+    }
+
+    /// <summary>Assigns an incident to exactly the selected pages and components.</summary>
+    /// <param name="names">The components that were selected only by name. They are looked up on the selected pages.</param>
+    /// <param name="previous">The placement before an edit. Its pages and components may no longer exist.</param>
+    /// <exception cref="UserError">A page or component does not exist.</exception>
     public static Incident Place(
         Incident incident,
         IncidentPlacement selected,
         IEnumerable<string> names,
         IReadOnlyList<StatusPageSettings> pages,
-        IncidentPlacement? previous = null)
+        IncidentPlacement previous)
     {
-        foreach (var name in selected.Pages.Except(previous?.Pages ?? []))
+        foreach (var name in selected.Pages.Except(previous.Pages))
         {
             GetPage(name, pages);
         }
 
+        var selectedPages = pages.Where(page => selected.Pages.Contains(page.Name)).ToList();
         List<AffectedComponent> components = [.. selected.Components.Select(component => Resolve(component, pages, previous))];
         foreach (var name in names.Except(selected.ComponentNames))
         {
-            components.AddRange(FindByName(name, selected.Pages, pages));
+            components.AddRange(FindByName(name, selectedPages));
         }
 
-        var placement = new IncidentPlacement([.. selected.Pages.Union(components.Select(c => c.Page))], [.. components.Distinct()]);
-
-        // An incident whose pages were deleted must not be published on all the others just because its text was corrected.
-        var isOnAllPages = placement.Pages.IsEmpty && previous is not { Pages.IsEmpty: true };
-        return incident.WithPlacement(isOnAllPages ? null : placement);
+        return incident.WithPlacement(
+            new IncidentPlacement([.. selected.Pages.Union(components.Select(c => c.Page))], [.. components.Distinct()]));
     }
 
     /// <summary>Returns the placement with the current names of its components, or null if the incident is on all pages.</summary>
@@ -52,9 +70,12 @@ internal static class IncidentPlacer
         IEnumerable<Incident> incidents, IReadOnlyList<StatusPageSettings> before, IReadOnlyList<StatusPageSettings> after)
     {
         var deletedPages = before.Select(page => page.Name).Except(after.Select(page => page.Name)).ToHashSet(StringComparer.Ordinal);
+
+        // An incident that is on all pages must not spread to a page that is created later, possibly for another customer.
+        var allPages = before.Count > 0 && before.Count != after.Count ? IncidentPlacement.ForPages(before) : null;
         foreach (var incident in incidents)
         {
-            if (GetCurrent(incident, before) is not { } current)
+            if ((GetCurrent(incident, before) ?? allPages) is not { } current)
             {
                 continue;
             }
@@ -81,7 +102,7 @@ internal static class IncidentPlacer
             var matches = FindAll(name, pages);
             if (matches.Count == 0)
             {
-                matches.Add(new AffectedComponent(SharedKinds.DefaultStatusPage, name));
+                matches.Add(new AffectedComponent(SharedKinds.DefaultStatusPage, name, IsRemoved: true));
             }
 
             components.AddRange(matches);
@@ -96,26 +117,32 @@ internal static class IncidentPlacer
         placement with { Components = [.. placement.Components.Select(component => Follow(component, pages, previousPages)).Distinct()] };
 
     /// <summary>
-    /// Components have no IDs, so one is recognized by keeping either its selector or its name. A component that was removed keeps its
-    /// name, but not its selector, which another component may share.
+    /// Components have no IDs, so one is recognized by keeping either its selector or its name. A component that was removed is
+    /// recognized again only if both return.
     /// </summary>
     private static AffectedComponent Follow(
         AffectedComponent affected, IReadOnlyList<StatusPageSettings> pages, IReadOnlyList<StatusPageSettings> previousPages)
     {
         var components = GetComponents(pages, affected.Page);
-        if (components.Contains(affected))
+        var original = affected with { IsRemoved = false };
+        if (components.Contains(original))
+        {
+            return original;
+        }
+
+        if (affected.IsRemoved)
         {
             return affected;
         }
 
         var renamed = components.Except(GetComponents(previousPages, affected.Page)).Where(c => c.Selector == affected.Selector).ToList();
-        return renamed is [var single] ? single : components.Find(c => c.Name == affected.Name) ?? affected with { Selector = "" };
+        return renamed is [var single] ? single : components.Find(c => c.Name == affected.Name) ?? affected with { IsRemoved = true };
     }
 
     private static AffectedComponent Resolve(
-        AffectedComponent selected, IReadOnlyList<StatusPageSettings> pages, IncidentPlacement? previous)
+        AffectedComponent selected, IReadOnlyList<StatusPageSettings> pages, IncidentPlacement previous)
     {
-        if (previous?.Components.FirstOrDefault(known => (known.Page, known.Name) == (selected.Page, selected.Name)) is { } unchanged)
+        if (previous.Components.FirstOrDefault(known => (known.Page, known.Name) == (selected.Page, selected.Name)) is { } unchanged)
         {
             return unchanged;
         }
@@ -125,17 +152,10 @@ internal static class IncidentPlacer
     }
 
     /// <summary>Without selected pages, a name can refer to several pages only if they all monitor the same thing under it.</summary>
-    private static List<AffectedComponent> FindByName(
-        string name, ImmutableArray<string> selectedPages, IReadOnlyList<StatusPageSettings> pages)
+    private static List<AffectedComponent> FindOnAnyPage(string name, IReadOnlyList<StatusPageSettings> pages)
     {
-        var candidates = pages.Where(page => selectedPages.IsEmpty || selectedPages.Contains(page.Name)).ToList();
-        var matches = FindAll(name, candidates);
-        if (matches.Count == 0)
-        {
-            throw CreateUnknownComponentError(name, candidates);
-        }
-
-        if (selectedPages.IsEmpty && matches.Exists(match => match.Selector != matches[0].Selector))
+        var matches = FindByName(name, pages);
+        if (matches.Exists(match => match.Selector != matches[0].Selector))
         {
             throw new UserError(
                 $"the status pages {string.Join(", ", matches.Select(match => match.Page))} have different components named \"{name}\"; "
@@ -144,6 +164,9 @@ internal static class IncidentPlacer
 
         return matches;
     }
+
+    private static List<AffectedComponent> FindByName(string name, IReadOnlyList<StatusPageSettings> pages) =>
+        FindAll(name, pages) is [_, ..] matches ? matches : throw CreateUnknownComponentError(name, pages);
 
     private static List<AffectedComponent> FindAll(string name, IEnumerable<StatusPageSettings> pages) =>
         [.. pages.SelectMany(GetComponents).Where(component => component.Name == name)];
@@ -158,6 +181,9 @@ internal static class IncidentPlacer
         pages.FirstOrDefault(page => page.Name == name)
         ?? throw new UserError($"unknown status page \"{name}\"; available: {string.Join(", ", pages.Select(page => page.Name))}");
 
-    private static UserError CreateUnknownComponentError(string name, IEnumerable<StatusPageSettings> pages) => new(
-        $"unknown status page component \"{name}\"; available: {string.Join(", ", pages.SelectMany(p => p.ComponentNames).Distinct())}");
+    private static UserError CreateUnknownComponentError(string name, IEnumerable<StatusPageSettings> pages)
+    {
+        var available = pages.SelectMany(page => page.ComponentNames).Distinct().DefaultIfEmpty("none on the selected pages");
+        return new UserError($"unknown status page component \"{name}\"; available: {string.Join(", ", available)}");
+    }
 }

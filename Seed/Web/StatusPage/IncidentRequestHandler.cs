@@ -45,7 +45,7 @@ internal sealed class IncidentRequestHandler(SharedSettingsSource settings, Inci
         var incident = new Incident(0, request.Title, [], request.Alert, from, until, null, [new(now, request.Text, author)]);
         var selected = new IncidentPlacement(
             [.. request.Pages], [.. request.PageComponents.Select(component => new AffectedComponent(component.Page, component.Name))]);
-        return IncidentPlacer.Place(incident, selected, request.Components, pages);
+        return IncidentPlacer.PlaceNew(incident, selected, request.Components, pages);
     }
 
     private static DateTimeOffset ToTime(long unixMs) =>

@@ -81,7 +81,10 @@ internal static class IncidentSerializer
     private static AffectedComponent ParseComponent(ConfigBlock fields)
     {
         var component = new AffectedComponent(
-            fields.GetString("page"), fields.GetString("name"), fields.GetOptionalString("selector") ?? "");
+            fields.GetString("page"),
+            fields.GetString("name"),
+            fields.GetOptionalString("selector") ?? "",
+            fields.GetBoolean("removed", defaultValue: false));
         fields.RejectUnknownKeys();
         return component;
     }
@@ -89,7 +92,8 @@ internal static class IncidentSerializer
     private static HoconObject CreateComponent(AffectedComponent component) => CreateObject(
         ("page", CreateString(component.Page)),
         ("name", CreateString(component.Name)),
-        ("selector", component.Selector.Length > 0 ? CreateString(component.Selector) : null));
+        ("selector", component.Selector.Length > 0 ? CreateString(component.Selector) : null),
+        ("removed", component.IsRemoved ? CreateBoolean(true) : null));
 
     private static HoconScalar? CreateTime(DateTimeOffset? time) =>
         time is { } value ? CreateString(value.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", CultureInfo.InvariantCulture)) : null;

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 
@@ -20,6 +21,8 @@ internal sealed class IncidentStore(ConfigStore store, int numberOffset)
 
     /// <summary>Gets the parse errors for entries that were skipped.</summary>
     public ImmutableArray<string> Errors => GetState(store.Current).Errors;
+
+    public IEnumerable<CanceledWindow> CanceledWindows => CanceledWindow.ReadAll(store.Current);
 
     private string CounterName => $"incident-number@{numberOffset}";
 

@@ -52,7 +52,7 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
             u with { Who = previous?.Updates.FirstOrDefault(p => p.Time == u.Time && p.Text == u.Text)?.Who ?? caller.Name });
         try
         {
-            var placed = Place(incident, previous, snapshot);
+            var placed = Place(incident, previous, hasPages: body.Find("pages") is not null, snapshot);
             var normalized = IncidentsDocument.Normalize(placed with { Updates = [.. updates], FeedEntryId = previous?.FeedEntryId });
             return new PreparedChange([IncidentSerializer.ToChange(normalized)]);
         }
@@ -63,10 +63,10 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
     }
 
     /// <summary>
-    /// <c>services</c> lists the affected components, and <c>components</c> only assigns those names to pages. A body without pages keeps
-    /// the previous assignments.
+    /// <c>services</c> lists the affected components, and <c>components</c> only assigns those names to pages. An edit without
+    /// <c>pages</c> keeps the previous pages.
     /// </summary>
-    private Incident Place(Incident incident, Incident? previous, ConfigSnapshot snapshot)
+    private Incident Place(Incident incident, Incident? previous, bool hasPages, ConfigSnapshot snapshot)
     {
         if (previous is not null && incident.Services.SequenceEqual(previous.Services)
             && (incident.Placement is null || previous.Placement?.HasSameItems(incident.Placement) == true))
@@ -76,9 +76,15 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
 
         var shared = settings.Resolve(snapshot);
         var allPages = StatusPageSettings.ParseAll(shared, includePaused: true).Pages;
-        var current = previous is null ? null : IncidentPlacer.GetCurrent(previous, allPages);
-        var components = (incident.Placement ?? current)?.Components.RemoveAll(c => !incident.Services.Contains(c.Name));
-        var selected = new IncidentPlacement(incident.Placement?.Pages ?? [], components ?? []);
-        return IncidentPlacer.Place(incident, selected, incident.Services, StatusPageSettings.ParseAll(shared).Pages, current);
+        var published = StatusPageSettings.ParseAll(shared).Pages;
+        var current = previous is null
+            ? IncidentPlacement.Empty
+            : IncidentPlacer.GetCurrent(previous, allPages) ?? IncidentPlacement.ForPages(allPages);
+        var requested = incident.Placement ?? current;
+        var selected = new IncidentPlacement(
+            hasPages ? requested.Pages : current.Pages, requested.Components.RemoveAll(c => !incident.Services.Contains(c.Name)));
+        return previous is null && !hasPages
+            ? IncidentPlacer.PlaceNew(incident, selected, incident.Services, published)
+            : IncidentPlacer.Place(incident, selected, incident.Services, published, current);
     }
 }

@@ -9,7 +9,7 @@ internal static class StatusPageFeedWriter
     {
         var feed = state.Incidents.Feed ?? FeedIdentity.Unassigned;
         var incidents = state.Incidents.Incidents;
-        var lastUpdated = incidents.SelectMany(i => GetUpdates(i, state.Now)).Select(u => u.Time).DefaultIfEmpty(DateTimeOffset.UnixEpoch);
+        var lastUpdated = incidents.Select(i => GetLastChange(i, state.Now)).DefaultIfEmpty(DateTimeOffset.UnixEpoch);
         return AtomFeedWriter.Write(
             $"urn:clustermonitor:feed:incidents:{feed.Id}{(state.Settings.IsDefault ? "" : $":{state.Settings.Name}")}",
             state.Settings.Title,
@@ -19,8 +19,7 @@ internal static class StatusPageFeedWriter
 
     private static XElement CreateEntry(FeedIdentity feed, Incident incident, DateTimeOffset now)
     {
-        var updates = GetUpdates(incident, now);
-        var paragraphs = updates.Reverse().Select(update => $"{Format(update.Time)}: {update.Text}");
+        var paragraphs = GetUpdates(incident, now).Reverse().Select(update => $"{Format(update.Time)}: {update.Text}");
         if (incident.Until is { } until)
         {
             paragraphs = paragraphs.Append($"Scheduled from {Format(incident.From)} to {Format(until)}.");
@@ -29,10 +28,13 @@ internal static class StatusPageFeedWriter
         return AtomFeedWriter.CreateEntry(
             feed.GetEntryId(incident),
             incident.Title,
-            updates.IsEmpty ? incident.From : updates.Max(update => update.Time),
+            GetLastChange(incident, now),
             string.Join("\n\n", paragraphs),
             incident.Until is null ? "incident" : "maintenance");
     }
+
+    private static DateTimeOffset GetLastChange(Incident incident, DateTimeOffset now) =>
+        GetUpdates(incident, now).Select(update => update.Time).DefaultIfEmpty(incident.Announced ?? incident.From).Max();
 
     /// <summary>Adds the end of an incident as its last update, so that feed readers show the entry as changed.</summary>
     private static ImmutableArray<IncidentUpdate> GetUpdates(Incident incident, DateTimeOffset now)

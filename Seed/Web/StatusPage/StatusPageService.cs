@@ -43,7 +43,8 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private List<string> _reportedWarnings = [];
     private string _lastError = "";
     private long _lastRefreshMs;
-    private (object? Histories, object? Incidents, string Maintenance) _renderedInputs = (null, null, "");
+    private (object? Histories, object? Incidents) _renderedInputs;
+    private ImmutableArray<AnnouncedWindow> _renderedWindows = [];
     private volatile Dictionary<string, StatusPageCache> _responses = [];
     private volatile Dictionary<string, List<string>> _warningsByPage = [];
 
@@ -220,15 +221,19 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         var maintenance = await AskAsync<object>(new MaintenanceQuery()).ConfigureAwait(false) as PlannedMaintenances
             ?? new PlannedMaintenances();
         var incidents = _incidents.Current;
-        if (_renderedInputs != (_historiesByPage, incidents, maintenance.ToString()))
+        var windows = AnnouncedWindow.List(maintenance.Plans, _incidents.CanceledWindows, _renderedWindows, now);
+        if (_renderedInputs != (_historiesByPage, incidents) || !windows.SequenceEqual(_renderedWindows))
         {
             // Include paused pages. Otherwise, the default page would treat their components as deleted and show their incidents.
             var allPages = StatusPageSettings.ParseAll(settings, includePaused: true).Pages;
             _responses = _pages.ToDictionary(
                 page => page.Name,
                 page => Render(
-                    page, _historiesByPage[page.Name], incidents.ForPage(page, allPages).WithRecurringMaintenance(maintenance.Plans)));
-            _renderedInputs = (_historiesByPage, incidents, maintenance.ToString());
+                    page,
+                    _historiesByPage[page.Name],
+                    incidents.ForPage(page, allPages).WithRecurringMaintenance(windows.Where(window => window.IsOn(page.Name)))));
+            _renderedInputs = (_historiesByPage, incidents);
+            _renderedWindows = windows;
         }
     }
 

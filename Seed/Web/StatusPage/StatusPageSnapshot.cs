@@ -38,7 +38,7 @@ internal sealed record StatusPageSnapshot(
     public ServiceState GetState(StatusComponent component)
     {
         var incidentStates = GetIncidents(IncidentPhase.Open)
-            .Where(i => i.Services.Contains(component.Name))
+            .Where(i => i.Services.Contains(component.Name) && !i.RemovedServices.Contains(component.Name))
             .Select(i => i.Until is null ? ServiceState.Limited : ServiceState.Maintenance);
         return incidentStates.Append(GetHistory(component).GetCurrentState()).Max();
     }

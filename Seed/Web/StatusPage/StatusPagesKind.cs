@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
@@ -35,11 +36,11 @@ internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : I
             page = StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false), includePaused: true);
         }
 
-        return new PreparedChange([new ConfigChange(Name, name, body?.ToHocon()), .. GetIncidentChanges(name, page, snapshot)]);
+        return new PreparedChange([new ConfigChange(Name, name, body?.ToHocon()), .. GetPlacementChanges(name, page, snapshot)]);
     }
 
     /// <param name="page">The page after the change, or null if it is deleted.</param>
-    private IEnumerable<ConfigChange> GetIncidentChanges(string name, StatusPageSettings? page, ConfigSnapshot snapshot)
+    private IEnumerable<ConfigChange> GetPlacementChanges(string name, StatusPageSettings? page, ConfigSnapshot snapshot)
     {
         if (GetFileEntries(snapshot).ContainsKey(name))
         {
@@ -48,8 +49,10 @@ internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : I
 
         var before = StatusPageSettings.ParseAll(settings.Resolve(snapshot), includePaused: true).Pages;
         var others = before.RemoveAll(other => other.Name == name);
+        var after = page is null ? others : others.Add(page);
         var incidents = snapshot.GetAll(IncidentSerializer.Kind).Values.Select(IncidentSerializer.TryParse).OfType<Incident>();
-        return IncidentPlacer.FollowChange(incidents, before, page is null ? others : others.Add(page)).Select(IncidentSerializer.ToChange);
+        return IncidentPlacer.FollowChange(incidents, before, after).Select(IncidentSerializer.ToChange)
+            .Concat(MaintenancePages.FollowChange(snapshot, [.. before.Select(p => p.Name)], [.. after.Select(p => p.Name)]));
     }
 
     [GeneratedRegex(@"^[A-Za-z0-9_-]{1,64}\z")]

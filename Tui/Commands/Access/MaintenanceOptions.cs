@@ -11,6 +11,12 @@ internal sealed class MaintenanceOptions(string durationDescription)
     private readonly Option<string> _name = CreateOption("--name", "NAME", "Schedule name [default: derived from the nodes and days]");
     private readonly Option<string> _announcement = CreateOption("--public", "TEXT", "Message to publish on the status page");
 
+    private readonly Option<string[]> _pages = new("--page")
+    {
+        HelpName = "NAME",
+        Description = "Status page that shows the --public message (repeatable). Required if there are several pages",
+    };
+
     public Option<string> Duration { get; } = CreateOption("--for", "TIME", durationDescription)
         .WithValidator(OptionValidators.ValidateDuration);
 
@@ -23,7 +29,7 @@ internal sealed class MaintenanceOptions(string durationDescription)
 
     public Option<string> At { get; } = CreateOption("--at", "TIME", "Start time of a recurring window, such as 02:00");
 
-    public IEnumerable<Symbol> All => [Duration, Reason, Every, At, _zone, _name, _announcement];
+    public IEnumerable<Symbol> All => [Duration, Reason, Every, At, _zone, _name, _announcement, _pages];
 
     public static Option<string> CreateOption(string name, string helpName, string description) =>
         new(name) { HelpName = helpName, Description = description };
@@ -34,6 +40,7 @@ internal sealed class MaintenanceOptions(string durationDescription)
         var draft = new MaintenanceDraft(nodes, Get(Every), Get(At), Get(Duration), zone, Get(Reason))
         {
             Announcement = Get(_announcement),
+            Pages = run.Arguments.GetValue(_pages) is [_, ..] pages ? pages : null,
         };
         return draft.ToCommand(Get(_name), AccessCommands.GetUserName(run), out var error) ?? throw new UsageError(error!);
 

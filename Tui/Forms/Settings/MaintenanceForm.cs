@@ -22,6 +22,7 @@ internal sealed class MaintenanceForm : SettingsForm
     private readonly FormField _duration;
     private readonly FormField _reason;
     private readonly FormField _announcement;
+    private readonly FormField _pages;
     private readonly FormField _name;
     private readonly (string Key, FormField Field, string InitialText)[] _initialValues;
 
@@ -69,6 +70,10 @@ internal sealed class MaintenanceForm : SettingsForm
         {
             IsApplicable = IsRecurring,
         };
+        _pages = new FormField("Status pages", string.Join(", ", entry?.GetStrings("pages") ?? []), "Required if there are several pages")
+        {
+            IsApplicable = () => IsRecurring() && _announcement.Text.Trim().Length > 0,
+        };
         _name = new FormField("Name", "", "The name of the schedule")
         {
             Default = "derived from the nodes and days",
@@ -77,7 +82,7 @@ internal sealed class MaintenanceForm : SettingsForm
         };
         _initialValues = [("nodes", _nodes, _nodes.Text), ("reason", _reason, _reason.Text), ("public", _announcement, _announcement.Text)];
         FormField[] when = entry is null ? [_when] : [];
-        Fields = [_nodes, .. when, _days, _start, _zone, _duration, _reason, _announcement, _name];
+        Fields = [_nodes, .. when, _days, _start, _zone, _duration, _reason, _announcement, _pages, _name];
         Actions = [new FormAction("Save", Save)];
         Message = new FormMessage("Notifications are postponed until maintenance ends.");
 
@@ -94,7 +99,14 @@ internal sealed class MaintenanceForm : SettingsForm
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state) => _subjects.IsLoaded ? [] : [_subjects.CreateRequest(state)];
 
-    protected override FormField? FindField(string key) => key switch { "days" => _days, "zone" => _zone, _ => null };
+    protected override FormField? FindField(string key) => key switch
+    {
+        "days" => _days,
+        "zone" => _zone,
+        "public" => _announcement,
+        "pages" => _pages,
+        _ => null,
+    };
 
     protected override IEnumerable<string> GetWarnings(AppState state) => Select(state).Problem is { } problem ? [problem] : [];
 
@@ -168,6 +180,7 @@ internal sealed class MaintenanceForm : SettingsForm
         var draft = new MaintenanceDraft(_nodes.Text, days, start, _duration.Text.Trim(), _zone.Text.Trim(), Unquote(_reason))
         {
             Announcement = Unquote(_announcement),
+            Pages = Unquote(_announcement).Length > 0 && FieldText.SplitTerms(_pages.Text) is [_, ..] pages ? pages : null,
             NodeTerms = FieldText.SplitTerms(_nodes.Text),
         };
         if (draft.ToCommand(_name.Text.Trim(), "", out var error) is { } schedule)

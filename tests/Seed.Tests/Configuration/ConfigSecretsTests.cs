@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration;

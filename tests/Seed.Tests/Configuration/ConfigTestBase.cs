@@ -28,7 +28,7 @@ public abstract class ConfigTestBase : DataFolderTestBase
             .AddSingleton(new SharedSettingsSource(LocalSettings.Load(LoadSettings(), Folder, "a", TimeProvider.System), Store))
             .AddSingleton(provider => new ConfigService(
                 [.. provider.GetServices<IConfigKind>(), .. OtherKinds], Store, TimeProvider.System))
-            .AddConfigRequests(TestSeed.CreateOptions(LoadSettings(), Folder, "a", TimeProvider.System, new Random(1)))
+            .AddConfigRequests(TestSeed.CreateOptions(LoadSettings(), Folder, "a", SeedTime, new Random(1)))
             .BuildServiceProvider());
 
         MonitorSettings LoadSettings() =>
@@ -40,6 +40,8 @@ public abstract class ConfigTestBase : DataFolderTestBase
 
     /// <summary>Gets the kinds that the seed registers with another feature.</summary>
     private protected virtual IEnumerable<IConfigKind> OtherKinds => [];
+
+    private protected virtual TimeProvider SeedTime => TimeProvider.System;
 
     private protected string DatabaseFile => Path.Combine(Folder.Path, "config.db");
 

@@ -111,6 +111,24 @@ public sealed class KumaImportTests : CheckImportTestBase
         Assert.Empty(Store.Refresh().EntriesAndTombstones);
     }
 
+    [Fact]
+    public void Maintenance_is_announced_only_on_its_own_status_pages()
+    {
+        using var database = CreateDatabase("""
+            INSERT INTO status_page VALUES (2, 'other', 'Other status');
+            INSERT INTO "group" VALUES (2, 'Web', 1, 2);
+            INSERT INTO monitor_group VALUES (3, 2, 2);
+            INSERT INTO maintenance VALUES (1, 'Work', 'cron', '', '', '', '', '', '', '5 3 * * 1-5', 600);
+            INSERT INTO monitor_maintenance VALUES (1, 1, 1);
+            CREATE TABLE maintenance_status_page (id INTEGER PRIMARY KEY, status_page_id, maintenance_id);
+            INSERT INTO maintenance_status_page VALUES (1, 2, 1);
+            """);
+
+        ImportDatabase();
+
+        AssertStored("maintenance", "kuma-work", "public = Work, pages = [other]");
+    }
+
     [Theory]
     [InlineData("'single', '2100-01-02 22:00', '2100-01-03 01:00', '', '', '', '', '', 0", "days = [2100-01-02], for = 3h")]
     [InlineData("'recurring-weekday', '', '', '23:00', '01:30', '[0,3]', '', '', 0", "days = [sunday, wednesday], for = 150m")]

@@ -122,14 +122,49 @@ public sealed class IncidentPlacementTests : ConfigTestBase
     [InlineData("services = [Website, VPN]", "bigcorp Website VPN")]
     [InlineData("services = [Website], pages = [default]", "default Website")]
     [InlineData("components = [{ page = default, name = Website }, { page = bigcorp, name = VPN }]", "bigcorp VPN; default Website")]
-    [InlineData("services = [], pages = []", "bigcorp; default")]
+    [InlineData("services = [Mail]", "bigcorp Mail")]
+    [InlineData("services = []", "bigcorp")]
+    [InlineData("services = [], components = [{ page = bigcorp, name = Website }]", "bigcorp")]
+    [InlineData("", "bigcorp")]
+    [InlineData("services = [], pages = []", "")]
     public void An_edit_changes_only_the_placement_that_it_names(string keys, string expected)
     {
         Open("bigcorp", "Website");
 
-        Put("incidents", "1", $"title = Outage, {keys}");
+        Put("incidents", "1", $"title = Outage\n{keys}");
 
         Assert.Equal(expected, Describe());
+    }
+
+    [Fact]
+    public void An_incident_on_all_pages_does_not_spread_to_a_new_page()
+    {
+        Open(pages: "", components: "");
+        StoreAsEarlierRelease(2, components: "");
+        Put("incidents", "3", "title = Outage");
+
+        PutPage("newcorp", CustomerPage);
+
+        Assert.All([1, 2, 3], id => Assert.Equal("bigcorp; default", Describe(id)));
+    }
+
+    [Theory]
+    [InlineData("VPN.check = other", ServiceState.Unknown)]
+    [InlineData("VPN.check = vpn", ServiceState.Limited)]
+    public void An_incident_of_a_removed_component_affects_only_the_same_component_when_the_name_returns(
+        string component, ServiceState expected)
+    {
+        Open(pages: "", "VPN");
+
+        PutPage("bigcorp", "Website.check = portal");
+        PutPage("bigcorp", component);
+
+        var pages = StatusPageSettings.ParseAll(_settings.Current).Pages;
+        var page = pages.Single(candidate => candidate.Name == "bigcorp");
+        var incidents = _incidents.Current.ForPage(page, pages);
+        var now = DateTimeOffset.UnixEpoch.AddYears(1);
+        var snapshot = new StatusPageSnapshot(page, new Dictionary<string, ServicePast>(), incidents, now, TimeZoneInfo.Utc);
+        Assert.Equal(("bigcorp VPN", expected), (Describe(), snapshot.GetState(page.Components.Single())));
     }
 
     private void PutPage(string name, string components) => Put(SharedKinds.StatusPages, name, $"groups.All {{ {components} }}");

@@ -204,13 +204,14 @@ public sealed class StatusPageSnapshotTests
     {
         var now = DateTimeOffset.UnixEpoch.AddDays(1);
         long At(int hours) => now.AddHours(hours).ToUnixTimeMilliseconds();
-        var store = IncidentsDocument.Empty.WithRecurringMaintenance(
+        PlannedMaintenance[] plans =
         [
             new PlannedMaintenance { Name = "secret", Why = "secret", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "disks", Announcement = "New disks", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "kernels", Announcement = "New kernels", FromMs = At(-1), ToMs = At(1) },
             new PlannedMaintenance { Name = "over", Announcement = "No upcoming window" },
-        ]);
+        ];
+        var store = IncidentsDocument.Empty.WithRecurringMaintenance(AnnouncedWindow.List(plans, [], [], At(0)));
         Assert.Equal(
             [("New disks", IncidentPhase.Scheduled), ("New kernels", IncidentPhase.Open)],
             store.Incidents.Select(i => (i.Title, i.GetPhase(now))));

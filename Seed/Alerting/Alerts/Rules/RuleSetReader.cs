@@ -225,6 +225,7 @@ internal static class RuleSetReader
             fields.GetOptionalString("public") ?? "")
         {
             IsEnabled = fields.GetBoolean("enabled", defaultValue: true),
+            Pages = fields.Contains("pages") ? fields.GetStrings("pages") : null,
         };
         fields.RejectUnknownKeys();
         return schedule;

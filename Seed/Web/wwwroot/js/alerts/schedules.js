@@ -54,6 +54,9 @@ function openScheduleEditor(entry) {
       renderField({ path: 'reason', label: 'Reason' }, values),
       renderField({ path: 'public', label: 'Announcement', hint: 'If set, status pages announce the next window with this text.' },
         values),
+      renderField({
+        path: 'pages', label: 'Status pages', type: 'list', hint: 'The pages that show the announcement. Required if there are several.',
+      }, values),
     ],
   });
 }

@@ -74,10 +74,7 @@ function renderPage({ entry, summary }) {
 /** @param {import('../lib/config.js').ConfigBody} incident */
 function describePages(incident) {
   const names = getPlacement(incident, pages).pages;
-  if (names.length > 0) {
-    return `Shown on ${names.join(', ')}`;
-  }
-  return incident.pages || incident.services?.length ? 'Not shown on any page' : 'Shown on all pages';
+  return names.length > 0 ? `Shown on ${names.join(', ')}` : 'Not shown on any page';
 }
 
 /** @param {{ entry: ConfigEntry, phase: import('../status/model.js').Phase, canPost: boolean }} row */

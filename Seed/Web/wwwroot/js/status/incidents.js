@@ -25,6 +25,15 @@ function createTimeField(spec, time) {
   return { element, read: () => input.value === initial ? time : input.value ? new Date(input.value).toISOString() : undefined };
 }
 
+/**
+ * The API selects all pages for a new post only if `pages` is omitted.
+ * @param {ReturnType<typeof createPlacementPicker>} picker
+ */
+function readNewPlacement(picker) {
+  const placement = picker.read();
+  return placement.pages.length > 0 ? placement : {};
+}
+
 /** @param {ConfigEntry[]} pages */
 export function openIncidentDialog(pages) {
   const picker = createPlacementPicker(pages,
@@ -37,7 +46,7 @@ export function openIncidentDialog(pages) {
       picker.element,
     ],
     submitLabel: 'Post incident',
-    submit: form => post(INCIDENTS, { ...readFields(form), ...picker.read() }),
+    submit: form => post(INCIDENTS, { ...readFields(form), ...readNewPlacement(picker) }),
   });
 }
 
@@ -59,7 +68,7 @@ export function openAnnouncementDialog(pages) {
       picker.element,
     ],
     submitLabel: 'Schedule maintenance',
-    submit: form => post(INCIDENTS, { ...readFields(form), from: start.read(), ...picker.read() }),
+    submit: form => post(INCIDENTS, { ...readFields(form), from: start.read(), ...readNewPlacement(picker) }),
   });
 }
 
@@ -92,8 +101,7 @@ export function openResolveDialog({ name, body }, verb) {
  */
 export function openCorrectionDialog(entry, pages) {
   const { body } = entry;
-  const hint = body.pages?.length === 0 ? 'The pages of this post were deleted. Select a page to publish it again.' : ALL_PAGES_HINT;
-  const picker = createPlacementPicker(pages, hint, getPlacement(body, pages));
+  const picker = createPlacementPicker(pages, 'If nothing is selected, the post is not published.', getPlacement(body, pages));
   const times = Object.entries({
     from: { label: 'Start', required: true },
     until: { label: 'Planned end', required: true },

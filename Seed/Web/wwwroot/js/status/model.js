@@ -59,7 +59,7 @@ export function getComponentNames(page) {
 
 /**
  * Returns the pages and components of an incident. One that was posted before version 0.7.0 has only component names. It belongs to the
- * pages that have those names, or else to the default page.
+ * pages that have those names, or else to the default page. Without names, it belongs to all pages.
  * @param {ConfigBody} incident
  * @param {ConfigEntry[]} pages
  * @returns {Placement}
@@ -70,6 +70,9 @@ export function getPlacement(incident, pages) {
   }
   /** @type {string[]} */
   const names = incident.services ?? [];
+  if (names.length === 0) {
+    return { pages: pages.map(({ name }) => name), components: [] };
+  }
   const components = names.flatMap(name => {
     const owners = pages.filter(page => getComponentNames(page).includes(name)).map(page => page.name);
     return (owners.length > 0 ? owners : [DEFAULT_PAGE]).map(page => ({ page, name }));
