@@ -61,8 +61,10 @@ public sealed class ScopeTests : DataFolderTestBase
         ];
         var documented = (await GetAsync(_viewer, "openapi.json"))["paths"]!.AsObject().Where(p => p.Value!["get"] is not null)
             .ToDictionary(p => p.Key, p => p.Value!["get"]!["parameters"]?.AsArray().Select(item => (string)item!["name"]!).ToList() ?? []);
+        documented["/metrics"] = [];
+        documented["/report"] = documented["/report.csv"] = ["period", "zone"];
         var revealing = new HashSet<string>();
-        foreach (var route in documented.Keys.Concat(["/api/v1/deeds", "/metrics", "/report", "/report.csv"]))
+        foreach (var route in documented.Keys.Append("/api/v1/deeds"))
         {
             // A route that rejected the request because of an unknown parameter would pass without being tested.
             var declared = documented.GetValueOrDefault(route);
