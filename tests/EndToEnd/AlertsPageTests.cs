@@ -97,7 +97,7 @@ public sealed class AlertsPageTests : WebUiTestBase
         await ClickButtonAsync("Mute");
         await FillAsync(("for", "soon"), ("why", "moving <b>the</b> rack"));
         await ClickAsync("dialog .primary");
-        await WaitForTextAsync("dialog .error", "must be a number with a unit, such as 30m or 2h");
+        await WaitForTextAsync("dialog .error", "must be a duration such as 30m or 2h");
         await FillAsync(("for", "3d"));
         await SaveAsync();
         await WaitForTextAsync("#silences", "moving <b>the</b> rack (ann)");
