@@ -32,7 +32,12 @@ internal sealed class NodePanes
             }
 
             var (top, next) = remaining.SplitTop(height);
-            var title = panes[i].IsSampled && age is not null ? $"{panes[i].Title} {age}" : panes[i].Title;
+            var title = panes[i] switch
+            {
+                { IsSampled: true } when age is not null => $"{panes[i].Title} {age}",
+                { IsSampled: false } when state.TimeTravel.IsActive => $"{panes[i].Title} (LIVE)",
+                _ => panes[i].Title,
+            };
             var inner = Panel.Draw(screen, top, theme, title, panes[i].Note);
             panes[i].Draw(screen, new Rect(inner.X + 1, inner.Y, inner.Width - 2, inner.Height), state, theme);
             if (panes[i].IsSampled && (age is not null || state.IsStale))
@@ -74,10 +79,10 @@ internal sealed class NodePanes
 
     private static Pane CreateSystemPane(FleetRow row, AppState state, int width)
     {
-        var (title, activity) = state.TimeTravel.IsActive ? ("system (LIVE)", []) : ("system", NodeFacts.GetActivity(row, state));
+        var activity = state.TimeTravel.IsActive ? [] : NodeFacts.GetActivity(row, state);
         var text = string.Join(", ", [.. activity, .. NodeFacts.GetIdentity(row), .. NodeFacts.GetNotes(row, state)]);
         var lines = TextWrapper.Wrap(text, Math.Max(1, width));
-        return new Pane(title, "", Math.Max(1, lines.Count), DrawLines, IsSampled: false);
+        return new Pane("system", "", Math.Max(1, lines.Count), DrawLines, IsSampled: false);
 
         void DrawLines(Screen screen, Rect inner, AppState _, Theme theme)
         {
@@ -169,6 +174,6 @@ internal sealed class NodePanes
         }
     }
 
-    /// <param name="IsSampled">Whether the pane shows the latest sample, which can be stale.</param>
+    /// <param name="IsSampled">Whether the pane shows a sample, which can be stale or past. Other panes are always current.</param>
     private sealed record Pane(string Title, string Note, int RowCount, DrawContent Draw, bool IsSampled = true);
 }
