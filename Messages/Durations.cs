@@ -11,7 +11,7 @@ public static class Durations
     /// Formats a duration for messages, for example <c>2.7s</c>, <c>48s</c>, <c>2m 05s</c>, <c>3h 12m</c> or <c>17d 4h</c>. Durations under
     /// ten seconds include tenths. The second unit is omitted if it is zero, as in <c>2h</c>.
     /// </summary>
-    public static string Say(long ms)
+    public static string Format(long ms)
     {
         if (ms is > -10_000 and < 10_000)
         {
@@ -24,7 +24,7 @@ public static class Durations
     }
 
     /// <summary>
-    /// Formats a duration for a live display. Unlike <see cref="Say"/>, this method uses whole seconds and never omits a unit.
+    /// Formats a duration for a live display. Unlike <see cref="Format"/>, this method uses whole seconds and never omits a unit.
     /// </summary>
     public static ReadOnlySpan<char> Write(TimeSpan time, Span<char> buffer)
     {

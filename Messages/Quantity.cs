@@ -107,7 +107,7 @@ public static class Quantity
             "By" => sign + Size(value, buffer).ToString(),
             "By/s" => sign + Rate(value, buffer).ToString() + "/s",
             "s" when Math.Abs(value) < 1 => FormatNumber(value * 1000, "0") + "ms",
-            "s" when Math.Abs(value) < TimeSpan.MaxValue.TotalSeconds => sign + Durations.Say((long)(Math.Abs(value) * 1000)),
+            "s" when Math.Abs(value) < TimeSpan.MaxValue.TotalSeconds => sign + Durations.Format((long)(Math.Abs(value) * 1000)),
             "Cel" => FormatNumber(value, "0.#") + " °C",
             "" => FormatNumber(value),
             ['{', .. var noun, '}'] => $"{FormatNumber(value)} {Pluralize(noun, value)}".TrimEnd(),

@@ -3,7 +3,7 @@ using ClusterMonitor.Messages.Metrics;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// Defines one value of the per-node summary (<see cref="NodeVitals"/>). The seed computes the summary from these definitions, which are
+/// Defines one value of the per-node summary (<see cref="NodeSummary"/>). The seed computes the summary from these definitions, which are
 /// also used for lists, sorting, filters, the map, rankings and JSON output.
 /// </summary>
 /// <param name="Title">The name shown on the map and in rankings, for example <c>net rx</c>.</param>
@@ -19,8 +19,8 @@ public sealed record SummaryColumn(
     string JsonName,
     string Unit,
     string Metric,
-    Func<NodeVitals, double> Get,
-    Action<NodeVitals, double> Set)
+    Func<NodeSummary, double> Get,
+    Action<NodeSummary, double> Set)
 {
     private static readonly string[] RemoteFilesystems =
     [
@@ -115,15 +115,15 @@ public sealed record SummaryColumn(
         All.FirstOrDefault(c => word.Equals(c.FilterWord, StringComparison.OrdinalIgnoreCase)
             || word.Equals(c.Title, StringComparison.OrdinalIgnoreCase));
 
-    public static NodeVitals NothingKnown()
+    public static NodeSummary NothingKnown()
     {
-        var vitals = new NodeVitals();
+        var summary = new NodeSummary();
         foreach (var column in All)
         {
-            column.Set(vitals, double.NaN);
+            column.Set(summary, double.NaN);
         }
 
-        return vitals;
+        return summary;
     }
 
     /// <summary>

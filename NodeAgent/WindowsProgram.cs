@@ -36,10 +36,10 @@ internal static class WindowsProgram
     {
         var isService = args is ["--service", ..];
         var isSystemWide = isService || WindowsPermissions.IsAdministrator;
-        var service = WindowsServiceInfo.Agent;
+        var check = WindowsServiceInfo.Agent;
         var dataDirectory = isSystemWide
-            ? service.DataDirectory
-            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData), service.FolderName);
+            ? check.DataDirectory
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData), check.FolderName);
         if (isSystemWide)
         {
             try
@@ -57,10 +57,10 @@ internal static class WindowsProgram
         context = context with { Environment = AddDefaultPaths(context.Environment, dataDirectory) };
         if (isService)
         {
-            return WindowsServiceHost.Run(service, "agent.log", context, hosted => AgentCommand.Build(hosted).RunAsync(args[1..]));
+            return WindowsServiceHost.Run(check, "agent.log", context, hosted => AgentCommand.Build(hosted).RunAsync(args[1..]));
         }
 
-        if (!isSystemWide || !ShouldStartService(args) || !service.IsInstalled)
+        if (!isSystemWide || !ShouldStartService(args) || !check.IsInstalled)
         {
             return await AgentCommand.Build(context).RunAsync(args).ConfigureAwait(false);
         }
@@ -71,10 +71,10 @@ internal static class WindowsProgram
             return exitCode;
         }
 
-        var error = WindowsServiceHost.Restart(service.Name);
+        var error = WindowsServiceHost.Restart(check.Name);
         context.WriteError(error is null
-            ? $"service {service.Name} is running and will start automatically with Windows; logs are in {dataDirectory}"
-            : $"failed to start service {service.Name}: {error}; see the log in {dataDirectory}");
+            ? $"service {check.Name} is running and will start automatically with Windows; logs are in {dataDirectory}"
+            : $"failed to start service {check.Name}: {error}; see the log in {dataDirectory}");
         return error is null ? ExitCodes.Success : ExitCodes.Failure;
     }
 

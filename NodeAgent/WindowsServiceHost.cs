@@ -30,36 +30,36 @@ internal sealed class WindowsServiceHost : ServiceBase
 
     /// <summary>Runs until the service is stopped. Services have no console, so all messages are written to a log file.</summary>
     /// <exception cref="UserError">The log file cannot be opened.</exception>
-    public static int Run(WindowsServiceInfo service, string logName, ProgramContext context, Func<ProgramContext, Task<int>> run)
+    public static int Run(WindowsServiceInfo check, string logName, ProgramContext context, Func<ProgramContext, Task<int>> run)
     {
         try
         {
-            FileModes.CreateFolder(service.DataDirectory, FileModes.GroupFolder);
+            FileModes.CreateFolder(check.DataDirectory, FileModes.GroupFolder);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.CreateIOError(service.DataDirectory, "create", e);
+            throw DataFolder.CreateIOError(check.DataDirectory, "create", e);
         }
 
-        using var log = new RotatingFileWriter(Path.Combine(service.DataDirectory, logName), maxSize: 10 << 20, maxBackups: 5);
-        return Dispatch(service, context with { Error = log }, run);
+        using var log = new RotatingFileWriter(Path.Combine(check.DataDirectory, logName), maxSize: 10 << 20, maxBackups: 5);
+        return Dispatch(check, context with { Error = log }, run);
     }
 
     /// <summary>Reports an error that occurred before the log file was open to the Application event log, and fails the startup.</summary>
-    public static int FailStartup(WindowsServiceInfo service, ProgramContext context, UserError error)
+    public static int FailStartup(WindowsServiceInfo check, ProgramContext context, UserError error)
     {
         // The original message suggests an elevated shell and --data, which do not apply to a service.
         var reason = error.InnerException switch
         {
-            UnauthorizedAccessException => $"its account cannot access {service.DataDirectory}; "
+            UnauthorizedAccessException => $"its account cannot access {check.DataDirectory}; "
                 + "grant the account full control, or remove the directory if another user created it",
             IOException cause => cause.Message,
             _ => error.Message,
         };
-        WindowsEventLog.WriteError(service.Name, $"The service cannot start: {reason}");
+        WindowsEventLog.WriteError(check.Name, $"The service cannot start: {reason}");
 
         // If the process exited without connecting to the service control manager, Windows would report a timeout.
-        Dispatch(service, context, _ => Task.FromResult(ExitCodes.Usage));
+        Dispatch(check, context, _ => Task.FromResult(ExitCodes.Usage));
         return error.ExitCode;
     }
 
@@ -141,9 +141,9 @@ internal sealed class WindowsServiceHost : ServiceBase
         base.Dispose(disposing);
     }
 
-    private static int Dispatch(WindowsServiceInfo service, ProgramContext context, Func<ProgramContext, Task<int>> run)
+    private static int Dispatch(WindowsServiceInfo check, ProgramContext context, Func<ProgramContext, Task<int>> run)
     {
-        using var host = new WindowsServiceHost(service.Name, context, run);
+        using var host = new WindowsServiceHost(check.Name, context, run);
         try
         {
             Run(host);

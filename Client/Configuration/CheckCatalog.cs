@@ -27,7 +27,7 @@ internal sealed record CheckType(
     public const int DefaultLocationCount = 3;
 
     /// <summary>The key that selects the type. Its value is the target.</summary>
-    public string Key => Kind.Word();
+    public string Key => Kind.ToName();
 
     /// <summary>The port of a <see cref="TargetSyntax.HostPort"/> target that has none, or null if the port is required.</summary>
     public int? DefaultPort { get; init; }

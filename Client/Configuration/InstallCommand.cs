@@ -11,7 +11,7 @@ internal static partial class InstallCommand
     public const string JoinIntroduction = "On Windows, in a container or without systemd, install the agent and run:";
 
     /// <summary>Returns null if the token is not for an agent, or if the seed is local-only or too old to deliver an agent.</summary>
-    public static string? Format(OperatorDone response, JoinCommand join)
+    public static string? Format(CommandSucceeded response, JoinCommand join)
     {
         if (!PinRegex().IsMatch(response.PublicKeyPin) || response.LoopbackCommand.Length > 0)
         {

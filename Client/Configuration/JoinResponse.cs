@@ -8,7 +8,7 @@ internal sealed record JoinResponse(JoinCommand Command, IReadOnlyList<string> N
     public bool IsLoopback => LoopbackWarning.Length > 0;
 
     /// <summary>Returns null if the command is invalid.</summary>
-    public static JoinResponse? Read(OperatorDone response)
+    public static JoinResponse? Read(CommandSucceeded response)
     {
         if (response.Join is { } join)
         {

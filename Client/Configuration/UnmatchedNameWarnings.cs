@@ -12,7 +12,7 @@ internal static class UnmatchedNameWarnings
         Create($"no {subjectKind} has the label {key}={pattern}", pattern, values, NamePattern.Matches);
 
     /// <summary>
-    /// Validates a label pattern of a route or silence. These patterns also match alert attributes, which are not validated because mounts
+    /// Validates a label pattern of a route or mute. These patterns also match alert attributes, which are not validated because mounts
     /// and containers are transient.
     /// </summary>
     /// <param name="labels">The labels of each node, check and rule.</param>
@@ -46,7 +46,7 @@ internal static class UnmatchedNameWarnings
                 select ForLabel(subjectKind, key, pattern, subjects.Select(s => getLabels(s).GetValueOrDefault(key, ""))))
             .OfType<string>();
 
-    public static string? ForComponent(ServiceParts component, List<FleetRow> nodes, List<string> checks)
+    public static string? ForComponent(ComponentSource component, List<FleetRow> nodes, List<string> checks)
     {
         if (component.Check.Length + component.Node.Length == 0)
         {

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Client.Connection;
 /// to <see cref="HandleResponse"/> until no message remains. Views use <see cref="CreateRequest"/> instead.
 /// </summary>
 /// <param name="command">The command to run, without a ticket.</param>
-internal sealed class ActionSession(DoAction command, TimeProvider time)
+internal sealed class ActionSession(RunAction command, TimeProvider time)
 {
     /// <summary>The timeout for each request. The seed may first have to query the node for its allowed actions.</summary>
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(40);
@@ -13,7 +13,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
     private const int MaxLines = 10_000;
     private const int MaxConsecutiveFailures = 3;
 
-    private readonly DoAction _command = command.Clone();
+    private readonly RunAction _command = command.Clone();
     private readonly DateTimeOffset _createdAt = time.GetUtcNow();
     private long _nextOffset;
     private int _responseCount;
@@ -32,7 +32,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
     /// <summary>Gets the error that explains why the action did not run or why its result is unknown. Empty if there is no error.</summary>
     public string Error { get; private set; } = "";
 
-    public DoAction Command => _command;
+    public RunAction Command => _command;
 
     public bool HasStarted { get; private set; }
 
@@ -44,7 +44,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
         : new ActionNext { Node = _command.Node, Id = _command.Ticket, After = _nextOffset };
 
     /// <summary>Determines whether a command matches an allowed action. The <c>.service</c> suffix of a unit is optional.</summary>
-    public static bool Matches(DoAction command, AllowedAction allowed) =>
+    public static bool Matches(RunAction command, AllowedAction allowed) =>
         command.Verb == allowed.Verb
         && (allowed.Target.Length == 0 || allowed.Target == command.Target || allowed.Target == command.Target + ".service");
 
@@ -66,10 +66,10 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
         _responseCount++;
         switch (response)
         {
-            case ActionsAllowed when time.GetUtcNow() - _createdAt > ActionTicketStore.Lifetime:
+            case AllowedActions when time.GetUtcNow() - _createdAt > ActionTicketStore.Lifetime:
                 Error = "the seed responded too late and the action was not run; try again";
                 break;
-            case ActionsAllowed allowed:
+            case AllowedActions allowed:
                 _command.Ticket = allowed.Ticket;
                 break;
             case ActionOutput output:

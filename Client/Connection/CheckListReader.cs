@@ -18,7 +18,7 @@ internal static class CheckListReader
                 return response;
             }
 
-            merged.Services.Add(page.Services);
+            merged.Checks.Add(page.Checks);
             merged.Problem = page.Problem;
             merged.Next = page.Next;
         }

@@ -256,12 +256,12 @@ internal sealed class SeedLink : IAsyncDisposable
     /// Streams historical data in parts, with no limit on the total size. The seed stops reading when the caller stops enumerating.
     /// </summary>
     /// <exception cref="UserError">The request timed out or was rejected.</exception>
-    public async IAsyncEnumerable<HistoryAnswer> StreamAsync(HistoryQuery query)
+    public async IAsyncEnumerable<HistoryResponse> StreamAsync(HistoryQuery query)
     {
         var part = await AskAsync<HistoryPart>(new HistoryOpen { Query = query }, HistoryPartTimeout).ConfigureAwait(false);
         try
         {
-            while (part.Answer is { } response)
+            while (part.Response is { } response)
             {
                 yield return response;
                 if (part.Last)
@@ -307,7 +307,7 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             try
             {
-                var response = await SendAsync(new DashboardHello { Who = _userName, Version = ProgramContext.Version }, helloTimeout)
+                var response = await SendAsync(new DashboardHello { User = _userName, Version = ProgramContext.Version }, helloTimeout)
                     .ConfigureAwait(false);
                 if (response is DashboardWelcome welcome)
                 {

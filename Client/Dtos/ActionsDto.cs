@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Client.Dtos;
 
 /// <summary>The actions that are allowed on a node.</summary>
-internal readonly struct ActionsDto(ActionsAllowed allowed)
+internal readonly struct ActionsDto(AllowedActions allowed)
 {
     /// <summary>Gets a ticket that is valid for one action within 30 seconds.</summary>
     public string Ticket => allowed.Ticket.ToString(CultureInfo.InvariantCulture);
@@ -18,20 +18,20 @@ internal readonly struct ActionsDto(ActionsAllowed allowed)
 internal readonly record struct AllowedActionDto(string Verb, string Target, string State);
 
 /// <summary>The audit record of a node action.</summary>
-internal readonly struct ActionDto(MachineAction action)
+internal readonly struct ActionDto(ActionRecord action)
 {
     public string Id => action.Id.ToString(CultureInfo.InvariantCulture);
-    public string Who => action.Word.Who;
-    public DateTimeOffset? Time => Json.ToTimestamp(action.Word.TimeMs);
+    public string Who => action.Attribution.User;
+    public DateTimeOffset? Time => Json.ToTimestamp(action.Attribution.TimeMs);
     public string Node => action.Node;
     public string Verb => action.Verb;
     public string Target => action.Target;
     public string? Alert => Json.NullIfEmpty(action.Alert);
     public DateTimeOffset? Ended => Json.ToTimestamp(action.EndedMs);
     public int? ExitCode => action.EndedMs > 0 ? action.ExitCode : null;
-    public string Text => ActionWords.Sentence(action);
+    public string Text => ActionText.FormatSentence(action);
 
-    public static ActionDto? From(MachineAction? action) => action is null ? null : new ActionDto(action);
+    public static ActionDto? From(ActionRecord? action) => action is null ? null : new ActionDto(action);
 }
 
 /// <summary>The output of an action or log stream.</summary>

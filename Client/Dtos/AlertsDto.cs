@@ -4,15 +4,15 @@ using ClusterMonitor.Client.Formatting;
 namespace ClusterMonitor.Client.Dtos;
 
 /// <summary>
-/// The active and recently resolved alerts, together with silences and alerting errors. Resolved alerts are included for one hour.
+/// The active and recently resolved alerts, together with mutes and alerting errors. Resolved alerts are included for one hour.
 /// </summary>
 internal readonly struct AlertsDto(AlertsFrame frame, IEnumerable<AlertInfo> alerts)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(frame.TimeMs);
     public int Firing => frame.Counts is { } counts ? AlertFormatter.CountFiring(counts) : 0;
     public IEnumerable<AlertDto> Alerts => alerts.Select(a => new AlertDto(a));
-    public IEnumerable<SilenceDto> Silences => frame.Silences.Select(s => new SilenceDto(s));
-    public IEnumerable<string> Troubles => AlertFormatter.FormatErrors(frame.Troubles, frame.RulesProblem);
+    public IEnumerable<MuteDto> Silences => frame.Mutes.Select(s => new MuteDto(s));
+    public IEnumerable<string> Troubles => AlertFormatter.FormatErrors(frame.ReceiverErrors, frame.RulesProblem);
 
     /// <summary>Gets the number of matching active alerts that exceed the limit of the list.</summary>
     public int Omitted => AlertFormatter.CountActive(frame.Omitted);
@@ -23,8 +23,8 @@ internal readonly struct AlertsDto(AlertsFrame frame, IEnumerable<AlertInfo> ale
 internal readonly struct OmittedAlertsDto(OmittedAlerts group)
 {
     public string Rule => group.Rule;
-    public string State => group.State.Word();
-    public string Severity => group.Severity.Word();
+    public string State => group.State.ToName();
+    public string Severity => group.Severity.ToName();
     public bool Acknowledged => group.Acknowledged;
     public bool Muted => group.Muted;
     public bool Inhibited => group.Inhibited;
@@ -34,8 +34,8 @@ internal readonly struct OmittedAlertsDto(OmittedAlerts group)
 internal readonly struct AlertDto(AlertInfo alert)
 {
     public string Id => alert.Id;
-    public string State => alert.State.Word();
-    public string Severity => alert.Severity.Word();
+    public string State => alert.State.ToName();
+    public string Severity => alert.Severity.ToName();
     public string Rule => alert.Rule;
     public string Node => alert.Node;
     public string NodeId => alert.NodeId;
@@ -63,15 +63,15 @@ internal readonly struct AlertDto(AlertInfo alert)
 
     public string Ended => alert.Ended;
     public OperatorNoteDto? Acknowledged => alert.Acknowledged is { } note ? new OperatorNoteDto(note) : null;
-    public DateTimeOffset? SilencedUntil => Json.ToTimestamp(alert.SilencedUntilMs);
-    public string Silence => alert.SilenceId;
+    public DateTimeOffset? SilencedUntil => Json.ToTimestamp(alert.MutedUntilMs);
+    public string Silence => alert.MuteId;
     public bool Maintenance => alert.Held;
     public string Cause => alert.Cause;
-    public string Incident => alert.Incident;
+    public string Incident => alert.GroupId;
     public bool Flapping => alert.Flapping;
 
     /// <summary>Gets the receivers for which at least one recipient accepted a notification.</summary>
-    public IEnumerable<string> Told => alert.Told;
+    public IEnumerable<string> Told => alert.Notified;
 
     /// <summary>Gets whether the alert was resolved by a release that did not record its receivers.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -146,22 +146,22 @@ internal readonly struct AlertDeliveryDto(AlertInfo alert, AlertDelivery deliver
         .Select(delivery => new AlertDeliveryDto(alert, delivery));
 }
 
-internal readonly struct OperatorNoteDto(AlertWord note)
+internal readonly struct OperatorNoteDto(Attribution note)
 {
-    public string Who => note.Who;
+    public string Who => note.User;
     public DateTimeOffset? Time => Json.ToTimestamp(note.TimeMs);
-    public string Why => note.Why;
+    public string Why => note.Reason;
 }
 
-internal readonly struct SilenceDto(SilenceInfo silence)
+internal readonly struct MuteDto(MuteInfo mute)
 {
-    public string Id => silence.Id;
-    public string Rule => silence.Rule;
-    public string Node => silence.Node;
-    public string Alert => silence.AlertId;
-    public string Description => AlertFormatter.Format(silence);
-    public SortedList<string, string> Labels => Json.ToSortedMap(silence.Labels);
-    public DateTimeOffset? Until => Json.ToTimestamp(silence.UntilMs);
-    public string? Who => silence.Set?.Who;
-    public string? Why => silence.Set?.Why;
+    public string Id => mute.Id;
+    public string Rule => mute.Rule;
+    public string Node => mute.Node;
+    public string Alert => mute.AlertId;
+    public string Description => AlertFormatter.Format(mute);
+    public SortedList<string, string> Labels => Json.ToSortedMap(mute.Labels);
+    public DateTimeOffset? Until => Json.ToTimestamp(mute.UntilMs);
+    public string? Who => mute.Set?.User;
+    public string? Why => mute.Set?.Reason;
 }

@@ -26,7 +26,7 @@ internal readonly struct ApplicationDto(WorkloadLine line, IEnumerable<MetricDto
     public bool Discovered => _info.Discovered;
     public string State => line.State;
     public DateTimeOffset? Since => Json.ToTimestamp(_info.SinceMs);
-    public bool Trouble => line.InTrouble;
+    public bool Trouble => line.HasProblem;
     public string? Message => Json.NullIfEmpty(_info.Message);
     public string? Setup => Json.NullIfEmpty(_info.Setup);
     public string? Board => Json.NullIfEmpty(line.Board);

@@ -22,7 +22,7 @@ internal sealed record BacktestDto(
     IEnumerable<BacktestSeriesDto> Series,
     IEnumerable<string> Warnings)
 {
-    public static BacktestDto Create(ReplayAnswer answer) => new(
+    public static BacktestDto Create(ReplayResponse answer) => new(
         Json.ToTimestamp(answer.FromMs),
         Json.ToTimestamp(answer.ToMs),
         answer.Nodes,

@@ -7,28 +7,28 @@ internal readonly struct ChecksDto(ChecksFrame frame)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(frame.TimeMs);
     public string? Problem => Json.NullIfEmpty(frame.Problem);
-    public IEnumerable<CheckDto> Services => frame.Services.Select(s => new CheckDto(s));
+    public IEnumerable<CheckDto> Services => frame.Checks.Select(s => new CheckDto(s));
 }
 
 /// <param name="includeHistory">Whether to include outages and state transitions.</param>
-internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false, bool isPaused = false)
+internal readonly struct CheckDto(CheckInfo check, bool includeHistory = false, bool isPaused = false)
 {
     public const string PausedState = "paused";
 
-    private readonly NodeStanding _status = (isPaused ? null : check.Standing) ?? new NodeStanding();
+    private readonly NodeStatus _status = (isPaused ? null : check.Status) ?? new NodeStatus();
 
     public string Name => check.Name;
-    public string Kind => check.Kind.Word();
+    public string Kind => check.Kind.ToName();
     public string Target => check.Target;
-    public string State => isPaused ? PausedState : _status.State.Word();
+    public string State => isPaused ? PausedState : _status.State.ToName();
     public DateTimeOffset? Since => Json.ToTimestamp(_status.SinceMs);
     public DateTimeOffset? StateStart => Json.ToTimestamp(_status.GetStartMs());
     public string Reason => _status.Reason;
     public bool HasWarning => check.HasWarning;
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_status.MaintenanceUntilMs);
-    public string? Machine => Json.NullIfEmpty(check.Machine);
+    public string? Machine => Json.NullIfEmpty(check.HostNode);
     public double IntervalS => check.IntervalMs / 1000.0;
-    public int Quorum => check.Agree;
+    public int Quorum => check.Quorum;
     public AvailabilityDto Availability => new(_status);
     public UnobservedDto Unobserved => new(_status);
     public string? Title => Json.NullIfEmpty(check.Title);
@@ -50,7 +50,7 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PushPublicKeyPin { get; init; }
 
-    public IEnumerable<LocationResultDto> Places => check.Places.Select(p => new LocationResultDto(p));
+    public IEnumerable<LocationResultDto> Places => check.Locations.Select(p => new LocationResultDto(p));
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IEnumerable<OutageDto>? Outages => includeHistory ? check.Outages.Select(o => new OutageDto(o)) : null;
@@ -81,19 +81,19 @@ internal readonly struct CheckTimelineDto(CheckTimeline timeline)
 
 internal readonly struct CheckPeriodDto(CheckPeriod period)
 {
-    public string State => period.State.Word();
+    public string State => period.State.ToName();
     public DateTimeOffset? From => Json.ToTimestamp(period.FromMs);
     public DateTimeOffset? To => Json.ToTimestamp(period.ToMs);
     public string Reason => period.Reason;
 }
 
 /// <summary>The result of a check from a single location.</summary>
-internal readonly struct LocationResultDto(PlaceSeen location)
+internal readonly struct LocationResultDto(LocationStatus location)
 {
     private readonly CheckResult? _lastResult = location.Last;
 
     public string Node => location.Node;
-    public string Says => location.Says.Word();
+    public string Says => location.Result.ToName();
     public DateTimeOffset? Since => Json.ToTimestamp(location.SinceMs);
     public DateTimeOffset? Time => Json.ToTimestamp(_lastResult?.TimeMs ?? 0);
     public string? Reason => _lastResult?.Reason;
@@ -114,14 +114,14 @@ internal readonly struct PhasesDto(CheckPhases phases)
     public double? Connect => Json.ToMilliseconds(phases.ConnectUs);
     public double? Tls => Json.ToMilliseconds(phases.TlsUs);
     public double? FirstByte => Json.ToMilliseconds(phases.FirstByteUs);
-    public double? All => Json.ToMilliseconds(phases.AllUs);
+    public double? All => Json.ToMilliseconds(phases.TotalUs);
 }
 
 internal readonly struct TransitionDto(StateChanged change)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(change.TimeMs);
     public string From => EventLine.FormatPreviousState(change.From);
-    public string To => change.To.Word();
+    public string To => change.To.ToName();
     public string Reason => change.Reason;
     public string? Evidence => change.Evidence?.Detail;
     public IEnumerable<CorrectionDto> Corrections => change.Corrections.Select(c => new CorrectionDto(c, c.NodeId, isCheck: true));

@@ -11,7 +11,7 @@ internal readonly struct EventSummaryDto(EventLine line)
     /// <summary>Gets the new state, the state of a correction, or the severity of an alert unless it has resolved.</summary>
     public string To => line switch
     {
-        { Correction: { } correction } => correction.State.Word(),
+        { Correction: { } correction } => correction.State.ToName(),
         { Alert: not null } => line.ToLabel,
         _ => line.ToStateName,
     };

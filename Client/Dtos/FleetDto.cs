@@ -27,7 +27,7 @@ internal readonly struct NodeDto(FleetRow row)
     public string Name => row.Name;
     public string Id => row.Id;
     public string Address => Json.GetHostAndPort(row.Identity.Address);
-    public string State => row.State.Word();
+    public string State => row.State.ToName();
     public DateTimeOffset? Since => Json.ToTimestamp(row.Status.SinceMs);
     public DateTimeOffset? StateStart => Json.ToTimestamp(row.Status.GetStartMs());
     public string Reason => row.Status.Reason;
@@ -83,7 +83,7 @@ internal sealed class SummaryConverter : JsonConverter<SummaryDto>
 }
 
 /// <summary>The uptime ratio of a node or check for each time window, from 0 to 1.</summary>
-internal readonly struct AvailabilityDto(NodeStanding status)
+internal readonly struct AvailabilityDto(NodeStatus status)
 {
     [JsonPropertyName("1h")] public double? Hour => Json.FiniteOrNull(status.Availability1H);
     [JsonPropertyName("24h")] public double? Day => Json.FiniteOrNull(status.Availability24H);
@@ -92,7 +92,7 @@ internal readonly struct AvailabilityDto(NodeStanding status)
 }
 
 /// <summary>The fraction of each time window that was not observed, from 0 to 1.</summary>
-internal readonly struct UnobservedDto(NodeStanding status)
+internal readonly struct UnobservedDto(NodeStatus status)
 {
     [JsonPropertyName("1h")] public double Hour => status.Unobserved1H;
     [JsonPropertyName("24h")] public double Day => status.Unobserved24H;

@@ -4,7 +4,7 @@ using ClusterMonitor.Client.Fleet;
 namespace ClusterMonitor.Client.Dtos;
 
 /// <summary>A historical time series, or one part of a streamed series.</summary>
-internal readonly struct SeriesDto(HistoryAnswer response, HistorySeries series)
+internal readonly struct SeriesDto(HistoryResponse response, HistorySeries series)
 {
     public string Node => response.Node;
     public string Metric => series.Selector?.Metric ?? "";
@@ -18,7 +18,7 @@ internal readonly struct SeriesDto(HistoryAnswer response, HistorySeries series)
     public SeriesPointsDto Points => new(series);
 }
 
-internal readonly struct TopDto(TopQuery query, TopAnswer response)
+internal readonly struct TopDto(TopQuery query, TopResponse response)
 {
     public string Metric => query.Selector.Metric;
     public SortedList<string, string> Attributes => Json.ToSortedMap(query.Selector.Attributes);
@@ -76,7 +76,7 @@ internal readonly struct CorrectionDto(AvailabilityCorrection correction, string
 
     /// <summary>Gets the end of the period, or null if it lasts until the next state change.</summary>
     public DateTimeOffset? To => correction.ToMs == long.MaxValue ? null : Json.ToTimestamp(correction.ToMs);
-    public string State => correction.State.Word();
+    public string State => correction.State.ToName();
     public string Reason => correction.Reason;
 }
 
@@ -96,11 +96,11 @@ internal readonly struct AuditEntryDto(AuditEntry entry)
     public string? Error => Json.NullIfEmpty(entry.Error);
 }
 
-internal readonly struct OperatorEventDto(AlertDeed entry)
+internal readonly struct OperatorEventDto(OperatorEvent entry)
 {
-    public DateTimeOffset? Time => Json.ToTimestamp(entry.Word.TimeMs);
-    public string Who => entry.Word.Who;
-    public string What => entry.What;
-    public string Why => entry.Word.Why;
+    public DateTimeOffset? Time => Json.ToTimestamp(entry.Attribution.TimeMs);
+    public string Who => entry.Attribution.User;
+    public string What => entry.Description;
+    public string Why => entry.Attribution.Reason;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(entry.Action);
 }

@@ -124,7 +124,7 @@ internal static class Json
 [JsonSerializable(typeof(EmptyRequest))]
 [JsonSerializable(typeof(ReasonRequest))]
 [JsonSerializable(typeof(DurationRequest))]
-[JsonSerializable(typeof(SilenceRequest))]
+[JsonSerializable(typeof(MuteRequest))]
 [JsonSerializable(typeof(IEnumerable<AlertDto>))]
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(IEnumerable<MaintenanceDto>))]

@@ -24,7 +24,7 @@ internal readonly struct KubernetesObjectDto(WorkloadLine line)
     public string Kind => line.Kubernetes.Kind;
     public string Name => line.Name;
     public string State => line.State;
-    public bool Trouble => line.InTrouble;
+    public bool Trouble => line.HasProblem;
     public int? Desired => KubernetesObjects.HasReplicas(line) ? line.Kubernetes.Desired : null;
     public int? Available => KubernetesObjects.HasReplicas(line) ? line.Kubernetes.Available : null;
     public string? Reason => Json.NullIfEmpty(line.Output);

@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Client.Dtos;
 
-/// <summary>The values of <see cref="Mute.Kind"/>.</summary>
+/// <summary>The values of <see cref="MuteListEntry.Kind"/>.</summary>
 internal static class MuteKinds
 {
-    public const string Silenced = "silenced";
+    public const string Muted = "silenced";
     public const string Acknowledged = "acknowledged";
     public const string Inhibited = "inhibited";
     public const string Unconfirmed = "unconfirmed";
@@ -17,17 +17,17 @@ internal static class MuteKinds
     /// <summary>Returns the word that the interfaces show for a kind.</summary>
     public static string Format(string kind) => kind switch
     {
-        Silenced => "muted",
+        Muted => "muted",
         _ => kind,
     };
 }
 
-internal sealed record MutesDto(int Total, IEnumerable<MuteDto> Mutes)
+internal sealed record MutesDto(int Total, IEnumerable<MuteListEntryDto> Mutes)
 {
-    public static MutesDto From(MuteList list) => new(list.Total, list.Mutes.Select(mute => new MuteDto(mute)));
+    public static MutesDto From(MuteList list) => new(list.Total, list.Mutes.Select(mute => new MuteListEntryDto(mute)));
 }
 
-internal readonly struct MuteDto(Mute mute)
+internal readonly struct MuteListEntryDto(MuteListEntry mute)
 {
     public string Kind => mute.Kind;
     public string TargetType => mute.TargetType;

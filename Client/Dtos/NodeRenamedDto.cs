@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client.Dtos;
 
-/// <param name="Warnings">The entries and silences that gain or lose the node.</param>
+/// <param name="Warnings">The entries and mutes that gain or lose the node.</param>
 internal sealed record NodeRenamedDto(string Done, IReadOnlyList<string> Warnings);
 
 /// <param name="Name">The new name.</param>

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Client.Dtos;
 internal readonly struct StatusDto(FleetState fleet, StatusSummary status)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(fleet.TimeMs);
-    public string Severity => status.Severity == Messages.Severity.Unspecified ? "ok" : status.Severity.Word();
+    public string Severity => status.Severity == Messages.Severity.Unspecified ? "ok" : status.Severity.ToName();
     public string Summary => status.Text;
     public string Detail => status.Detail;
     public int ProblemCount => status.ProblemCount;
@@ -23,14 +23,14 @@ internal readonly struct StatusDto(FleetState fleet, StatusSummary status)
 internal readonly struct ProblemDto(StatusProblem problem)
 {
     public string Kind => problem.Kind switch { ProblemKind.Node => "node", ProblemKind.Check => "check", _ => "alert" };
-    public string Severity => problem.Severity.Word();
+    public string Severity => problem.Severity.ToName();
     public string Cause => problem.Cause;
     public IEnumerable<string> Names => problem.Names;
     public int Count => problem.Count;
     public DateTimeOffset? Since => Json.ToTimestamp(problem.SinceMs);
     public string Text => problem.Text;
     public string? AcknowledgedBy => Json.NullIfEmpty(problem.AcknowledgedBy);
-    public bool Silenced => problem.Silenced;
+    public bool Silenced => problem.Muted;
     public string? Alert => Json.NullIfEmpty(problem.AlertId);
 }
 
@@ -42,7 +42,7 @@ internal readonly struct NotificationWarningDto(NotificationWarning warning)
         NotificationWarningKind.ReceiversPaused => "receivers-paused",
         NotificationWarningKind.RoutePaused => "route-paused",
         NotificationWarningKind.NoRoute => "no-route",
-        NotificationWarningKind.Silenced => "silenced",
+        NotificationWarningKind.Muted => "silenced",
         NotificationWarningKind.EscalationIgnored => "escalation-ignored",
         NotificationWarningKind.OnCallGap => "on-call-gap",
         NotificationWarningKind.RulePaused => "rule-paused",

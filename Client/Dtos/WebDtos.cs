@@ -84,7 +84,7 @@ internal sealed record ReasonRequest(string? Why);
 /// <param name="For">A duration such as <c>2h</c>.</param>
 internal sealed record DurationRequest(string? For, string? Why);
 
-internal sealed record SilenceRequest(string? Rule, string? Node, Dictionary<string, string?>? Labels, string? For, string? Why);
+internal sealed record MuteRequest(string? Rule, string? Node, Dictionary<string, string?>? Labels, string? For, string? Why);
 
 /// <summary>A request to report a job run.</summary>
 /// <param name="Node">The node name, or null for the seed's own node.</param>
@@ -142,7 +142,7 @@ internal sealed record MaintenanceDto(
     string Name, string Nodes, string When, string Why, string Public, DateTimeOffset? From, DateTimeOffset? To)
 {
     public MaintenanceDto(PlannedMaintenance maintenance)
-        : this(maintenance.Name, maintenance.Nodes, maintenance.When, maintenance.Why, maintenance.Announcement, Json.ToTimestamp(
+        : this(maintenance.Name, maintenance.Nodes, maintenance.When, maintenance.Reason, maintenance.Announcement, Json.ToTimestamp(
             maintenance.FromMs), Json.ToTimestamp(maintenance.ToMs))
     {
     }

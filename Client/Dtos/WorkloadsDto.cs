@@ -21,7 +21,7 @@ internal readonly struct WorkloadDto(WorkloadLine workload)
     public string State => workload.State;
     public string? Health => Json.NullIfEmpty(workload.Health);
     public DateTimeOffset? Started => Json.ToTimestamp(workload.StartedMs);
-    public bool Trouble => workload.InTrouble;
+    public bool Trouble => workload.HasProblem;
 
     /// <summary>Gets the duration of the job's last run, in seconds.</summary>
     public double? Duration => workload.DurationMs > 0 ? workload.DurationMs / 1000.0 : null;

@@ -34,8 +34,8 @@ internal sealed partial class AlertFilter(string node, string search)
             text += $" {redact?.Invoke(alert.FiredText) ?? alert.FiredText}";
         }
 
-        var ids = $"{alert.Id} {alert.Incident} {string.Join(' ', alert.GroupIds.Concat(alert.MergedIds))}";
-        var fields = $"{ids} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
+        var ids = $"{alert.Id} {alert.GroupId} {string.Join(' ', alert.GroupIds.Concat(alert.MergedIds))}";
+        var fields = $"{ids} {alert.Node} {alert.Rule} {text} {alert.Severity.ToName()} {alert.State.ToName()} {labels}";
         return _words.All(word => fields.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 

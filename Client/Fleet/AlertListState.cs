@@ -7,7 +7,7 @@ internal enum AlertCategory
 {
     Firing,
     Acknowledged,
-    Silenced,
+    Muted,
     History,
 }
 
@@ -26,8 +26,8 @@ internal sealed class AlertListState
     public AlertCounts Counts { get; private set; } = new();
     public IReadOnlyList<OmittedAlerts> Omitted { get; private set; } = [];
     public IReadOnlyDictionary<string, OmittedAlerts> OmittedFiringByNode { get; private set; } = new Dictionary<string, OmittedAlerts>();
-    public IReadOnlyList<SilenceInfo> Silences { get; private set; } = [];
-    public IReadOnlyList<ReceiverTrouble> ReceiverErrors { get; private set; } = [];
+    public IReadOnlyList<MuteInfo> Mutes { get; private set; } = [];
+    public IReadOnlyList<ReceiverError> ReceiverErrors { get; private set; } = [];
     public string RulesError { get; private set; } = "";
 
     /// <summary>Gets the resolved alerts, newest first.</summary>
@@ -81,7 +81,7 @@ internal sealed class AlertListState
         bool PrecedesCause(AlertInfo alert) => alert.FiredMs > 0 && alert.FiredMs < sinceMsById[alert.Cause];
     }
 
-    public static bool IsMuted(AlertInfo alert) => alert is { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 };
+    public static bool IsMuted(AlertInfo alert) => alert is { MutedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 };
 
     public static AlertCategory GetCategory(AlertInfo alert) => Categorize(alert.State, alert.Acknowledged is not null, IsMuted(alert));
 
@@ -144,15 +144,15 @@ internal sealed class AlertListState
             OmittedFiringByNode = frame.OmittedFiringByNode;
         }
 
-        Silences = frame.Silences;
-        ReceiverErrors = frame.Troubles;
+        Mutes = frame.Mutes;
+        ReceiverErrors = frame.ReceiverErrors;
         RulesError = frame.RulesProblem;
         IsLoaded = true;
         Version++;
         return true;
     }
 
-    public void ApplyHistory(AlertsAnswer response)
+    public void ApplyHistory(AlertsResponse response)
     {
         IsHistoryLoaded = true;
         OmittedHistoryCount = response.Omitted;
@@ -167,7 +167,7 @@ internal sealed class AlertListState
     {
         AlertState.Resolved => AlertCategory.History,
         _ when isAcknowledged => AlertCategory.Acknowledged,
-        _ when isMuted => AlertCategory.Silenced,
+        _ when isMuted => AlertCategory.Muted,
         _ => AlertCategory.Firing,
     };
 }

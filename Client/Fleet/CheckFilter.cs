@@ -11,7 +11,7 @@ internal static class CheckFilter
 {
     public const string Hint = "such as shop, group=shop, team=web or state:down";
 
-    private static readonly FilterFields<ServiceInfo> Fields = new(
+    private static readonly FilterFields<CheckInfo> Fields = new(
         "check",
         ["up", "degraded", "down", "pending", "maintenance", "unknown", CheckDto.PausedState],
         "use state:, type=, group= or LABEL=VALUE",
@@ -21,36 +21,37 @@ internal static class CheckFilter
     };
 
     /// <summary>The status of a check that is listed from its configuration, because the seed does not run it.</summary>
-    public static NodeStanding PausedStatus { get; } = new() { Availability24H = double.NaN };
+    public static NodeStatus PausedStatus { get; } = new() { Availability24H = double.NaN };
 
-    public static bool IsPaused(ServiceInfo check) => ReferenceEquals(check.Standing, PausedStatus);
+    public static bool IsPaused(CheckInfo check) => ReferenceEquals(check.Status, PausedStatus);
 
-    public static string FormatState(ServiceInfo check) => IsPaused(check) ? CheckDto.PausedState
-        : StateNames.Format(check.Standing.State, isCheck: true);
+    public static string FormatState(CheckInfo check) => IsPaused(check) ? CheckDto.PausedState
+        : StateNames.Format(check.Status.State, isCheck: true);
 
     /// <summary>Returns whether a check is up but fails at some locations.</summary>
-    public static bool IsDegraded(ServiceInfo check) =>
-        check.Standing.State == AvailabilityState.AvailabilityUp && check.Places.Any(p => p.Says is PlaceSays.Bad or PlaceSays.Slow);
+    public static bool IsDegraded(CheckInfo check) =>
+        check.Status.State == AvailabilityState.AvailabilityUp
+            && check.Locations.Any(p => p.Result is LocationResult.Failed or LocationResult.Slow);
 
-    public static FilterTerms<ServiceInfo> Parse(string text) => new(
+    public static FilterTerms<CheckInfo> Parse(string text) => new(
         text,
         Fields,
         static (check, prefix) => GetStateNames(check).Any(name => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)),
         static (check, key) => key == "group" && check.Group.Length > 0 ? check.Group
             : check.Labels.TryGetValue(key, out var value) ? value
-            : key == "type" ? check.Kind.Word()
+            : key == "type" ? check.Kind.ToName()
             : null,
         static (check, term) =>
-            new[] { check.Name, check.Title, check.Group, check.Target, check.Kind.Word(), check.Standing.Reason }
+            new[] { check.Name, check.Title, check.Group, check.Target, check.Kind.ToName(), check.Status.Reason }
                 .Concat(GetStateNames(check))
                 .Any(text => text.Contains(term, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>Returns the name of the state in JSON output and its label in the web UI.</summary>
-    private static string[] GetStateNames(ServiceInfo check) => IsPaused(check) ? [CheckDto.PausedState] :
+    private static string[] GetStateNames(CheckInfo check) => IsPaused(check) ? [CheckDto.PausedState] :
     [
-        check.Standing.State.Word(),
+        check.Status.State.ToName(),
         IsDegraded(check) ? "degraded"
-            : check.Standing.State == AvailabilityState.AvailabilityExpectedOff ? "maintenance"
+            : check.Status.State == AvailabilityState.AvailabilityExpectedOff ? "maintenance"
             : FormatState(check),
     ];
 }

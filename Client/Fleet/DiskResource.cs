@@ -5,12 +5,12 @@ namespace ClusterMonitor.Client.Fleet;
 /// <summary>A resource that a file system can run out of before it runs out of space.</summary>
 /// <param name="Name">The label in lists, which is also part of the metric name.</param>
 /// <param name="MinUtilization">The utilization above which lists can show the resource instead of disk space.</param>
-internal sealed record DiskResource(string Name, string Description, double MinUtilization, Func<NodeVitals, double> GetUtilization)
+internal sealed record DiskResource(string Name, string Description, double MinUtilization, Func<NodeSummary, double> GetUtilization)
 {
-    public static DiskResource Inodes { get; } = new("inodes", "inode usage", 0, vitals => vitals.Inodes);
+    public static DiskResource Inodes { get; } = new("inodes", "inode usage", 0, summary => summary.Inodes);
 
     /// <summary>Gets the btrfs metadata resource. Its usage includes a reserve, so it exceeds space usage on a new file system.</summary>
-    public static DiskResource Metadata { get; } = new("metadata", "btrfs metadata usage", 0.5, vitals => vitals.DiskMetadata)
+    public static DiskResource Metadata { get; } = new("metadata", "btrfs metadata usage", 0.5, summary => summary.DiskMetadata)
     {
         ShortName = "meta",
     };
@@ -26,12 +26,12 @@ internal sealed record DiskResource(string Name, string Description, double MinU
     public char Suffix => Name[0];
 
     /// <summary>Returns the node's most utilized resource, or null if disk space is the most utilized.</summary>
-    public static DiskResource? FindFullest(NodeVitals vitals)
+    public static DiskResource? FindFullest(NodeSummary summary)
     {
         DiskResource? fullest = null;
         foreach (var resource in All)
         {
-            if (resource.IsFuller(resource.GetUtilization(vitals), fullest?.GetUtilization(vitals) ?? vitals.Disk))
+            if (resource.IsFuller(resource.GetUtilization(summary), fullest?.GetUtilization(summary) ?? summary.Disk))
             {
                 fullest = resource;
             }

@@ -30,7 +30,7 @@ internal sealed record EventLine(
     public long ScaledInMs { get; init; }
 
     /// <summary>Gets the node action, or null if the event is not an action.</summary>
-    public MachineAction? Action { get; init; }
+    public ActionRecord? Action { get; init; }
 
     /// <summary>Gets the change of an alert, or null if the event is not about an alert.</summary>
     public AlertEvent? Alert { get; init; }
@@ -50,13 +50,13 @@ internal sealed record EventLine(
     public string ToLabel => Alert switch
     {
         { IsResolved: true } => "resolved",
-        { Severity: var severity } => severity.Word(),
+        { Severity: var severity } => severity.ToName(),
         null => IsStateChange ? StateNames.FormatTransition(To, Reason, IsCheck) : ToStateName,
     };
 
     public string ToStateName => this switch
     {
-        { IsStateChange: true } => To.Word(),
+        { IsStateChange: true } => To.ToName(),
         { IsRejected: true } => "refused",
         { Correction: not null } => "corrected",
         { IsCommand: true } => "operator",
@@ -68,5 +68,5 @@ internal sealed record EventLine(
     /// unmonitored period.
     /// </summary>
     public static string FormatPreviousState(AvailabilityState state) =>
-        state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();
+        state == AvailabilityState.AvailabilityUnspecified ? "none" : state.ToName();
 }

@@ -16,7 +16,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
     private readonly HashSet<(string Node, long TimeMs, long FromMs)> _correctionKeys = [];
     private readonly HashSet<(long TimeMs, string Text)> _commandKeys = [];
-    private readonly Dictionary<ulong, MachineAction> _actions = [];
+    private readonly Dictionary<ulong, ActionRecord> _actions = [];
     private readonly Dictionary<string, string> _causesByAlertId = [];
     private readonly Dictionary<string, long> _removedAtMsByNodeId = [];
     private List<EventLine>? _summary;
@@ -46,10 +46,10 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     public bool IsFull => Lines.Count >= capacity;
 
-    public static AlertDeed ToCommand(NodeForgotten removal) => new()
+    public static OperatorEvent ToCommand(NodeForgotten removal) => new()
     {
-        Word = new AlertWord { Who = removal.Who, TimeMs = removal.TimeMs },
-        What = $"{(removal.Retired ? "retired" : "removed")} node {removal.Name}",
+        Attribution = new Attribution { User = removal.User, TimeMs = removal.TimeMs },
+        Description = $"{(removal.Retired ? "retired" : "removed")} node {removal.Name}",
     };
 
     /// <summary>Clears the log if it has entries after the specified time, so that they are reloaded after a clock correction.</summary>
@@ -79,11 +79,11 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     /// <summary>Adds the events that are not yet in the log.</summary>
     /// <returns>The added entries, oldest first.</returns>
-    public IReadOnlyList<EventLine> Append(EventsAnswer response)
+    public IReadOnlyList<EventLine> Append(EventsResponse response)
     {
         IsLoaded = true;
         var newLines = new List<EventLine>();
-        foreach (var (change, isCheck) in response.Transitions.Select(t => (t, false)).Concat(response.Services.Select(t => (t, true))))
+        foreach (var (change, isCheck) in response.Transitions.Select(t => (t, false)).Concat(response.Checks.Select(t => (t, true))))
         {
             LatestTransitionMs = Math.Max(LatestTransitionMs, change.TimeMs);
             if (_eventKeys.Add((change.TimeMs, change.NodeId, (int)change.To)))
@@ -126,22 +126,24 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     /// <summary>Creates a query for actions that are new or were still running at the last update.</summary>
     public AlertsQuery CreateActionsQuery(long fromMs, long toMs)
     {
-        var from = _actions.Values.Where(a => a.EndedMs == 0).MinBy(a => a.Word.TimeMs) ?? _actions.Values.MaxBy(a => a.Word.TimeMs);
-        return new AlertsQuery { FromMs = Math.Min(from?.Word.TimeMs ?? fromMs, toMs), ToMs = toMs, Limit = 1 };
+        var from = _actions.Values.Where(a => a.EndedMs == 0).MinBy(a => a.Attribution.TimeMs)
+            ?? _actions.Values.MaxBy(a => a.Attribution.TimeMs);
+        return new AlertsQuery { FromMs = Math.Min(from?.Attribution.TimeMs ?? fromMs, toMs), ToMs = toMs, Limit = 1 };
     }
 
     /// <summary>Adds new or updated actions. When an action completes, its existing entry is replaced.</summary>
     /// <returns>The added entries, oldest first.</returns>
-    public IReadOnlyList<EventLine> Append(AlertsAnswer response)
+    public IReadOnlyList<EventLine> Append(AlertsResponse response)
     {
         var newLines = new List<EventLine>();
-        foreach (var action in response.Deeds.Select(d => d.Action)
+        foreach (var action in response.OperatorEvents.Select(d => d.Action)
             .Where(a => a is not null && !a.Equals(_actions.GetValueOrDefault(a.Id))))
         {
             _actions[action.Id] = action;
             Lines.RemoveAll(l => l.Action?.Id == action.Id);
             newLines.Add(
-                new EventLine(action.Word.TimeMs, action.NodeId, action.Node, 0, 0, ActionWords.Sentence(action), IsRejected: false)
+                new EventLine(
+                    action.Attribution.TimeMs, action.NodeId, action.Node, 0, 0, ActionText.FormatSentence(action), IsRejected: false)
                 {
                     Action = action,
                 });
@@ -152,15 +154,15 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     /// <summary>Adds the acknowledgments, mutes and renames in the response to <see cref="CreateActionsQuery"/>.</summary>
     /// <returns>The added entries, oldest first.</returns>
-    public IReadOnlyList<EventLine> AppendCommands(AlertsAnswer response)
+    public IReadOnlyList<EventLine> AppendCommands(AlertsResponse response)
     {
         HasOmittedCommands |= response.OmittedRenames > 0;
-        return AddCommands(response.Deeds.Where(deed => deed is { Action: null, Word: not null }));
+        return AddCommands(response.OperatorEvents.Where(operatorEvent => operatorEvent is { Action: null, Attribution: not null }));
     }
 
     /// <summary>Adds the removals and retirements of nodes.</summary>
     /// <returns>The added entries, oldest first.</returns>
-    public IReadOnlyList<EventLine> AppendCommands(EventsAnswer response)
+    public IReadOnlyList<EventLine> AppendCommands(EventsResponse response)
     {
         HasOmittedCommands |= response.RemovalsTruncated;
         foreach (var removal in response.Removals.Where(removal => !removal.Retired))
@@ -179,7 +181,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     /// <summary>Adds an entry for each time that an alert fired or resolved within the range of the query.</summary>
     /// <returns>The added entries, oldest first.</returns>
-    public IReadOnlyList<EventLine> AppendAlerts(AlertsQuery query, AlertsAnswer response)
+    public IReadOnlyList<EventLine> AppendAlerts(AlertsQuery query, AlertsResponse response)
     {
         HasOmittedAlerts |= response.Omitted > 0;
         var newLines = new List<EventLine>();
@@ -246,16 +248,16 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
             || _changeKeys.Contains((line.Name, line.To, line.Reason, !line.IsCheck, line.IsCheck ? second + 1 : second - 1));
     }
 
-    private List<EventLine> AddCommands(IEnumerable<AlertDeed> commands)
+    private List<EventLine> AddCommands(IEnumerable<OperatorEvent> commands)
     {
         var newLines = new List<EventLine>();
         foreach (var command in commands)
         {
-            var word = command.Word;
-            if (_commandKeys.Add((word.TimeMs, command.What)))
+            var attribution = command.Attribution;
+            if (_commandKeys.Add((attribution.TimeMs, command.Description)))
             {
-                var text = word.Why.Length > 0 ? $"{command.What}: {word.Why}" : command.What;
-                newLines.Add(new EventLine(word.TimeMs, "", word.Who, 0, 0, text, IsRejected: false) { IsCommand = true });
+                var text = attribution.Reason.Length > 0 ? $"{command.Description}: {attribution.Reason}" : command.Description;
+                newLines.Add(new EventLine(attribution.TimeMs, "", attribution.User, 0, 0, text, IsRejected: false) { IsCommand = true });
             }
         }
 

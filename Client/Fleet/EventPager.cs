@@ -10,8 +10,8 @@ internal static class EventPager
 
     /// <param name="query">The query. The limit determines the page size.</param>
     /// <returns>The page and the exclusive end time of the next page, which is null if there are no older events.</returns>
-    public static async Task<(EventsAnswer Response, long? NextToMs)> ReadAsync(
-        Func<EventsQuery, Task<EventsAnswer>> sendQuery, EventsQuery query)
+    public static async Task<(EventsResponse Response, long? NextToMs)> ReadAsync(
+        Func<EventsQuery, Task<EventsResponse>> sendQuery, EventsQuery query)
     {
         query = query.Clone();
         while (true)
@@ -20,14 +20,14 @@ internal static class EventPager
 
             // The limit may have cut off some events that share the oldest timestamp. Defer all events with that timestamp to the next
             // page.
-            var cutoffMs = Math.Max(GetCutoffMs(response.Transitions, query.Limit), GetCutoffMs(response.Services, query.Limit));
+            var cutoffMs = Math.Max(GetCutoffMs(response.Transitions, query.Limit), GetCutoffMs(response.Checks, query.Limit));
             if (cutoffMs < 0)
             {
                 return (response, null);
             }
 
             var page = FilterAfter(response, cutoffMs);
-            if (page.Transitions.Count + page.Services.Count > 0)
+            if (page.Transitions.Count + page.Checks.Count > 0)
             {
                 return (page, cutoffMs + 1);
             }
@@ -37,10 +37,10 @@ internal static class EventPager
     }
 
     /// <summary>Reads all pages and returns the events, oldest first.</summary>
-    public static async Task<EventsAnswer> ReadAllAsync(Func<EventsQuery, Task<EventsAnswer>> sendQuery, EventsQuery query)
+    public static async Task<EventsResponse> ReadAllAsync(Func<EventsQuery, Task<EventsResponse>> sendQuery, EventsQuery query)
     {
         query = new EventsQuery(query) { Limit = PageSize };
-        var pages = new Stack<EventsAnswer>();
+        var pages = new Stack<EventsResponse>();
         for (long? to = query.ToMs; to is { } end;)
         {
             query.ToMs = end;
@@ -51,7 +51,7 @@ internal static class EventPager
             query.IncludeCorrections = false;
         }
 
-        var all = new EventsAnswer();
+        var all = new EventsResponse();
         foreach (var page in pages)
         {
             all.MergeFrom(page);
@@ -62,10 +62,10 @@ internal static class EventPager
 
     private static long GetCutoffMs(IList<StateChanged> changes, int limit) => changes.Count >= limit ? changes[0].TimeMs : -1;
 
-    private static EventsAnswer FilterAfter(EventsAnswer response, long cutoffMs) => new()
+    private static EventsResponse FilterAfter(EventsResponse response, long cutoffMs) => new()
     {
         Transitions = { response.Transitions.Where(t => t.TimeMs > cutoffMs) },
-        Services = { response.Services.Where(t => t.TimeMs > cutoffMs) },
+        Checks = { response.Checks.Where(t => t.TimeMs > cutoffMs) },
         Refusals = { response.Refusals.Where(r => r.TimeMs > cutoffMs) },
         Maintenance = { response.Maintenance.Where(m => m.FromMs > cutoffMs) },
         Corrections = { response.Corrections },

@@ -120,7 +120,7 @@ internal sealed class EventSummarizer
         else if (IsSettled(line.To) && _lastGap is var (gapRow, _) && subject.GapRow == gapRow)
         {
             var gap = _rows[gapRow];
-            _rows[gapRow] = gap with { Reason = $"resumed after {Durations.Say(line.TimeMs - gap.TimeMs)}; {gap.Reason}" };
+            _rows[gapRow] = gap with { Reason = $"resumed after {Durations.Format(line.TimeMs - gap.TimeMs)}; {gap.Reason}" };
             _lastGap = null;
         }
 

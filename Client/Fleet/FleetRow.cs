@@ -8,7 +8,7 @@ internal sealed class FleetRow(string id)
     public const string RetiringState = "retiring";
 
     private static readonly NodeIdentity EmptyIdentity = new();
-    private static readonly NodeStanding EmptyStatus = new();
+    private static readonly NodeStatus EmptyStatus = new();
 
     public string Id { get; } = id;
 
@@ -16,13 +16,13 @@ internal sealed class FleetRow(string id)
     public int Index { get; init; }
 
     public NodeIdentity Identity { get; private set; } = EmptyIdentity;
-    public NodeStanding Status { get; private set; } = EmptyStatus;
+    public NodeStatus Status { get; private set; } = EmptyStatus;
 
     /// <summary>
     /// Gets the latest metrics. The instance is updated in place. In a large fleet, allocating a new instance per update would cause GC
     /// promotions.
     /// </summary>
-    public NodeVitals Metrics { get; } = SummaryColumn.NothingKnown();
+    public NodeSummary Metrics { get; } = SummaryColumn.NothingKnown();
 
     /// <summary>
     /// Gets the recent CPU usage. The buffer holds slightly more than one minute of samples because sparkline cells are aligned to fixed
@@ -53,7 +53,7 @@ internal sealed class FleetRow(string id)
     public string DisplayStateName => IsRetiring ? RetiringState : StateNames.Format(DisplayState);
 
     /// <summary>Gets the state identifier used by filters and the web UI.</summary>
-    public string StateKey => IsRetiring ? RetiringState : State.Word();
+    public string StateKey => IsRetiring ? RetiringState : State.ToName();
 
     public bool IsInMaintenance => Status.MaintenanceUntilMs > 0;
 
@@ -69,10 +69,10 @@ internal sealed class FleetRow(string id)
     public bool AreHostMetricsDisabled => Identity is { Cores: 0, IsDevice: false };
 
     /// <summary>Returns the value that lists show for a column. The disk column shows the fullest resource.</summary>
-    public static double GetValue(SummaryColumn column, NodeVitals vitals) =>
-        ReferenceEquals(column, SummaryColumn.Disk) && DiskResource.FindFullest(vitals) is { } resource
-            ? resource.GetUtilization(vitals)
-            : column.Get(vitals);
+    public static double GetValue(SummaryColumn column, NodeSummary summary) =>
+        ReferenceEquals(column, SummaryColumn.Disk) && DiskResource.FindFullest(summary) is { } resource
+            ? resource.GetUtilization(summary)
+            : column.Get(summary);
 
     /// <summary>Returns the value that lists show for a summary column, or NaN if the value is unknown.</summary>
     public double GetValue(SummaryColumn column) => HasCurrentMetrics ? GetValue(column, Metrics) : double.NaN;
@@ -94,15 +94,15 @@ internal sealed class FleetRow(string id)
     public void Apply(FleetNode change)
     {
         Identity = change.Identity ?? Identity;
-        if (change.Standing is { } status)
+        if (change.Status is { } status)
         {
             Status = status;
             State = status.State;
         }
 
-        if (change.Vitals is not null)
+        if (change.Summary is not null)
         {
-            CopyMetrics(change.Vitals);
+            CopyMetrics(change.Summary);
         }
 
         if (change.CpuTrail.Length > 0)
@@ -110,33 +110,33 @@ internal sealed class FleetRow(string id)
             CpuHistory.Load(change.CpuTrail.Span, Metrics.TimeMs / 1000);
         }
 
-        if (change.Vitals is { } vitals)
+        if (change.Summary is { } summary)
         {
-            CpuHistory.Add(vitals.TimeMs, vitals.Cpu);
+            CpuHistory.Add(summary.TimeMs, summary.Cpu);
         }
     }
 
-    private void CopyMetrics(NodeVitals vitals)
+    private void CopyMetrics(NodeSummary summary)
     {
-        Metrics.TimeMs = vitals.TimeMs;
-        Metrics.Cpu = vitals.Cpu;
-        Metrics.Memory = vitals.Memory;
-        Metrics.Swap = vitals.Swap;
-        Metrics.Disk = vitals.Disk;
-        Metrics.Inodes = vitals.Inodes;
-        Metrics.DiskMetadata = vitals.DiskMetadata;
-        Metrics.RxBytesPerS = vitals.RxBytesPerS;
-        Metrics.TxBytesPerS = vitals.TxBytesPerS;
-        Metrics.ReadBytesPerS = vitals.ReadBytesPerS;
-        Metrics.WriteBytesPerS = vitals.WriteBytesPerS;
-        Metrics.Load1 = vitals.Load1;
-        Metrics.TakenToSeedMs = vitals.TakenToSeedMs;
-        Metrics.Containers = vitals.Containers;
-        Metrics.Applications = vitals.Applications;
+        Metrics.TimeMs = summary.TimeMs;
+        Metrics.Cpu = summary.Cpu;
+        Metrics.Memory = summary.Memory;
+        Metrics.Swap = summary.Swap;
+        Metrics.Disk = summary.Disk;
+        Metrics.Inodes = summary.Inodes;
+        Metrics.DiskMetadata = summary.DiskMetadata;
+        Metrics.RxBytesPerS = summary.RxBytesPerS;
+        Metrics.TxBytesPerS = summary.TxBytesPerS;
+        Metrics.ReadBytesPerS = summary.ReadBytesPerS;
+        Metrics.WriteBytesPerS = summary.WriteBytesPerS;
+        Metrics.Load1 = summary.Load1;
+        Metrics.LatencyMs = summary.LatencyMs;
+        Metrics.Containers = summary.Containers;
+        Metrics.Applications = summary.Applications;
         Metrics.ClearUpdates();
-        if (vitals.HasUpdates)
+        if (summary.HasUpdates)
         {
-            Metrics.Updates = vitals.Updates;
+            Metrics.Updates = summary.Updates;
         }
     }
 }

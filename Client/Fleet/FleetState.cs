@@ -60,14 +60,14 @@ internal sealed class FleetState
     /// <summary>Creates a request for the latest changes or for the next part of a frame.</summary>
     /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
     /// <param name="viewport">The visible subset of a large fleet, or null for all nodes.</param>
-    public FleetPull CreatePullRequest(int maxWaitMs = 0, FleetSight? viewport = null) => new()
+    public FleetPull CreatePullRequest(int maxWaitMs = 0, FleetViewport? viewport = null) => new()
     {
         SeedIncarnation = SeedIncarnation,
         KnownVersion = Version,
         MaxWaitMs = maxWaitMs,
         Parts = true,
         After = _continuationId,
-        Sight = viewport,
+        Viewport = viewport,
         IncludeStatus = IncludesStatus,
         StatusVersion = Status?.Version ?? 0,
     };
@@ -146,7 +146,7 @@ internal sealed class FleetState
                 StructureVersion++;
             }
 
-            if (change.Standing is { } status && status.State != row.State)
+            if (change.Status is { } status && status.State != row.State)
             {
                 _counts = null;
             }

@@ -40,7 +40,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
     /// <summary>Creates the command to send to the seed. The seed validates the days and the remaining fields.</summary>
     /// <param name="name">The name of the config block, or an empty string to derive a name from the nodes and days.</param>
     /// <param name="error">The validation error, or null on success.</param>
-    public KeepMaintenance? ToCommand(string name, string user, out string? error)
+    public SaveMaintenance? ToCommand(string name, string user, out string? error)
     {
         error = !TryParseTime(StartTime, out var from) ? $"invalid time \"{StartTime}\"; expected HH:mm, such as 02:00"
             : HoconUnits.GetMissingUnitError(Duration) is { } unitError ? $"duration \"{Duration}\" {unitError}"
@@ -89,13 +89,13 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
             block = block.WithValue(["pages"], CreateArray(Pages));
         }
 
-        return new KeepMaintenance
+        return new SaveMaintenance
         {
             Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"),
 
             // Older seeds accept only the legacy keys.
             Maintenance = LegacyKeyMap.RulesFile.Downgrade(block, ["maintenance", name]).ToHocon(),
-            Who = user,
+            User = user,
         };
 
         HoconArray CreateArray(IEnumerable<string> items) =>

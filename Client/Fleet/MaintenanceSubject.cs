@@ -1,15 +1,15 @@
 namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>A node or check.</summary>
-internal sealed record MaintenanceSubject(string Name, IReadOnlyDictionary<string, string> Labels, bool IsCheck, NodeStanding Status)
+internal sealed record MaintenanceSubject(string Name, IReadOnlyDictionary<string, string> Labels, bool IsCheck, NodeStatus Status)
 {
     /// <summary>Gets the end of the latest maintenance window, or 0 if there was none.</summary>
     public long UntilMs => Status.MaintenanceUntilMs;
 
-    public static List<MaintenanceSubject> GetAll(FleetState fleet, IEnumerable<ServiceInfo> checks) =>
+    public static List<MaintenanceSubject> GetAll(FleetState fleet, IEnumerable<CheckInfo> checks) =>
     [
         .. fleet.Rows.Select(n => new MaintenanceSubject(n.Name, n.Identity.Labels, IsCheck: false, n.Status)),
-        .. checks.Select(s => new MaintenanceSubject(s.Name, s.Labels, IsCheck: true, s.Standing)),
+        .. checks.Select(s => new MaintenanceSubject(s.Name, s.Labels, IsCheck: true, s.Status)),
     ];
 
     /// <param name="terms">Name patterns and <c>LABEL=PATTERN</c> terms.</param>

@@ -124,7 +124,7 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
 
         if (Find("system.updates.age") is > 7 * 86_400 and var age)
         {
-            parts.Add($"index {Durations.Say((long)(age * 1000))} old");
+            parts.Add($"index {Durations.Format((long)(age * 1000))} old");
         }
 
         if (Find("system.reboot.required") > 0)

@@ -71,7 +71,7 @@ internal static class NodeHistoryQueries
         detail.Metrics.Add(metrics);
         for (var part = 0; part < responses.Count; part++)
         {
-            var series = (responses[part] as HistoryAnswer)?.Series;
+            var series = (responses[part] as HistoryResponse)?.Series;
             var count = Math.Min(MaxSeriesPerQuery, metrics.Count - (part * MaxSeriesPerQuery));
             for (var i = 0; i < count; i++)
             {

@@ -3,7 +3,7 @@ using ClusterMonitor.Client.Fleet;
 
 namespace ClusterMonitor.Client.Formatting;
 
-/// <summary>Formats alerts and silences consistently across all views.</summary>
+/// <summary>Formats alerts and mutes consistently across all views.</summary>
 internal static class AlertFormatter
 {
     public const string RebootMetric = "monitor.reboot.downtime";
@@ -13,11 +13,11 @@ internal static class AlertFormatter
 
     public const string NoData = "no data";
 
-    public static string FormatState(AlertState state) => state == AlertState.Unknown ? NoData : state.Word();
+    public static string FormatState(AlertState state) => state == AlertState.Unknown ? NoData : state.ToName();
 
     /// <summary>Returns the tab title for a category.</summary>
     public static string Format(AlertCategory category) =>
-        category == AlertCategory.Silenced ? "muted" : category.ToString().ToLowerInvariant();
+        category == AlertCategory.Muted ? "muted" : category.ToString().ToLowerInvariant();
 
     /// <summary>Returns the number of unacknowledged critical and warning alerts, as displayed in menus.</summary>
     public static int CountFiring(AlertCounts counts) => counts.Critical + counts.Warning;
@@ -39,8 +39,8 @@ internal static class AlertFormatter
                 case { Acknowledged: not null }:
                     counts.Acknowledged++;
                     break;
-                case { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 }:
-                    counts.Silenced++;
+                case { MutedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 }:
+                    counts.Muted++;
                     break;
                 case { State: AlertState.Unknown }:
                     counts.Unknown++;
@@ -92,7 +92,7 @@ internal static class AlertFormatter
         alert.Evidence is { } evidence ? evidence.DiskUsage.Concat(evidence.Consumers).Concat(evidence.Changes) : [];
 
     public static bool AreReceiversUnknown(AlertInfo alert) =>
-        alert is { State: AlertState.Resolved, ReceiversRecorded: false, Told.Count: 0, Deliveries.Count: 0 };
+        alert is { State: AlertState.Resolved, ReceiversRecorded: false, Notified.Count: 0, Deliveries.Count: 0 };
 
     /// <summary>Describes an alert without deliveries. Seeds before 0.6.0 report only the names of the receivers.</summary>
     public static string FormatReceivers(AlertInfo alert)
@@ -107,21 +107,21 @@ internal static class AlertFormatter
             return $"not sent: {alert.SuppressionReason}";
         }
 
-        return alert.Told.Count > 0 ? $"notified {string.Join(", ", alert.Told)}" : "no notifications sent";
+        return alert.Notified.Count > 0 ? $"notified {string.Join(", ", alert.Notified)}" : "no notifications sent";
     }
 
-    public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
+    public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverError> receivers, string rulesError) =>
     [
         .. receivers.Select(r => $"receiver {r.Receiver} is failing: {r.Error}"),
         .. rulesError.Length > 0 ? [$"failed to load the rules file: {rulesError}"] : Array.Empty<string>(),
     ];
 
     /// <summary>
-    /// Returns the reason an alert is muted (a silence, maintenance or an inhibiting alert), or an empty string if it is not muted.
+    /// Returns the reason an alert is muted (a mute, maintenance or an inhibiting alert), or an empty string if it is not muted.
     /// </summary>
     public static string FormatMuteReason(AlertInfo alert) => alert switch
     {
-        { SilencedUntilMs: > 0 } => $"muted (ID {alert.SilenceId})",
+        { MutedUntilMs: > 0 } => $"muted (ID {alert.MuteId})",
         { Held: true } => "maintenance",
         { Cause.Length: > 0, State: not AlertState.Resolved } => $"inhibited by {alert.Cause}",
         _ => "",
@@ -138,7 +138,7 @@ internal static class AlertFormatter
     /// <summary>Returns the reason that lasts longest, in a form that fits in a column.</summary>
     public static string SummarizeSuppressions(AlertInfo alert, Clock clock) => alert.Suppressions switch
     {
-        [{ UntilMs: > 0 } first, ..] => $"{(first.Kind == MuteKinds.Silenced ? "muted" : first.Kind)} until "
+        [{ UntilMs: > 0 } first, ..] => $"{(first.Kind == MuteKinds.Muted ? "muted" : first.Kind)} until "
             + clock.FormatShortTime(first.UntilMs, stackalloc char[Quantity.BufferSize]).ToString(),
         [var first, ..] => first.Reason,
         _ => FormatMuteReason(alert),
@@ -152,18 +152,18 @@ internal static class AlertFormatter
         return alert.Instance.Length > 0 ? $"{text} ({alert.Instance})" : text;
     }
 
-    /// <summary>Formats what a silence covers, for example <c>rule=disk-full node=web-*</c>.</summary>
-    public static string Format(SilenceInfo silence)
+    /// <summary>Formats what a mute covers, for example <c>rule=disk-full node=web-*</c>.</summary>
+    public static string Format(MuteInfo mute)
     {
         (string Key, string Value)[] parts =
         [
-            ("alert", silence.Subject is null ? silence.AlertId : ""),
-            ("rule", silence.Rule),
-            ("node", silence.Node),
-            .. silence.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => (l.Key, l.Value)),
+            ("alert", mute.Subject is null ? mute.AlertId : ""),
+            ("rule", mute.Rule),
+            ("node", mute.Node),
+            .. mute.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => (l.Key, l.Value)),
         ];
         var matchers = string.Join(' ', parts.Where(p => p.Value.Length > 0).Select(p => $"{p.Key}={p.Value}"));
-        return silence.Subject is { } subject ? $"{FormatRuleAndSubject(subject)} {matchers}".TrimEnd() : matchers;
+        return mute.Subject is { } subject ? $"{FormatRuleAndSubject(subject)} {matchers}".TrimEnd() : matchers;
     }
 
     /// <summary>A notice fires after its problem has ended, and states the duration in its text. It stays open for a fixed time.</summary>

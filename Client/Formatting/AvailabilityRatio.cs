@@ -10,7 +10,7 @@ internal readonly record struct AvailabilityRatio(double Value, double Unobserve
 
     private const double MinUnobserved = 0.01;
 
-    public static IReadOnlyList<(string Name, Func<NodeStanding, AvailabilityRatio> GetRatio)> Windows { get; } =
+    public static IReadOnlyList<(string Name, Func<NodeStatus, AvailabilityRatio> GetRatio)> Windows { get; } =
     [
         ("1h", status => new AvailabilityRatio(status.Availability1H, status.Unobserved1H)),
         ("24h", GetLastDay),
@@ -20,7 +20,7 @@ internal readonly record struct AvailabilityRatio(double Value, double Unobserve
 
     public bool IsPartial => double.IsFinite(Value) && Unobserved >= MinUnobserved;
 
-    public static AvailabilityRatio GetLastDay(NodeStanding status) => new(status.Availability24H, status.Unobserved24H);
+    public static AvailabilityRatio GetLastDay(NodeStatus status) => new(status.Availability24H, status.Unobserved24H);
 
     /// <summary>Formats the ratio, for example <c>99.98% uptime (12% not observed)</c>.</summary>
     /// <param name="suffix">The text that follows the percentage.</param>

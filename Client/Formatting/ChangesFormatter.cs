@@ -36,7 +36,7 @@ internal static class ChangesFormatter
         AddSection("Events", [.. events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
         AddSection("Processes and containers", [.. changes.Workloads.Select(w => new ChangesLine("", w.Text))]);
         AddSection(
-            $"Metrics, compared with the previous {Durations.Say(changes.BaselineMs)}", [.. changes.Metrics.SelectMany(FormatMetric)]);
+            $"Metrics, compared with the previous {Durations.Format(changes.BaselineMs)}", [.. changes.Metrics.SelectMany(FormatMetric)]);
         return lines;
 
         void AddSection(string heading, ChangesLine[] items)

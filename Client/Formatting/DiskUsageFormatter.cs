@@ -55,8 +55,8 @@ internal static class DiskUsageFormatter
             DiskScanStates.None => "not scanned yet",
             DiskScanStates.Failed => "the scan failed",
             DiskScanStates.Running => $"scanning, {total} so far",
-            DiskScanStates.Partial => $"at least {total}, partially scanned {Durations.Say(usage.AgeMs)} ago",
-            _ => $"{total}, scanned {Durations.Say(usage.AgeMs)} ago",
+            DiskScanStates.Partial => $"at least {total}, partially scanned {Durations.Format(usage.AgeMs)} ago",
+            _ => $"{total}, scanned {Durations.Format(usage.AgeMs)} ago",
         };
         return state + capacity;
     }

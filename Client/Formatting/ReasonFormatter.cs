@@ -12,14 +12,14 @@ internal static partial class ReasonFormatter
     public static string FormatCurrent(string reason) => OutageDurationRegex().Replace(reason, "");
 
     /// <summary>Formats the end and the reason of a node's maintenance window.</summary>
-    public static string FormatMaintenance(NodeStanding status, Clock clock) =>
+    public static string FormatMaintenance(NodeStatus status, Clock clock) =>
         $"in maintenance until {clock.FormatShortTime(status.MaintenanceUntilMs, stackalloc char[Quantity.BufferSize])}"
         + (status.MaintenanceReason.Length > 0 ? $": {status.MaintenanceReason}" : "");
 
     /// <summary>Describes a correction, listed at its start time, such as <c>reclassified as down for 30s: timed out</c>.</summary>
     public static string FormatCorrection(AvailabilityCorrection correction)
     {
-        var duration = correction.ToMs == long.MaxValue ? "" : $" for {Durations.Say(correction.ToMs - correction.FromMs)}";
+        var duration = correction.ToMs == long.MaxValue ? "" : $" for {Durations.Format(correction.ToMs - correction.FromMs)}";
         return $"reclassified as {StateNames.Format(correction.State)}{duration}: {correction.Reason}";
     }
 

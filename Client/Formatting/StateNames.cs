@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client.Formatting;
 
-/// <summary>The names of states for display. JSON, metrics and rules use those of <see cref="ContractWords"/>.</summary>
+/// <summary>The names of states for display. JSON, metrics and rules use those of <see cref="ContractNames"/>.</summary>
 internal static class StateNames
 {
     public static string Format(AvailabilityState state, bool isCheck = false) => state switch
@@ -8,7 +8,7 @@ internal static class StateNames
         AvailabilityState.AvailabilityExpectedOff => "maintenance",
         AvailabilityState.AvailabilityJoining when isCheck => "pending",
         AvailabilityState.AvailabilityLeft when isCheck => "paused",
-        _ => state.Word(),
+        _ => state.ToName(),
     };
 
     /// <summary>Only the transition reason distinguishes a paused check from a deleted or renamed one.</summary>

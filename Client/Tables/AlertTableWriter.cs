@@ -23,7 +23,7 @@ internal static class AlertTableWriter
             output.WriteTable(Columns, alerts.Select(alert => FormatRow(output, alert, clock)));
         }
 
-        var errors = GetDeliveryErrors(alerts, currentFrame?.Troubles ?? []);
+        var errors = GetDeliveryErrors(alerts, currentFrame?.ReceiverErrors ?? []);
         foreach (var line in errors.Concat(currentFrame is null ? [] : GetFooterLines(currentFrame, clock)).Concat(GetEvidence(alerts)))
         {
             output.WriteNote(line);
@@ -52,7 +52,7 @@ internal static class AlertTableWriter
         }
 
         var since = clock.FormatLongTime(alert.SinceMs, new char[Quantity.BufferSize]).ToString();
-        return [alert.Id, alert.Severity.Word(), status, since, alert.Node, alert.Rule, summary];
+        return [alert.Id, alert.Severity.ToName(), status, since, alert.Node, alert.Rule, summary];
     }
 
     public static void WriteWarnings(CommandOutput output, IEnumerable<NotificationWarning> warnings)
@@ -73,7 +73,7 @@ internal static class AlertTableWriter
 
         if (alert is { State: AlertState.Resolved, Acknowledged: { } acknowledgment })
         {
-            text += $"; acknowledged by {acknowledgment.Who}";
+            text += $"; acknowledged by {acknowledgment.User}";
         }
 
         if (alert.Suppressions.Count > 0)
@@ -101,13 +101,13 @@ internal static class AlertTableWriter
         select $"when {alert.Id} fired: {string.Join(" | ", AlertFormatter.GetEvidence(alert))}";
 
     /// <summary>Lists each error once, because errors are long and many alerts share them.</summary>
-    /// <param name="troubles">The receiver errors that the footer already shows.</param>
-    private static IEnumerable<string> GetDeliveryErrors(IEnumerable<AlertInfo> alerts, IEnumerable<ReceiverTrouble> troubles)
+    /// <param name="receiverErrors">The receiver errors that the footer already shows.</param>
+    private static IEnumerable<string> GetDeliveryErrors(IEnumerable<AlertInfo> alerts, IEnumerable<ReceiverError> receiverErrors)
     {
         var idsByError =
             from alert in alerts
             from delivery in DeliveryFormatter.GetAll(alert)
-            where delivery.Error.Length > 0 && !troubles.Any(t => t.Receiver == delivery.Receiver && t.Error == delivery.Error)
+            where delivery.Error.Length > 0 && !receiverErrors.Any(t => t.Receiver == delivery.Receiver && t.Error == delivery.Error)
             group alert.Id by (DeliveryFormatter.FormatTarget(alert, delivery), DeliveryFormatter.FormatState(delivery), delivery.Error);
         foreach (var ids in idsByError)
         {
@@ -120,21 +120,21 @@ internal static class AlertTableWriter
     private static string FormatStatus(AlertInfo alert) => alert switch
     {
         { State: AlertState.Resolved, Ended.Length: > 0 } => $"resolved: {alert.Ended}",
-        { Acknowledged: { } acknowledgment } => $"acknowledged by {acknowledgment.Who}",
+        { Acknowledged: { } acknowledgment } => $"acknowledged by {acknowledgment.User}",
         _ when AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } muteReason => muteReason,
-        _ => alert.State.Word(),
+        _ => alert.State.ToName(),
     };
 
     private static IEnumerable<string> GetFooterLines(AlertsFrame currentFrame, Clock clock)
     {
-        foreach (var silence in currentFrame.Silences)
+        foreach (var mute in currentFrame.Mutes)
         {
-            var reason = silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "";
-            var until = FormatTime(silence.UntilMs, clock);
-            yield return $"muted {AlertFormatter.Format(silence)} (ID {silence.Id}) until {until} by {silence.Set?.Who}{reason}";
+            var reason = mute.Set?.Reason.Length > 0 ? $": {mute.Set.Reason}" : "";
+            var until = FormatTime(mute.UntilMs, clock);
+            yield return $"muted {AlertFormatter.Format(mute)} (ID {mute.Id}) until {until} by {mute.Set?.User}{reason}";
         }
 
-        foreach (var receiverError in currentFrame.Troubles)
+        foreach (var receiverError in currentFrame.ReceiverErrors)
         {
             yield return $"receiver {receiverError.Receiver} failing since {FormatTime(receiverError.SinceMs, clock)}: "
                 + $"{receiverError.Error}";

@@ -9,13 +9,13 @@ namespace ClusterMonitor.Client.Tables;
 internal static class CheckTableWriter
 {
     /// <param name="paused">The paused checks to list after those in the frame.</param>
-    public static void WriteTable(CommandOutput output, ChecksFrame frame, Clock clock, params IEnumerable<ServiceInfo> paused)
+    public static void WriteTable(CommandOutput output, ChecksFrame frame, Clock clock, params IEnumerable<CheckInfo> paused)
     {
         var buffer = new char[Quantity.BufferSize];
-        var hasGroups = frame.Services.Concat(paused).Any(s => s.Group.Length > 0);
-        var hasTitles = frame.Services.Concat(paused).Any(s => s.Title.Length > 0);
-        var rows = frame.Services
-            .OrderBy(s => s.Standing.State == AvailabilityState.AvailabilityDown ? 0 : 1)
+        var hasGroups = frame.Checks.Concat(paused).Any(s => s.Group.Length > 0);
+        var hasTitles = frame.Checks.Concat(paused).Any(s => s.Title.Length > 0);
+        var rows = frame.Checks
+            .OrderBy(s => s.Status.State == AvailabilityState.AvailabilityDown ? 0 : 1)
             .ThenByDescending(s => s.HasWarning || CheckFilter.IsDegraded(s))
             .ThenBy(s => s.Group, NaturalOrder.Comparer)
             .ThenBy(s => s.Name, NaturalOrder.Comparer)
@@ -23,13 +23,13 @@ internal static class CheckTableWriter
             [
                 s.Name,
                 CheckFilter.FormatState(s),
-                clock.FormatShortTime(s.Standing.GetStartMs(), buffer).ToString(),
-                AvailabilityRatio.GetLastDay(s.Standing).FormatShort(buffer).ToString(),
+                clock.FormatShortTime(s.Status.GetStartMs(), buffer).ToString(),
+                AvailabilityRatio.GetLastDay(s.Status).FormatShort(buffer).ToString(),
                 FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
                 .. IncludeIf(hasTitles, s.Title),
                 .. IncludeIf(hasGroups, s.Group),
                 FormatTarget(s),
-                s.Standing.Reason,
+                s.Status.Reason,
             ])
             .Concat(paused.Select(string[] (s) =>
             [
@@ -42,7 +42,7 @@ internal static class CheckTableWriter
             output.WriteTable(
                 [
                     Value("CHECK"), Status("STATE"), Value("SINCE", 1),
-                    NodeTableWriter.CreateAvailabilityColumn(frame.Services.Select(s => s.Standing), 4), Number("RESPONSE TIME", 3),
+                    NodeTableWriter.CreateAvailabilityColumn(frame.Checks.Select(s => s.Status), 4), Number("RESPONSE TIME", 3),
                     .. IncludeIf(hasTitles, Text("TITLE", 7)), .. IncludeIf(hasGroups, Value("GROUP", 6)), Text("TARGET", 5),
                     Text("REASON"),
                 ],
@@ -71,32 +71,32 @@ internal static class CheckTableWriter
         $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} a different checks.conf; "
             + "copy the correct file to every seed";
 
-    public static void WriteDetails(CommandOutput output, ServiceInfo check, Clock clock)
+    public static void WriteDetails(CommandOutput output, CheckInfo check, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
-        var since = clock.FormatLongTime(check.Standing.GetStartMs(), buffer).ToString();
+        var since = clock.FormatLongTime(check.Status.GetStartMs(), buffer).ToString();
         output.WriteLine(
-            $"{check.Name} ({FormatTarget(check)}) has been {CheckFilter.FormatState(check)} since {since}: {check.Standing.Reason}");
+            $"{check.Name} ({FormatTarget(check)}) has been {CheckFilter.FormatState(check)} since {since}: {check.Status.Reason}");
         if (check.Push is { } push)
         {
             output.WriteLine(FormatPush(push, clock));
         }
         else
         {
-            WriteLocations(output, check.Places);
+            WriteLocations(output, check.Locations);
         }
 
         foreach (var (i, outage) in check.Outages.Index())
         {
-            var ongoingSuffix = check.Standing.State switch
+            var ongoingSuffix = check.Status.State switch
             {
                 AvailabilityState.AvailabilityDown when i == 0 => " (ongoing)",
-                AvailabilityState.AvailabilityUnknown when i == 0 && outage.ToMs >= check.Standing.SinceMs => " (may be ongoing)",
+                AvailabilityState.AvailabilityUnknown when i == 0 && outage.ToMs >= check.Status.SinceMs => " (may be ongoing)",
                 _ => "",
             };
             output.WriteLine(
-                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: "
-                    + outage.Reason);
+                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Format(outage.ToMs - outage.FromMs)}"
+                    + $"{ongoingSuffix}: {outage.Reason}");
         }
 
         if (check.Outages.Count == 0)
@@ -108,9 +108,9 @@ internal static class CheckTableWriter
     /// <summary>
     /// Formats the check target, for example <c>https://shop.example/</c>, <c>ping db-1</c> or <c>tls mail.example:443</c>.
     /// </summary>
-    public static string FormatTarget(ServiceInfo check)
+    public static string FormatTarget(CheckInfo check)
     {
-        var target = check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
+        var target = check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.ToName()} {check.Target}";
         return check.TlsInsecure ? $"{target} [TLS not verified]" : target;
     }
 
@@ -123,28 +123,28 @@ internal static class CheckTableWriter
     }
 
     /// <summary>Returns the display name of a location's result. The web UI uses the same words in checks/model.js.</summary>
-    public static string FormatResult(PlaceSays result) => result switch
+    public static string FormatResult(LocationResult result) => result switch
     {
-        PlaceSays.Good => "OK",
-        PlaceSays.Doubtful => "retrying",
-        PlaceSays.Bad => "failed",
-        PlaceSays.Slow => "slow",
-        PlaceSays.NotDone => "skipped",
+        LocationResult.Passed => "OK",
+        LocationResult.Unconfirmed => "retrying",
+        LocationResult.Failed => "failed",
+        LocationResult.Slow => "slow",
+        LocationResult.NotRun => "skipped",
         _ => "pending",
     };
 
-    public static void WriteLocations(CommandOutput output, IReadOnlyCollection<PlaceSeen> locations)
+    public static void WriteLocations(CommandOutput output, IReadOnlyCollection<LocationStatus> locations)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = locations.Select(p => new[]
         {
             p.Node,
-            FormatResult(p.Says),
+            FormatResult(p.Result),
             FormatLatency(p.Last?.Phases?.DnsUs ?? 0, buffer).ToString(),
             FormatLatency(p.Last?.Phases?.ConnectUs ?? 0, buffer).ToString(),
             FormatLatency(p.Last?.Phases?.TlsUs ?? 0, buffer).ToString(),
             FormatLatency(p.Last?.Phases?.FirstByteUs ?? 0, buffer).ToString(),
-            FormatLatency(p.Last?.Phases?.AllUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.TotalUs ?? 0, buffer).ToString(),
             FormatLocationReason(p),
         }).ToList();
         output.WriteTable(
@@ -160,7 +160,7 @@ internal static class CheckTableWriter
     }
 
     /// <summary>Returns the reason for the latest result, preceded by the share of recent failures if there were any.</summary>
-    public static string FormatLocationReason(PlaceSeen location)
+    public static string FormatLocationReason(LocationStatus location)
     {
         var share = location.RecentFailures > 0 ? $"{location.RecentFailures} of {location.RecentProbes} failed" : "";
         var reason = location.Last?.Reason ?? "";
@@ -168,8 +168,8 @@ internal static class CheckTableWriter
     }
 
     /// <summary>Returns the highest latency in microseconds among the locations where the check passes, or 0 if there are none.</summary>
-    public static long GetMaxLatencyUs(ServiceInfo check) =>
-        check.Places.Where(p => p.Says == PlaceSays.Good).Select(p => p.Last?.Phases?.AllUs ?? 0).DefaultIfEmpty().Max();
+    public static long GetMaxLatencyUs(CheckInfo check) =>
+        check.Locations.Where(p => p.Result == LocationResult.Passed).Select(p => p.Last?.Phases?.TotalUs ?? 0).DefaultIfEmpty().Max();
 
     /// <summary>
     /// Formats a latency such as <c>4.2ms</c> or <c>130ms</c>. Returns an empty span for 0, which means that the phase did not occur.

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Client.Tables;
 /// <summary>Writes the history and the ranking of a metric as tables.</summary>
 internal static class MetricTableWriter
 {
-    public static void WriteHistory(CommandOutput output, HistoryAnswer response, HistorySeries series, Clock clock)
+    public static void WriteHistory(CommandOutput output, HistoryResponse response, HistorySeries series, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = series.TimeMs.Select((time, i) => new[]
@@ -28,7 +28,7 @@ internal static class MetricTableWriter
                 : value.ToString(Math.Abs(value) is >= 1e5 and < 1e15 ? "F0" : "G6", CultureInfo.InvariantCulture);
     }
 
-    public static void WriteTop(CommandOutput output, TopQuery query, TopAnswer response, Clock clock)
+    public static void WriteTop(CommandOutput output, TopQuery query, TopResponse response, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = response.Entries.Select((e, i) => new[]

@@ -57,7 +57,7 @@ internal static class NodeTableWriter
         }
     }
 
-    public static OutputColumn CreateAvailabilityColumn(IEnumerable<NodeStanding> statuses, int priority) => Number("24h", priority) with
+    public static OutputColumn CreateAvailabilityColumn(IEnumerable<NodeStatus> statuses, int priority) => Number("24h", priority) with
     {
         Footnotes = statuses.Any(status => AvailabilityRatio.GetLastDay(status).IsPartial) ? [AvailabilityRatio.Footnote] : [],
     };
@@ -156,9 +156,9 @@ internal static class NodeTableWriter
         {
             var omitted = problem.Count > problem.Names.Count ? $" and {problem.Count - problem.Names.Count} more" : "";
             var note = problem.AcknowledgedBy.Length > 0 ? $" (acknowledged by {problem.AcknowledgedBy})"
-                : problem.Silenced ? " (muted)"
+                : problem.Muted ? " (muted)"
                 : "";
-            yield return $"{problem.Severity.Word()}: {string.Join(", ", problem.Names)}{omitted}: {problem.Cause} since "
+            yield return $"{problem.Severity.ToName()}: {string.Join(", ", problem.Names)}{omitted}: {problem.Cause} since "
                 + $"{clock.FormatShortTime(problem.SinceMs, buffer)}: {problem.Text}{note}";
         }
 

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Hosting.CommandLine;
 
-/// <summary>Free text that is stored with an operator's command, such as the reason for a silence.</summary>
+/// <summary>Free text that is stored with an operator's command, such as the reason for a mute.</summary>
 public static class FreeTextTruncator
 {
     /// <summary>The maximum length in UTF-16 code units, chosen so that 1,000 audit entries fit in one message.</summary>

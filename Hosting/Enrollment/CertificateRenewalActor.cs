@@ -60,7 +60,7 @@ public sealed class CertificateRenewalActor : ReceiveActor, IWithTimers
         }
 
         _key ??= LinkCryptoProvider.Default.CreateKey();
-        var request = new CertificateWanted
+        var request = new CertificateRenewalRequest
         {
             CertificateRequest = ByteString.CopyFrom(_key.CreateSigningRequest(CertificateNames.GetName(current) ?? "")),
         };

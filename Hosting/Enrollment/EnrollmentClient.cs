@@ -19,10 +19,10 @@ public sealed record EnrollmentOptions(HostPort Seed, JoinToken Token, string Na
 }
 
 /// <summary>The inner exception of the error that is thrown when a seed rejects an enrollment request.</summary>
-public sealed class EnrollmentRejectedException(EnrolmentAnswer response)
+public sealed class EnrollmentRejectedException(EnrollmentResponse response)
     : Exception($"the seed rejected the request: {ControlCharEscaper.Escape(response.Refusal)}")
 {
-    public EnrolmentAnswer Response => response;
+    public EnrollmentResponse Response => response;
 }
 
 /// <param name="Certificate">The issued certificate, without the private key.</param>
@@ -150,7 +150,7 @@ public static class EnrollmentClient
             cancellationToken).ConfigureAwait(false);
         restartTimeout(StepTimeout);
         using var reader = new FrameReader(tls, MaxResponseSize);
-        var greeting = EnrolmentGreeting.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
+        var greeting = EnrollmentGreeting.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
         var caCertificate = VerifySeed(options, greeting, seedCertificateData);
         restartTimeout(ResponseTimeout);
         var key = options.CryptoProvider.CreateKey();
@@ -158,7 +158,7 @@ public static class EnrollmentClient
         {
             var request = CreateRequest(options, key, greeting, time.GetUtcNow());
             await tls.WriteAsync(LinkFrame.Create(FrameKind.Enrollment, request.ToByteArray()), cancellationToken).ConfigureAwait(false);
-            var response = EnrolmentAnswer.Parser.ParseFrom(
+            var response = EnrollmentResponse.Parser.ParseFrom(
                 (await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
             if (response.Refusal.Length > 0)
             {
@@ -182,11 +182,11 @@ public static class EnrollmentClient
         }
     }
 
-    private static EnrolmentRequest CreateRequest(
-        EnrollmentOptions options, LocalPrivateKey key, EnrolmentGreeting greeting, DateTimeOffset now)
+    private static EnrollmentRequest CreateRequest(
+        EnrollmentOptions options, LocalPrivateKey key, EnrollmentGreeting greeting, DateTimeOffset now)
     {
         var isSkewed = (now - DateTimeOffset.FromUnixTimeMilliseconds(greeting.ClockMs)).Duration() > MaxClockSkew;
-        return new EnrolmentRequest
+        return new EnrollmentRequest
         {
             // The seed rejects and logs a request with excessive clock skew. Omit the secret so that the token is not consumed.
             Secret = isSkewed ? ByteString.Empty : ByteString.CopyFrom(options.Token.Secret),
@@ -230,7 +230,7 @@ public static class EnrollmentClient
     /// Verifies that the CA matches the token and that it issued the peer's certificate for the seed role. The TLS handshake has already
     /// proved that the peer holds the private key.
     /// </summary>
-    private static X509Certificate2 VerifySeed(EnrollmentOptions options, EnrolmentGreeting greeting, byte[] seedCertificateData)
+    private static X509Certificate2 VerifySeed(EnrollmentOptions options, EnrollmentGreeting greeting, byte[] seedCertificateData)
     {
         if (greeting.Version != 1)
         {

@@ -12,7 +12,7 @@ public static class WindowsPermissions
     private const string OwnerRightsSid = "S-1-3-4";
 
     /// <summary>Gets or sets the service that belongs to this program, and that can access the directories that it creates.</summary>
-    public static WindowsServiceInfo Service { get; set; } = WindowsServiceInfo.Agent;
+    public static WindowsServiceInfo Check { get; set; } = WindowsServiceInfo.Agent;
 
     public static bool IsAdministrator { get; } =
         new WindowsPrincipal(WindowsIdentity.GetCurrent()).IsInRole(WindowsBuiltInRole.Administrator);
@@ -60,7 +60,7 @@ public static class WindowsPermissions
     {
         if (TryGetAllowEntries(path)?.Any(entry => entry.AllowsTampering(ProgramPathPart.ProgramOrDirectory)) == true)
         {
-            var grants = string.Join(' ', GetTrustedSids().Where(sid => sid.Value != Service.Sid || Service.IsInstalled)
+            var grants = string.Join(' ', GetTrustedSids().Where(sid => sid.Value != Check.Sid || Check.IsInstalled)
                 .Select(sid => $"\"*{sid.Value}:(OI)(CI)F\""));
             throw new UserError(
                 $"{path} is writable by all users; use a data directory that does not exist yet, or check its contents and run "
@@ -183,7 +183,7 @@ public static class WindowsPermissions
         [
             new(WellKnownSidType.BuiltinAdministratorsSid, null),
             new(WellKnownSidType.LocalSystemSid, null),
-            new(Service.Sid),
+            new(Check.Sid),
             user.User!,
         ];
     }

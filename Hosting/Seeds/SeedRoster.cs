@@ -104,7 +104,7 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         Seeds.FirstOrDefault(s => s.Key == key) is { Announced: [var address, ..] } ? address.ToString() : "";
 
     /// <summary>Parses the names and addresses that a seed reported, skipping invalid addresses.</summary>
-    public static IEnumerable<(string Name, HostPort Address)> ParseAddresses(IEnumerable<SeedPlace> reported)
+    public static IEnumerable<(string Name, HostPort Address)> ParseAddresses(IEnumerable<SeedEndpoint> reported)
     {
         foreach (var entry in reported)
         {
@@ -140,7 +140,7 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
     /// Updates the roster from the list of other seeds that a seed reported. The list includes the addresses of revoked seeds that shared
     /// the reporting seed's database.
     /// </summary>
-    public SeedRoster Apply(SeedsKnown known)
+    public SeedRoster Apply(KnownSeeds known)
     {
         ArgumentNullException.ThrowIfNull(known);
         var running = ParseAddresses(known.Others).ToList();
@@ -179,7 +179,7 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
     }
 
     /// <summary>Returns true if tunnels are in use, but there are fewer of them than seeds. Seeds do not announce their URLs.</summary>
-    public bool IsMissingTunnels(SeedsKnown known)
+    public bool IsMissingTunnels(KnownSeeds known)
     {
         ArgumentNullException.ThrowIfNull(known);
 

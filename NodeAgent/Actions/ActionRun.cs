@@ -3,7 +3,7 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 namespace ClusterMonitor.NodeAgent.Actions;
 
 /// <summary>Holds the output and result of one action or log request. Supports one writer and multiple readers.</summary>
-internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
+internal sealed class ActionRun(RunAction action, TimeProvider timeProvider)
 {
     /// <summary>A log request is canceled if it has not been polled for this long.</summary>
     private static readonly TimeSpan LogIdleTimeout = TimeSpan.FromSeconds(15);
@@ -20,7 +20,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
     private long _outputLength;
     private bool _isTruncated;
 
-    public DoAction Action => action;
+    public RunAction Action => action;
 
     public CancellationTokenSource StopSource { get; } = new(Timeout.InfiniteTimeSpan, timeProvider);
 

@@ -34,40 +34,41 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
 
     public DiskScanRunner? DiskScans { get; init; }
 
-    public async Task<ActionAnswered> HandleRequestAsync(ActionAsked request)
+    public async Task<AgentActionResponse> HandleRequestAsync(AgentActionRequest request)
     {
         try
         {
             return request.RequestCase switch
             {
-                ActionAsked.RequestOneofCase.List => new ActionAnswered { Allowed = await ListAsync().ConfigureAwait(false) },
-                ActionAsked.RequestOneofCase.Begin => new ActionAnswered
+                AgentActionRequest.RequestOneofCase.List => new AgentActionResponse { Allowed = await ListAsync().ConfigureAwait(false) },
+                AgentActionRequest.RequestOneofCase.Begin => new AgentActionResponse
                 {
                     Output = await StartAsync(request.Begin.Ticket, request.Begin.Action).ConfigureAwait(false),
                 },
-                ActionAsked.RequestOneofCase.Next => new ActionAnswered
+                AgentActionRequest.RequestOneofCase.Next => new AgentActionResponse
                 {
                     Output = await GetRun(request.Next.Id).ReadAsync(request.Next.After, PollTimeout).ConfigureAwait(false),
                 },
-                ActionAsked.RequestOneofCase.Stop => new ActionAnswered { Output = await StopAsync(request.Stop.Id).ConfigureAwait(false) },
-                ActionAsked.RequestOneofCase.LogSearch =>
-                    new ActionAnswered { Logs = await _logs.SearchAsync(request.LogSearch).ConfigureAwait(false) },
-                ActionAsked.RequestOneofCase.LogPoll =>
-                    new ActionAnswered { Logs = await _logs.PollAsync(request.LogPoll).ConfigureAwait(false) },
-                ActionAsked.RequestOneofCase.DiskUsage when DiskScans is not null =>
-                    new ActionAnswered { DiskUsage = DiskScans.Handle(request.DiskUsage) },
-                _ => new ActionAnswered { Refused = "the agent does not support this request; upgrade the agent" },
+                AgentActionRequest.RequestOneofCase.Stop =>
+                    new AgentActionResponse { Output = await StopAsync(request.Stop.Id).ConfigureAwait(false) },
+                AgentActionRequest.RequestOneofCase.LogSearch =>
+                    new AgentActionResponse { Logs = await _logs.SearchAsync(request.LogSearch).ConfigureAwait(false) },
+                AgentActionRequest.RequestOneofCase.LogPoll =>
+                    new AgentActionResponse { Logs = await _logs.PollAsync(request.LogPoll).ConfigureAwait(false) },
+                AgentActionRequest.RequestOneofCase.DiskUsage when DiskScans is not null =>
+                    new AgentActionResponse { DiskUsage = DiskScans.Handle(request.DiskUsage) },
+                _ => new AgentActionResponse { Refused = "the agent does not support this request; upgrade the agent" },
             };
         }
         catch (IOException e)
         {
-            return new ActionAnswered { Refused = e.Message };
+            return new AgentActionResponse { Refused = e.Message };
         }
     }
 
-    private async Task<ActionsAllowed> ListAsync()
+    private async Task<AllowedActions> ListAsync()
     {
-        var allowed = new ActionsAllowed { Ticket = _tickets.Issue() };
+        var allowed = new AllowedActions { Ticket = _tickets.Issue() };
         if (!helper.IsAvailable)
         {
             allowed.Problem = "actions are unavailable; install the helper from the agent's Linux package";
@@ -97,7 +98,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         return allowed;
     }
 
-    private async Task<ActionOutput> StartAsync(ulong ticket, DoAction action)
+    private async Task<ActionOutput> StartAsync(ulong ticket, RunAction action)
     {
         ActionRun run;
         bool isNew;
@@ -130,12 +131,12 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     /// Determines whether another seed has already triggered the same remediation from the same rule, which can happen during a network
     /// partition. The second seed receives the result of the first run.
     /// </summary>
-    private bool IsDuplicateRemediation(ActionRun run, DoAction action) =>
-        action.Alert.Length > 0 && action.Who.StartsWith("rule ", StringComparison.Ordinal) && run.Action.Who == action.Who
+    private bool IsDuplicateRemediation(ActionRun run, RunAction action) =>
+        action.Alert.Length > 0 && action.User.StartsWith("rule ", StringComparison.Ordinal) && run.Action.User == action.User
             && run.Action.Verb == action.Verb && run.Action.Target == action.Target
             && timeProvider.GetElapsedTime(run.StartTimestamp) < RemediationDedupWindow;
 
-    private ActionRun CreateRun(DoAction action)
+    private ActionRun CreateRun(RunAction action)
     {
         var activeRuns = _runs.Values.Where(r => !r.IsCompleted).ToList();
         if (activeRuns.Find(r =>
@@ -143,7 +144,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
                 && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
         {
             throw new IOException(
-                $"another action by {conflicting.Who} is in progress on this target: "
+                $"another action by {conflicting.User} is in progress on this target: "
                     + $"{ActionVerbs.ToName(conflicting.Verb)} {conflicting.Target}");
         }
 
@@ -161,7 +162,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     /// Returns a key that identifies the action's target. The unit names <c>nginx</c> and <c>nginx.service</c> have the same key, but a
     /// command named <c>nginx</c> has a different key.
     /// </summary>
-    private static string GetTargetKey(DoAction action) =>
+    private static string GetTargetKey(RunAction action) =>
         !ActionNames.WorkloadActions.Contains(action.Verb) ? $"{action.Verb} {action.Target}"
         : ActionPermissions.IsContainer(action.Target) ? action.Target
         : ActionPermissions.NormalizeUnitName(action.Target);

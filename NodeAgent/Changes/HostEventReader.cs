@@ -81,8 +81,8 @@ internal sealed class HostEventReader(HostEventsRequest request, TimeProvider ti
     private ChangeEvent ToEvent(string job, JobRun run)
     {
         var (timeMs, kind, text) = run.EndedMs == 0 || run.EndedMs > request.ToMs
-            ? (Math.Max(run.StartedMs, request.ToMs), ChangeEventKind.Job, $"running for {Durations.Say(request.ToMs - run.StartedMs)}")
-            : run.ExitCode == 0 ? (run.EndedMs, ChangeEventKind.Job, $"finished after {Durations.Say(run.DurationMs)}")
+            ? (Math.Max(run.StartedMs, request.ToMs), ChangeEventKind.Job, $"running for {Durations.Format(request.ToMs - run.StartedMs)}")
+            : run.ExitCode == 0 ? (run.EndedMs, ChangeEventKind.Job, $"finished after {Durations.Format(run.DurationMs)}")
             : (run.EndedMs, ChangeEventKind.JobFailure, $"failed with exit code {run.ExitCode}");
         return new ChangeEvent { TimeMs = timeMs, Kind = kind, Subject = job, Text = $"job {job} {text}" };
     }

@@ -71,7 +71,7 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
                 {
                     updated.Add(check);
                 }
-                else if (check is { Task.Once: false, LatestResult: { Outcome: CheckOutcome.Bad } failure })
+                else if (check is { Task.Once: false, LatestResult: { Outcome: CheckOutcome.Failed } failure })
                 {
                     _withdrawnFailures[check.Key] = failure;
                 }
@@ -156,7 +156,7 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
         var result = await probe(check.Task).ConfigureAwait(false);
         lock (_lock)
         {
-            result.InARow = CountInARow(check, result);
+            result.ConsecutiveCount = CountInARow(check, result);
             RecordRun(check, result);
             check.LatestResult = result;
             check.ResultSequence = ++_lastSequence;
@@ -183,12 +183,13 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
     {
         if (check.LatestResult is { } previous)
         {
-            return previous.Outcome == result.Outcome ? previous.InARow + 1 : 1;
+            return previous.Outcome == result.Outcome ? previous.ConsecutiveCount + 1 : 1;
         }
 
         // The seed multiplies the count by the interval, so the early first probe of a reassigned check may add nothing.
-        return _withdrawnFailures.Remove(check.Key, out var failure) && result.Outcome == CheckOutcome.Bad && IsRecent(check.Key, failure)
-            ? failure.InARow + (int)Math.Max(0, Math.Round((double)(result.TimeMs - failure.TimeMs) / check.Task.IntervalMs))
+        return _withdrawnFailures.Remove(check.Key, out var failure) && result.Outcome == CheckOutcome.Failed
+            && IsRecent(check.Key, failure)
+            ? failure.ConsecutiveCount + (int)Math.Max(0, Math.Round((double)(result.TimeMs - failure.TimeMs) / check.Task.IntervalMs))
             : 1;
     }
 

@@ -11,13 +11,13 @@ internal sealed record CheckCertificates(X509ChainPolicy? ChainPolicy, SslStream
     private static readonly CheckCertificates None = new(null, null);
 
     // Loading a key costs more than the handshake. An entry is collected with its task.
-    private static readonly ConditionalWeakTable<TlsExpected, CheckCertificates> Cache = [];
+    private static readonly ConditionalWeakTable<TlsOptions, CheckCertificates> Cache = [];
 
     /// <exception cref="CheckException">This host cannot load the certificates.</exception>
-    public static CheckCertificates Get(TlsExpected options) =>
+    public static CheckCertificates Get(TlsOptions options) =>
         options.CaPem.Length + options.CertificatePem.Length == 0 ? None : Cache.GetValue(options, Load);
 
-    private static CheckCertificates Load(TlsExpected options)
+    private static CheckCertificates Load(TlsOptions options)
     {
         try
         {
@@ -44,7 +44,7 @@ internal sealed record CheckCertificates(X509ChainPolicy? ChainPolicy, SslStream
         return policy;
     }
 
-    private static SslStreamCertificateContext LoadClientCertificate(TlsExpected options)
+    private static SslStreamCertificateContext LoadClientCertificate(TlsOptions options)
     {
         var certificate = X509Certificate2.CreateFromPem(options.CertificatePem, options.KeyPem);
         if (OperatingSystem.IsWindows())

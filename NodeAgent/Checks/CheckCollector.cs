@@ -39,10 +39,10 @@ internal sealed class CheckCollector(AgentCheckRunner checks) : ICollector
             var latest = check.LatestResult;
             if (check.Task.Peer.Length == 0)
             {
-                values[index++] = latest?.Outcome switch { CheckOutcome.Good => 1, CheckOutcome.Bad => 0, _ => MetricValue.Missing };
+                values[index++] = latest?.Outcome switch { CheckOutcome.Passed => 1, CheckOutcome.Failed => 0, _ => MetricValue.Missing };
             }
 
-            var phases = latest?.Outcome == CheckOutcome.Good ? latest.Phases : null;
+            var phases = latest?.Outcome == CheckOutcome.Passed ? latest.Phases : null;
             foreach (var phase in checkPhases)
             {
                 values[index++] = phases is not null && phase.GetMicroseconds(phases) is > 0 and var microseconds
@@ -71,7 +71,7 @@ internal sealed record CheckPhase(string Name, Func<CheckPhases, long> GetMicros
     private static readonly CheckPhase Connect = new("connect", p => p.ConnectUs);
     private static readonly CheckPhase Tls = new("tls", p => p.TlsUs);
     private static readonly CheckPhase FirstByte = new("first_byte", p => p.FirstByteUs);
-    private static readonly CheckPhase Total = new("all", p => p.AllUs);
+    private static readonly CheckPhase Total = new("all", p => p.TotalUs);
 
     /// <summary>Returns the phases that apply to a check. An IP address has no DNS phase, and plain HTTP has no TLS phase.</summary>
     public static CheckPhase[] ForTask(CheckTask task)

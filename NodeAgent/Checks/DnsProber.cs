@@ -19,7 +19,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
     /// </summary>
     private static readonly TimeSpan SecondQueryGracePeriod = TimeSpan.FromSeconds(1);
 
-    private static readonly DnsExpected DefaultExpectations = new();
+    private static readonly DnsOptions DefaultExpectations = new();
 
     // Uses the system's name servers and picks up changes to them.
     private readonly Lazy<LookupClient> _systemClient = new(() => new LookupClient(new LookupClientOptions { UseCache = false }));
@@ -51,7 +51,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
         }
     }
 
-    private static bool MatchesExpected(IEnumerable<string> records, DnsExpected expected, QueryType type)
+    private static bool MatchesExpected(IEnumerable<string> records, DnsOptions expected, QueryType type)
     {
         var expectedValues = expected.Values.Select(v => DnsRecordFormatter.Normalize(type, v)).ToHashSet(StringComparer.Ordinal);
         var actualValues = records.Select(v => DnsRecordFormatter.Normalize(type, v));

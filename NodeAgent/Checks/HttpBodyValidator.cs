@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Validates a response body as it is streamed. The body is buffered only for regular expressions and versions.</summary>
-internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpContentHeaders headers, bool captureBody)
+internal sealed partial class HttpBodyValidator(HttpOptions expected, HttpContentHeaders headers, bool captureBody)
 {
     /// <summary>Content beyond this limit is not read.</summary>
     public const int MaxBodyBytes = 4 * 1024 * 1024;
@@ -83,7 +83,7 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         }
         catch (OperationCanceledException) when (resultFinalUs > 0 && timeoutSource.IsCancellationRequested)
         {
-            context.Result.Phases.AllUs = resultFinalUs;
+            context.Result.Phases.TotalUs = resultFinalUs;
         }
         finally
         {

@@ -9,7 +9,7 @@ internal sealed class HttpProber : IProber
     private const int MaxRedirects = 10;
 
     private static readonly HttpRequestOptionsKey<ConnectionInfo> ConnectionInfoKey = new("visit");
-    private static readonly HttpExpected DefaultExpectations = new();
+    private static readonly HttpOptions DefaultExpectations = new();
 
     private readonly ProbeDialer _dialer;
     private readonly HttpMessageInvoker _invoker;
@@ -59,7 +59,7 @@ internal sealed class HttpProber : IProber
     }
 
     /// <summary>Sends the request, follows redirects, and returns the final response with its body unread.</summary>
-    public async Task<HttpResponseMessage> GetResponseAsync(Uri target, HttpExpected expected, ProbeContext context)
+    public async Task<HttpResponseMessage> GetResponseAsync(Uri target, HttpOptions expected, ProbeContext context)
     {
         var hasBody = expected.Body.Length > 0;
         var method = expected.Method.Length == 0 ? HttpMethod.Get : HttpMethod.Parse(expected.Method);
@@ -123,7 +123,7 @@ internal sealed class HttpProber : IProber
     }
 
     /// <summary>Validates the status code and the headers of a response from <see cref="GetResponseAsync"/>.</summary>
-    public async Task ValidateHeadersAsync(HttpResponseMessage response, HttpExpected expected, ProbeContext context)
+    public async Task ValidateHeadersAsync(HttpResponseMessage response, HttpOptions expected, ProbeContext context)
     {
         var status = (int)response.StatusCode;
         var isDefault = expected.Statuses.Count + expected.StatusRanges.Count == 0;
@@ -140,7 +140,7 @@ internal sealed class HttpProber : IProber
             throw CheckException.Failed(FormatStatus(response) + (isDefault ? "" : $"; expected {string.Join(", ", accepted)}"));
         }
 
-        foreach (var (name, value) in expected.AnswerHeaders)
+        foreach (var (name, value) in expected.ResponseHeaders)
         {
             ValidateHeader(response, name, value);
         }
@@ -150,7 +150,7 @@ internal sealed class HttpProber : IProber
         string.Create(CultureInfo.InvariantCulture, $"status {(int)response.StatusCode} {response.ReasonPhrase}").TrimEnd();
 
     /// <summary>Returns the credentials of RFC 7617, section 2, or an empty string if the check has none.</summary>
-    public static string GetBasicCredentials(HttpExpected expected) => expected.User.Length + expected.Password.Length == 0
+    public static string GetBasicCredentials(HttpOptions expected) => expected.User.Length + expected.Password.Length == 0
         ? ""
         : Convert.ToBase64String(Encoding.UTF8.GetBytes($"{expected.User}:{expected.Password}"));
 
@@ -160,14 +160,14 @@ internal sealed class HttpProber : IProber
     /// Returns the URL with its authority replaced by the configured Host header, if any. This allows probing one backend of a site by its
     /// address.
     /// </summary>
-    private static Uri ApplyHostHeader(Uri target, HttpExpected expected) =>
+    private static Uri ApplyHostHeader(Uri target, HttpOptions expected) =>
         expected.Headers.FirstOrDefault(h => h.Key.Equals("Host", StringComparison.OrdinalIgnoreCase)).Value is { } host
             && HostPort.TryParse(host, target.Scheme == Uri.UriSchemeHttps ? 443 : 80, out var virtualHost, out _)
             ? new UriBuilder(target) { Host = virtualHost.Host, Port = virtualHost.Port }.Uri
             : target;
 
     /// <summary>Keeps only the Accept header, which selects the response and contains no credentials.</summary>
-    private static HttpExpected GetCrossOriginOptions(HttpExpected expected) => new()
+    private static HttpOptions GetCrossOriginOptions(HttpOptions expected) => new()
     {
         Headers = { expected.Headers.Where(header => header.Key.Equals("Accept", StringComparison.OrdinalIgnoreCase)).ToDictionary() },
     };
@@ -175,7 +175,7 @@ internal sealed class HttpProber : IProber
     /// <param name="expected">
     /// Provides the custom headers, the credentials and the body, all of which are omitted on cross-origin redirects.
     /// </param>
-    private static HttpRequestMessage CreateRequest(HttpMethod method, Uri url, HttpExpected expected, bool hasBody, CookieJar cookies)
+    private static HttpRequestMessage CreateRequest(HttpMethod method, Uri url, HttpOptions expected, bool hasBody, CookieJar cookies)
     {
         // The connect callback establishes TLS, so the handler must treat the request as plain HTTP.
         var request = new HttpRequestMessage(method, new UriBuilder(url) { Scheme = Uri.UriSchemeHttp, Port = url.Port }.Uri);
@@ -238,7 +238,7 @@ internal sealed class HttpProber : IProber
             : [];
 
     /// <summary>Returns the location to follow, or null if the response is not a redirect or the check expects this status code.</summary>
-    private static string? GetRedirectLocation(HttpResponseMessage response, HttpExpected expected)
+    private static string? GetRedirectLocation(HttpResponseMessage response, HttpOptions expected)
     {
         var status = (int)response.StatusCode;
         var isRedirect = expected.KumaCompatible

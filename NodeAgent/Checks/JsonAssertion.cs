@@ -17,7 +17,7 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
 
     private string DisplayPath => comparison.Path.Length > 0 ? comparison.Path : "$";
 
-    public static JsonAssertion[] CreateAll(HttpExpected expected, string? charset)
+    public static JsonAssertion[] CreateAll(HttpOptions expected, string? charset)
     {
         JsonComparison[] single = expected.JsonPath.Length == 0
             ? []

@@ -80,7 +80,7 @@ internal sealed class MailConnection : IAsyncDisposable
     /// <summary>Ends the session, so that the server does not log a lost connection. This does not affect the result.</summary>
     public async Task QuitAsync(string command)
     {
-        _context.Result.Phases.AllUs = _context.ElapsedUs;
+        _context.Result.Phases.TotalUs = _context.ElapsedUs;
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(_context.TimeoutToken);
         timeoutSource.CancelAfter(QuitTimeout);
         try

@@ -69,7 +69,7 @@ internal sealed class NtpProber(ProbeDialer dialer) : IProber
         while (length < PacketBytes || (response[0] & 7) != ServerMode
             || !response.AsSpan(OriginOffset, sizeof(long)).SequenceEqual(request.AsSpan(TransmitOffset)));
 
-        var roundTripUs = context.Result.Phases.AllUs = Math.Max(1, context.ElapsedUs - startUs);
+        var roundTripUs = context.Result.Phases.TotalUs = Math.Max(1, context.ElapsedUs - startUs);
         Validate(response, sentAt, roundTripUs / 1e6, context);
     }
 

@@ -50,7 +50,7 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
             await socket.SendAsync(CreateEchoRequest(address.AddressFamily, i, identifier), context.TimeoutToken).ConfigureAwait(false);
             if (await ReceiveReplyAsync(socket, identifier, context).ConfigureAwait(false) is { } replySequence)
             {
-                context.Result.Phases.AllUs = context.GetElapsedUs(sendTimestamps[replySequence]);
+                context.Result.Phases.TotalUs = context.GetElapsedUs(sendTimestamps[replySequence]);
                 return;
             }
         }
@@ -99,7 +99,7 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
             if (await systemPing(address, TimeSpan.FromMilliseconds(context.Task.TimeoutMs / MaxAttempts)).WaitAsync(context.TimeoutToken)
                 .ConfigureAwait(false))
             {
-                context.Result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
+                context.Result.Phases.TotalUs = context.GetElapsedUs(startTimestamp);
                 return;
             }
         }
@@ -132,7 +132,7 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
             // A refused connection still completes a round trip.
         }
 
-        context.Result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
+        context.Result.Phases.TotalUs = context.GetElapsedUs(startTimestamp);
     }
 
     /// <summary>Opens an ICMP socket, or returns null if the kernel does not permit it.</summary>

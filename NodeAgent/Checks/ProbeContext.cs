@@ -66,12 +66,12 @@ internal sealed class CheckException(CheckOutcome outcome, string reason) : Exce
 
     public bool IsInconclusive { get; private init; }
 
-    public static CheckException Failed(string reason) => new(CheckOutcome.Bad, reason);
+    public static CheckException Failed(string reason) => new(CheckOutcome.Failed, reason);
 
-    public static CheckException Skipped(string reason) => new(CheckOutcome.NotDone, reason);
+    public static CheckException Skipped(string reason) => new(CheckOutcome.NotRun, reason);
 
     /// <summary>The probe could not determine the state of the target, and another agent would have the same result.</summary>
-    public static CheckException Inconclusive(string reason) => new(CheckOutcome.NotDone, reason) { IsInconclusive = true };
+    public static CheckException Inconclusive(string reason) => new(CheckOutcome.NotRun, reason) { IsInconclusive = true };
 }
 
 /// <summary>Truncates and escapes server responses and exception messages so that they fit on one line.</summary>

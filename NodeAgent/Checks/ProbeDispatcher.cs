@@ -69,7 +69,7 @@ internal sealed class ProbeDispatcher
         try
         {
             await GetProber(task.Kind).ProbeAsync(context).ConfigureAwait(false);
-            result.Outcome = CheckOutcome.Good;
+            result.Outcome = CheckOutcome.Passed;
             result.Reason = result.Warning?.Text ?? result.Reason;
         }
         catch (Exception e)
@@ -80,9 +80,9 @@ internal sealed class ProbeDispatcher
             _failureLog.ReportIfUnexpected($"check {task.Check}", e);
         }
 
-        if (result.Outcome != CheckOutcome.NotDone && result.Phases.AllUs == 0)
+        if (result.Outcome != CheckOutcome.NotRun && result.Phases.TotalUs == 0)
         {
-            result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
+            result.Phases.TotalUs = context.GetElapsedUs(startTimestamp);
         }
 
         result.Reason = CheckReasonFormatter.ToSingleLine(RequestSecretRedactor.Redact(result.Reason, task));
@@ -103,16 +103,16 @@ internal sealed class ProbeDispatcher
 
         if (isTimedOut)
         {
-            return (CheckOutcome.Bad, $"{context.CurrentStep} timed out after {FormatSeconds(context.TimeoutMs)}");
+            return (CheckOutcome.Failed, $"{context.CurrentStep} timed out after {FormatSeconds(context.TimeoutMs)}");
         }
 
         var cause = e.GetBaseException();
         if (cause is OutOfMemoryException or SocketException { SocketErrorCode: SocketError.TooManyOpenSockets })
         {
-            return (CheckOutcome.NotDone, $"the agent is out of resources: {cause.Message}");
+            return (CheckOutcome.NotRun, $"the agent is out of resources: {cause.Message}");
         }
 
-        return (CheckOutcome.Bad,
+        return (CheckOutcome.Failed,
             $"{context.CurrentStep} failed: {(cause is SocketException socket ? DescribeSocketError(socket) : cause.Message)}");
     }
 

@@ -33,12 +33,12 @@ internal sealed class ProbeRunTracker
                 _ended.Add(_current);
             }
 
-            var previousProbeMs = _current?.Outcome is CheckOutcome.Good or CheckOutcome.Bad ? _lastProbeMs : 0;
+            var previousProbeMs = _current?.Outcome is CheckOutcome.Passed or CheckOutcome.Failed ? _lastProbeMs : 0;
             _current = new ProbeRun { Outcome = result.Outcome, PreviousProbeMs = previousProbeMs, FromMs = result.TimeMs };
         }
 
         _current!.Count++;
-        _current.Reason = result.Outcome == CheckOutcome.Bad ? result.Reason : "";
+        _current.Reason = result.Outcome == CheckOutcome.Failed ? result.Reason : "";
         _lastProbeMs = result.TimeMs;
         _ended.RemoveAll(run => Math.Abs(result.TimeMs - run.ToMs) > MaxAgeMs);
         _ended.RemoveRange(0, Math.Max(0, _ended.Count - MaxRuns));

@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Performs the TLS handshake for a check and validates the server certificate.</summary>
 internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider timeProvider)
 {
-    private static readonly TlsExpected DefaultExpectations = new();
+    private static readonly TlsOptions DefaultExpectations = new();
 
     /// <summary>
     /// The cipher suites that browsers accept. The .NET defaults on Linux exclude CBC with SHA-1 and RSA key exchange, which older devices
@@ -147,7 +147,7 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
 
     /// <summary>Returns the validation error, or null if the certificate is valid.</summary>
     private string? ValidateCertificate(
-        X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, TlsExpected expected, string name, ProbeContext context)
+        X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, TlsOptions expected, string name, ProbeContext context)
     {
         var expiresAt = GetExpiry(certificate);
         context.Result.CertificateUntilMs = expiresAt.ToUnixTimeMilliseconds();
@@ -172,7 +172,7 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
             return nameError;
         }
 
-        if ((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && !expected.AnyChain
+        if ((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && !expected.SkipChainValidation
             && !(chain is not null && expected.CaPem.Length == 0 && trustedRoots.VerifyWithAllRoots(chain, certificate)))
         {
             return $"certificate is not trusted: {DescribeChainError(certificate, chain)}";
@@ -182,27 +182,27 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
     }
 
     /// <summary>Returns a warning if any certificate in the chain expires within the configured number of days.</summary>
-    private string? CheckExpiry(X509Certificate2 certificate, X509Chain? chain, TlsExpected expected, ProbeContext context)
+    private string? CheckExpiry(X509Certificate2 certificate, X509Chain? chain, TlsOptions expected, ProbeContext context)
     {
         var now = timeProvider.GetUtcNow();
         var earliestExpiring = chain is null ? certificate : trustedRoots.FindFirstToExpire(chain, certificate);
         context.Result.CertificateUntilMs = GetExpiry(earliestExpiring).ToUnixTimeMilliseconds();
         var remaining = GetExpiry(earliestExpiring) - now;
         var usesDefault = context.Task.DefaultExpiryDays > 0;
-        if (expected is { Insecure: true, Days: 0 })
+        if (expected is { Insecure: true, MinDaysValid: 0 })
         {
             return null;
         }
 
         if (remaining.TotalDays >= (usesDefault
             ? GetDefaultThresholdDays(earliestExpiring, context.Task.DefaultExpiryDays)
-            : expected.Days))
+            : expected.MinDaysValid))
         {
             return null;
         }
 
         var expiry = remaining < TimeSpan.Zero ? $"expired {FormatDays(-remaining)} ago" : $"expires in {FormatDays(remaining)}";
-        var threshold = usesDefault ? "" : $" (threshold: {Quantity.FormatCount(expected.Days, "day")})";
+        var threshold = usesDefault ? "" : $" (threshold: {Quantity.FormatCount(expected.MinDaysValid, "day")})";
         return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} "
             + $"{expiry}, on {FormatDate(GetExpiry(earliestExpiring))}{threshold}";
     }
@@ -218,11 +218,11 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
     /// Validates the host name. Browsers use only subjectAltName (RFC 9525, section 2), but internal devices may have older certificates
     /// without it.
     /// </summary>
-    private static string? ValidateName(X509Certificate2 certificate, SslPolicyErrors errors, TlsExpected expected, string name) =>
+    private static string? ValidateName(X509Certificate2 certificate, SslPolicyErrors errors, TlsOptions expected, string name) =>
         (errors & SslPolicyErrors.RemoteCertificateNameMismatch) != 0
             ? $"certificate is valid for {CheckReasonFormatter.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, "
                 + $"not {name}"
-        : !expected.AnyChain && !certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any()
+        : !expected.SkipChainValidation && !certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any()
             ? $"certificate has no subjectAltName, which browsers require; reissue it with {name} as a subjectAltName"
         : null;
 

@@ -33,7 +33,7 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
     /// <summary>How long the last response is used while the server fails. An outage of a registry does not affect its domains.</summary>
     private static readonly TimeSpan MaxStaleness = TimeSpan.FromDays(7);
 
-    private static readonly HttpExpected Request = new() { Headers = { ["Accept"] = "application/rdap+json, application/json" } };
+    private static readonly HttpOptions Request = new() { Headers = { ["Accept"] = "application/rdap+json, application/json" } };
 
     private readonly HttpProber _httpProber = new(dialer);
     private readonly ConcurrentDictionary<Uri, CacheEntry> _cache = new();
@@ -185,7 +185,7 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
             return new CacheEntry(value, context.Now + (isUrgent ? ShortRefreshInterval : RefreshInterval), context.Now + MaxStaleness);
         }
         catch (Exception e) when (ProbeDispatcher.ClassifyException(e, context, context.TimeoutToken.IsCancellationRequested)
-            is (CheckOutcome.Bad, var reason))
+            is (CheckOutcome.Failed, var reason))
         {
             return previous with { RefreshAt = context.Now + RetryDelay, Error = reason };
         }

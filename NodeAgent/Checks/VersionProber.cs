@@ -80,7 +80,7 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
             return await _httpProber.FetchAsync(context, captureBody: true).ConfigureAwait(false);
         }
         catch (Exception e) when (ProbeDispatcher.ClassifyException(e, context, context.TimeoutToken.IsCancellationRequested)
-            is (CheckOutcome.Bad, var reason))
+            is (CheckOutcome.Failed, var reason))
         {
             throw CheckException.Inconclusive(reason);
         }

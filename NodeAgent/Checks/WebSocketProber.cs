@@ -42,17 +42,18 @@ internal sealed class WebSocketProber(ProbeDialer dialer) : IProber
     }
 
     /// <summary>Browsers do not follow a redirect of the handshake.</summary>
-    private static HttpExpected CreateHandshake(HttpExpected? options)
+    private static HttpOptions CreateHandshake(HttpOptions? options)
     {
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(16));
-        var handshake = options?.Clone() ?? new HttpExpected();
+        var handshake = options?.Clone() ?? new HttpOptions();
         handshake.DisableRedirects = true;
         handshake.Headers["Connection"] = "Upgrade";
         handshake.Headers["Upgrade"] = "websocket";
         handshake.Headers["Sec-WebSocket-Version"] = "13";
         handshake.Headers["Sec-WebSocket-Key"] = key;
         handshake.Statuses.Add((int)HttpStatusCode.SwitchingProtocols);
-        handshake.AnswerHeaders["Sec-WebSocket-Accept"] = Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + AcceptGuid)));
+        handshake.ResponseHeaders["Sec-WebSocket-Accept"] =
+            Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + AcceptGuid)));
         return handshake;
     }
 
@@ -77,7 +78,7 @@ internal sealed class WebSocketProber(ProbeDialer dialer) : IProber
 
     private static async Task CloseAsync(WebSocket socket, ProbeContext context)
     {
-        context.Result.Phases.AllUs = context.ElapsedUs;
+        context.Result.Phases.TotalUs = context.ElapsedUs;
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.TimeoutToken);
         timeoutSource.CancelAfter(CloseTimeout);
         try

@@ -63,8 +63,8 @@ internal static class AgentCommand
         }
         else
         {
-            var service = WindowsServiceInfo.Agent;
-            AddLinuxCommand(agent, "status", $"run `sc.exe query {service.Name}`, and see agent.log in {service.DataDirectory}");
+            var check = WindowsServiceInfo.Agent;
+            AddLinuxCommand(agent, "status", $"run `sc.exe query {check.Name}`, and see agent.log in {check.DataDirectory}");
             AddLinuxCommand(agent, "uninstall", "remove the agent in the list of installed apps");
         }
     }

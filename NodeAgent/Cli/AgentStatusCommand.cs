@@ -161,7 +161,7 @@ internal static class AgentStatusCommand
 
     private static string FormatTime(DateTime time, DateTime now)
     {
-        var age = Durations.Say((long)Math.Max(0, (now - time).TotalMilliseconds));
+        var age = Durations.Format((long)Math.Max(0, (now - time).TotalMilliseconds));
         return string.Create(CultureInfo.InvariantCulture, $"{time:yyyy-MM-dd HH:mm:ss} UTC ({age})");
     }
 }

@@ -12,7 +12,7 @@ internal static class WorkloadLimiter
     {
         TimeMs = timeMs,
         Total = workloads.Count,
-        Workloads = { OrderByUsage(OrderByUsage(workloads).OrderByDescending(l => l.InTrouble).Take(MaxWorkloads)) },
+        Workloads = { OrderByUsage(OrderByUsage(workloads).OrderByDescending(l => l.HasProblem).Take(MaxWorkloads)) },
     };
 
     private static IEnumerable<WorkloadLine> OrderByUsage(IEnumerable<WorkloadLine> workloads) =>

@@ -15,7 +15,7 @@ internal sealed class CheckResultSender(AgentState state, UplinkSettings setting
     }
 
     /// <summary>Returns the messages for the results since the previous call.</summary>
-    public List<ChecksSeen> GetNextBatches()
+    public List<CheckResults> GetNextBatches()
     {
         var results = state.CheckRunner?.GetUnsentResults(settings.SeedKey, ref _sentCursor) ?? [];
         var roundTripUs = settings.GetRoundTripUs();
@@ -32,6 +32,6 @@ internal sealed class CheckResultSender(AgentState state, UplinkSettings setting
         return [batch, .. results.Where(result => result.Device is not null).Select(result => CreateBatch([result]))];
     }
 
-    private ChecksSeen CreateBatch(IEnumerable<CheckResult> results) =>
+    private CheckResults CreateBatch(IEnumerable<CheckResult> results) =>
         new() { NodeId = state.Profile.NodeId, Incarnation = state.Profile.Incarnation, Results = { results } };
 }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Uplink;
 internal sealed class SeedListHandler(AgentState state, UplinkSettings settings, UplinkLog log)
 {
     /// <returns>True if the agent has accepted a new address for the seed.</returns>
-    public bool Apply(SeedsKnown known)
+    public bool Apply(KnownSeeds known)
     {
         state.Seeds.Update(seeds => seeds.Apply(known));
         if (state.Seeds.Current.IsMissingTunnels(known))

@@ -10,14 +10,14 @@ namespace ClusterMonitor.NodeAgent.Uplink;
 /// </summary>
 internal sealed class SeedRequestHandler(AgentState state, IUntypedActorContext context, TimeProvider time)
 {
-    public void ListProcesses(ProcessesWanted request) =>
-        WorkloadLister.GetProcessLister(context, state, time).Forward(new ListRequested(request.Ask));
+    public void ListProcesses(ProcessesRequest request) =>
+        WorkloadLister.GetProcessLister(context, state, time).Forward(new ListRequested(request.RequestId));
 
-    public void ListWorkloads(WorkloadsWanted request)
+    public void ListWorkloads(WorkloadsRequest request)
     {
         if (state.Machine is not null)
         {
-            WorkloadLister.GetWorkloadLister(context, state, time, request.Kind).Forward(new ListRequested(request.Ask));
+            WorkloadLister.GetWorkloadLister(context, state, time, request.Kind).Forward(new ListRequested(request.RequestId));
         }
     }
 
@@ -29,7 +29,7 @@ internal sealed class SeedRequestHandler(AgentState state, IUntypedActorContext 
         }
     }
 
-    public void RecordJob(JobReported reported)
+    public void RecordJob(JobRunRequest reported)
     {
         if (reported.Run is not { } job || state.Jobs is not { } jobs)
         {
@@ -37,10 +37,11 @@ internal sealed class SeedRequestHandler(AgentState state, IUntypedActorContext 
         }
 
         var error = jobs.Report(job.Job, job.Started, job.ExitCode, job.DurationMs, job.Output, JobSource.Api);
-        context.Sender.Tell(new JobTaken { NodeId = state.Profile.NodeId, Ask = reported.Ask, Problem = error ?? "" }, context.Self);
+        context.Sender.Tell(
+            new JobRunResponse { NodeId = state.Profile.NodeId, RequestId = reported.RequestId, Problem = error ?? "" }, context.Self);
     }
 
-    public void RunAction(ActionAsked request)
+    public void RunAction(AgentActionRequest request)
     {
         if (state.ActionRunner is not { } runner)
         {
@@ -48,11 +49,11 @@ internal sealed class SeedRequestHandler(AgentState state, IUntypedActorContext 
         }
 
         var nodeId = state.Profile.NodeId;
-        var requestId = request.Ask;
+        var requestId = request.RequestId;
         runner.HandleRequestAsync(request).PipeTo(context.Sender, context.Self, response =>
         {
             response.NodeId = nodeId;
-            response.Ask = requestId;
+            response.RequestId = requestId;
             return response;
         });
     }

@@ -60,7 +60,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<BlockSealed>(_ => SendBlocks());
         Receive<HelloAccepted>(HandleHelloAccepted);
         Receive<HelloRefused>(HandleHelloRefused);
-        Receive<HelloWanted>(_ => Disconnect("seed requested a new handshake"), _ => _seed is null || Sender.Equals(_seed));
+        Receive<HelloRequest>(_ => Disconnect("seed requested a new handshake"), _ => _seed is null || Sender.Equals(_seed));
         Receive<WatchProcesses>(watch =>
         {
             _state.WatchList.Update(watch.Commands, watch.Units);
@@ -70,7 +70,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<ChecksAssigned>(assigned => _state.CheckRunner?.Assign(_settings.SeedKey, assigned.Tasks.Concat(assigned.Peers)));
         Receive<ScrapeAssignment>(assignment => _state.ScrapeTargets?.Assign(_settings.SeedKey, assignment));
         var seedList = new SeedListHandler(state, settings, _log);
-        Receive<SeedsKnown>(known =>
+        Receive<KnownSeeds>(known =>
         {
             _session.HasPeerSeeds = known.Together;
             if (HasPeerSeeds)
@@ -84,11 +84,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             }
         });
         var requests = new SeedRequestHandler(state, Context, time);
-        Receive<ProcessesWanted>(requests.ListProcesses);
-        Receive<WorkloadsWanted>(requests.ListWorkloads);
+        Receive<ProcessesRequest>(requests.ListProcesses);
+        Receive<WorkloadsRequest>(requests.ListWorkloads);
         Receive<HostEventsRequest>(requests.ReadHostEvents);
-        Receive<JobReported>(requests.RecordJob);
-        Receive<ActionAsked>(requests.RunAction);
+        Receive<JobRunRequest>(requests.RecordJob);
+        Receive<AgentActionRequest>(requests.RunAction);
         Receive<BlockAcked>(HandleBlockAcked);
         Receive<TimerKind>(OnTimer);
         Receive<FlushOutbox>(_ => Flush());

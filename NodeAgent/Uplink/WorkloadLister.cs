@@ -60,7 +60,7 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
         var nodeId = state.Profile.NodeId;
         var machine = state.Machine!;
         return GetOrCreate(uplink, "processes", time, machine.CreateProcessTable, (requestId, list) =>
-            new ProcessesSeen { NodeId = nodeId, Ask = requestId, List = (ProcessList)list });
+            new ProcessesResponse { NodeId = nodeId, RequestId = requestId, List = (ProcessList)list });
     }
 
     public static IActorRef GetWorkloadLister(IActorContext uplink, AgentState state, TimeProvider time, WorkloadKind kind)
@@ -75,7 +75,7 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
             _ => "containers",
         };
         return GetOrCreate(uplink, name, time, () => CreateTable(kind, state), (requestId, list) =>
-            new WorkloadsSeen { NodeId = nodeId, Ask = requestId, List = (WorkloadList)list });
+            new WorkloadsResponse { NodeId = nodeId, RequestId = requestId, List = (WorkloadList)list });
     }
 
     private static ILiveTable CreateTable(WorkloadKind kind, AgentState state) => kind switch

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Alerting;
 
 /// <summary>Published whenever the state of a check changes.</summary>
 /// <param name="HostNodeId">The ID of the node that hosts the target, or empty if unknown.</param>
-internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string HostNodeId, NodeStanding Status)
+internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string HostNodeId, NodeStatus Status)
 {
     /// <summary>
     /// The check's current warning. The value is empty if the check has no warning, and null if the warning status is unknown.

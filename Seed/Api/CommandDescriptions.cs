@@ -6,9 +6,9 @@ namespace ClusterMonitor.Seed.Api;
 internal static class CommandDescriptions
 {
     public static AuditEvent Describe(AckAlert request) =>
-        new(request.Undo ? "alert.unacknowledge" : "alert.acknowledge", request.Id, request.Why);
+        new(request.Undo ? "alert.unacknowledge" : "alert.acknowledge", request.Id, request.Reason);
 
-    public static AuditEvent Describe(SetSilence request)
+    public static AuditEvent Describe(SetMute request)
     {
         string[] matchers =
         [
@@ -17,14 +17,14 @@ internal static class CommandDescriptions
             request.Node.Length > 0 ? $"node={request.Node}" : "",
             .. request.Labels.Select(label => $"{label.Key}={label.Value}"),
         ];
-        return new("silence.create", Join(" ", matchers), Join(": ", FormatDuration(request.ForMs), request.Why));
+        return new("silence.create", Join(" ", matchers), Join(": ", FormatDuration(request.ForMs), request.Reason));
     }
 
     public static AuditEvent Describe(SetMaintenance request) => request.ForMs == 0
-        ? new("maintenance.end", request.Node, request.Why) { Node = request.Node }
-        : new("maintenance.start", request.Node, Join(": ", FormatDuration(request.ForMs), request.Why)) { Node = request.Node };
+        ? new("maintenance.end", request.Node, request.Reason) { Node = request.Node }
+        : new("maintenance.start", request.Node, Join(": ", FormatDuration(request.ForMs), request.Reason)) { Node = request.Node };
 
-    public static AuditEvent Describe(KeepMaintenance request) =>
+    public static AuditEvent Describe(SaveMaintenance request) =>
         new(request.Maintenance.Length == 0 ? "maintenance.delete" : "maintenance.create", request.Name, request.Maintenance);
 
     public static AuditEvent Describe(OpenIncident request) => new("incident.create", request.Title, request.Text);
@@ -32,16 +32,16 @@ internal static class CommandDescriptions
     public static AuditEvent Describe(UpdateIncident request) =>
         new(request.Resolve ? "incident.resolve" : "incident.update", request.Id.ToString(CultureInfo.InvariantCulture), request.Text);
 
-    public static AuditEvent Describe(DoAction request) =>
-        new(request.Verb == "log" ? "log.read" : "action.start", Join(" ", request.Verb, request.Target), request.Why)
+    public static AuditEvent Describe(RunAction request) =>
+        new(request.Verb == "log" ? "log.read" : "action.start", Join(" ", request.Verb, request.Target), request.Reason)
         {
             Node = request.Node,
         };
 
     public static AuditEvent? Describe(RolloutRequest request) => request.Operation switch
     {
-        RolloutOperation.Start => new("rollout.start", "", request.Why),
-        RolloutOperation.Stop => new("rollout.stop", "", request.Why),
+        RolloutOperation.Start => new("rollout.start", "", request.Reason),
+        RolloutOperation.Stop => new("rollout.stop", "", request.Reason),
         _ => null,
     };
 
@@ -60,7 +60,7 @@ internal static class CommandDescriptions
         Node = request.Nodes.Count > 0 ? string.Join(',', request.Nodes) : "*",
     };
 
-    public static AuditEvent Describe(MakeToken request) => new(
+    public static AuditEvent Describe(CreateJoinToken request) => new(
         "join-token.create",
         request.Role.Length > 0 ? request.Role : PeerRoles.Agent,
         Join(
@@ -114,7 +114,7 @@ internal static class CommandDescriptions
         AlertsPull or AlertsQuery or MutesQuery => new("alert.list", ""),
         MaintenanceQuery => new("maintenance.list", ""),
         ChecksPull or MeshPull or PushUrlQuery => new("check.list", ""),
-        ReportQuery or RenderReport or ServicesQuery => new("report.read", ""),
+        ReportQuery or RenderReport or ComponentsQuery => new("report.read", ""),
         ListIncidents => new("incident.list", ""),
         ListReceiverTypes => new("receiver.list", ""),
         ListJoinTokens => new("join-token.list", ""),
@@ -127,7 +127,7 @@ internal static class CommandDescriptions
         _ => new("request.send", request.Descriptor.Name),
     };
 
-    private static string FormatDuration(long durationMs) => durationMs > 0 ? $"for {Durations.Say(durationMs)}" : "";
+    private static string FormatDuration(long durationMs) => durationMs > 0 ? $"for {Durations.Format(durationMs)}" : "";
 
     private static string Join(string separator, params string[] parts) => string.Join(separator, parts.Where(part => part.Length > 0));
 }

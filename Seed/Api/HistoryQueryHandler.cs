@@ -136,13 +136,13 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             ? FleetFramePaginator.Paginate(nodesInScope, query.After, maxPageBytes, HistoryBytesPerNode)
             : (nodesInScope, "");
         var availableNodes = nodes.Where(
-            n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
+            n => n.Status.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
         var snapshots = await _history.ReadAtAsync([.. availableNodes.Select(n => n.NodeId)], query.TimeMs).ConfigureAwait(false);
         foreach (var node in nodes)
         {
             if (snapshots.TryGetValue(node.NodeId, out var snapshot))
             {
-                node.Vitals = snapshot.Vitals;
+                node.Summary = snapshot.Summary;
                 node.CpuTrail = UnsafeByteOperations.UnsafeWrap(snapshot.CpuHistory);
             }
         }
@@ -168,7 +168,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             _checks.Ask<object>(new CheckStatesQuery(query.TimeMs), RequestTimeout), _alerts.Ask<object>(alertsQuery, RequestTimeout))
             .ConfigureAwait(false);
         var input = StatusInput.FromHistory(
-            query.TimeMs, nodes, (responses[0] as CheckStates)?.Checks ?? [], (responses[1] as AlertsAnswer)?.Alerts);
+            query.TimeMs, nodes, (responses[0] as CheckStates)?.Checks ?? [], (responses[1] as AlertsResponse)?.Alerts);
         return StatusCalculator.Calculate(input.Restrict(query.Scope), FleetFramePaginator.GetMaxUrgencyBytes(maxPageBytes));
     }
 
@@ -279,7 +279,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
         var eventsQuery = new EventsQuery { FromMs = query.FromMs, ToMs = query.ToMs, Limit = int.MaxValue };
         return await GetStatusAsync(statusSource, query.FromMs).ConfigureAwait(false) is FleetStatus initialFleet
-            && await statusSource.Ask<object>(eventsQuery, RequestTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer events
+            && await statusSource.Ask<object>(eventsQuery, RequestTimeout, cancellationToken).ConfigureAwait(false) is EventsResponse events
             ? RuleBacktester.ReplayStates(rule, query, fleet.Nodes, initialFleet.Nodes, events)
             : CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
     }

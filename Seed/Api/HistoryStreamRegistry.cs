@@ -4,10 +4,10 @@ using ClusterMonitor.Seed.History.Query;
 namespace ClusterMonitor.Seed.Api;
 
 /// <summary>A history query result that the client reads one part at a time.</summary>
-internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<HistoryAnswer> parts)
+internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<HistoryResponse> parts)
 {
     private readonly CancellationTokenSource _cts = new();
-    private IAsyncEnumerator<HistoryAnswer>? _enumerator;
+    private IAsyncEnumerator<HistoryResponse>? _enumerator;
 
     public ulong Id { get; } = id;
 
@@ -30,7 +30,7 @@ internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<Hi
         {
             _enumerator ??= parts.GetAsyncEnumerator(_cts.Token);
             return await _enumerator.MoveNextAsync().ConfigureAwait(false)
-                ? new HistoryPart { Stream = Id, Answer = _enumerator.Current }
+                ? new HistoryPart { Stream = Id, Response = _enumerator.Current }
                 : new HistoryPart { Stream = Id, Last = true };
         }
         catch (QueryRefusedException e)
@@ -72,7 +72,7 @@ internal sealed class HistoryStreamRegistry
     public int Count => _streams.Count;
 
     /// <summary>Opens a stream, or returns null if the concurrency limit has been reached.</summary>
-    public HistoryStream? Open(Address owner, IAsyncEnumerable<HistoryAnswer> parts, long monotonicMs)
+    public HistoryStream? Open(Address owner, IAsyncEnumerable<HistoryResponse> parts, long monotonicMs)
     {
         if (_streams.Count >= MaxStreams)
         {

@@ -17,7 +17,7 @@ internal static class JobListReader
 
         var merged = new WorkloadList(reported) { Total = reported.Total + pushed.Total };
         merged.Workloads.Clear();
-        merged.Workloads.Add(reported.Workloads.Concat(pushed.Workloads).OrderByDescending(job => job.InTrouble));
+        merged.Workloads.Add(reported.Workloads.Concat(pushed.Workloads).OrderByDescending(job => job.HasProblem));
         return merged;
     }
 }

@@ -13,7 +13,7 @@ internal static class KubernetesListMerger
         var matches = lines
             .Where(line => namespaceName.Length == 0 || line.Kubernetes.Namespace == namespaceName || KubernetesObjects.IsCluster(line))
             .OrderByDescending(KubernetesObjects.IsCluster)
-            .ThenByDescending(line => line.InTrouble)
+            .ThenByDescending(line => line.HasProblem)
             .ThenBy(line => line.Kubernetes.Namespace.Length == 0)
             .ThenBy(line => line.Kubernetes.Namespace, NaturalOrder.Comparer)
             .ThenBy(line => line.Name, NaturalOrder.Comparer)

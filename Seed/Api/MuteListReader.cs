@@ -17,8 +17,8 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         var alerts = await AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false);
         var fleet = await AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false);
         var checks = await CheckListReader.ReadAsync(new ChecksPull(), AskAsync<ChecksFrame>).ConfigureAwait(false);
-        var subjects = MaintenanceSubject.GetAll(FleetState.From(fleet), checks.Services);
-        List<Mute> mutes = [.. FindSilences(alerts), .. FindMutedAlerts(alerts), .. FindMaintenance(subjects, fleet.TimeMs)];
+        var subjects = MaintenanceSubject.GetAll(FleetState.From(fleet), checks.Checks);
+        List<MuteListEntry> mutes = [.. FindMutes(alerts), .. FindMutedAlerts(alerts), .. FindMaintenance(subjects, fleet.TimeMs)];
 
         // Callers with a scope can list only checks.
         string[] types = caller.Scope is null ? ["rule", "receiver", "route", "check", "application"] : ["check"];
@@ -40,18 +40,18 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         return new MuteList { Total = total, Mutes = { mutes.GroupBy(m => m.Kind).SelectMany(kind => kind.Take(MaxMutesPerKind)) } };
     }
 
-    private static IEnumerable<Mute> FindSilences(AlertsFrame frame)
+    private static IEnumerable<MuteListEntry> FindMutes(AlertsFrame frame)
     {
-        foreach (var silence in frame.Silences.OrderBy(silence => silence.UntilMs))
+        foreach (var mute in frame.Mutes.OrderBy(mute => mute.UntilMs))
         {
-            var mute = Create(MuteKinds.Silenced, "silence", silence.Id, FormatComment(silence.Set));
-            mute.Subject = AlertFormatter.Format(silence);
-            mute.UntilMs = silence.UntilMs;
-            yield return mute;
+            var entry = Create(MuteKinds.Muted, "silence", mute.Id, FormatComment(mute.Set));
+            entry.Subject = AlertFormatter.Format(mute);
+            entry.UntilMs = mute.UntilMs;
+            yield return entry;
         }
     }
 
-    private static IEnumerable<Mute> FindMutedAlerts(AlertsFrame frame)
+    private static IEnumerable<MuteListEntry> FindMutedAlerts(AlertsFrame frame)
     {
         var active = frame.Alerts.Where(alert => alert.State is not (AlertState.Resolved or AlertState.Pending));
         foreach (var alert in AlertListState.WithoutSymptoms(active).OrderBy(alert => alert.Id, NaturalOrder.Comparer))
@@ -72,7 +72,7 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         }
     }
 
-    private static IEnumerable<Mute> FindMaintenance(List<MaintenanceSubject> subjects, long nowMs)
+    private static IEnumerable<MuteListEntry> FindMaintenance(List<MaintenanceSubject> subjects, long nowMs)
     {
         foreach (var subject in subjects.Where(s => s.UntilMs > nowMs).OrderBy(s => s.Name, NaturalOrder.Comparer))
         {
@@ -82,7 +82,7 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         }
     }
 
-    private static IEnumerable<Mute> FindPaused(string type, ConfigItem item)
+    private static IEnumerable<MuteListEntry> FindPaused(string type, ConfigItem item)
     {
         var body = HoconReader.Read(item.Body, item.Name);
         var origin = item.Source == ConfigItemSource.File ? $"set in {Path.GetFileName(item.File)}" : $"last changed by {item.Author}";
@@ -100,15 +100,15 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         }
     }
 
-    private static IEnumerable<Mute> FindOptionalNodes(List<MaintenanceSubject> subjects) => subjects
+    private static IEnumerable<MuteListEntry> FindOptionalNodes(List<MaintenanceSubject> subjects) => subjects
         .Where(s => !s.IsCheck && NodeLifecycle.MayBeOff(s.Labels))
         .OrderBy(node => node.Name, NaturalOrder.Comparer)
         .Select(node => Create(MuteKinds.MayBeOff, "node", node.Name, $"has the label {NodeLifecycle.MayBeOffLabel}", "when relabeled"));
 
-    private static string FormatComment(AlertWord? comment) =>
-        comment is { Why.Length: > 0 } ? $"{comment.Why} ({comment.Who})" : $"by {comment?.Who}";
+    private static string FormatComment(Attribution? comment) =>
+        comment is { Reason.Length: > 0 } ? $"{comment.Reason} ({comment.User})" : $"by {comment?.User}";
 
-    private static Mute Create(string kind, string targetType, string target, string reason, string endCondition = "") => new()
+    private static MuteListEntry Create(string kind, string targetType, string target, string reason, string endCondition = "") => new()
     {
         Kind = kind,
         TargetType = targetType,

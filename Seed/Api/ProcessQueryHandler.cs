@@ -19,7 +19,7 @@ internal sealed class ProcessQueryHandler : ReceiveActor
     {
         try
         {
-            var request = new AgentRequest(nodeId, requestId => new ProcessesWanted { Ask = requestId });
+            var request = new AgentRequest(nodeId, requestId => new ProcessesRequest { RequestId = requestId });
             return await nodes.Ask<IMessage>(request, RequestTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)

@@ -42,7 +42,7 @@ internal static class RequestCatalog
         Query<CheckTimelinesQuery>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
         Query<MeshPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
         Query<ReportQuery>(Read, RequestTarget.Reports, NodeScopeRules.ApplyAsync),
-        Query<ServicesQuery>(Read, RequestTarget.Reports),
+        Query<ComponentsQuery>(Read, RequestTarget.Reports),
         Query<SeedListQuery>(Read, RequestTarget.Local),
         Query<ListIncidents>(Read, RequestTarget.Local),
         Query<AuditQuery>(Read, RequestTarget.Local, AuditScopeRules.ApplyAsync),
@@ -54,17 +54,17 @@ internal static class RequestCatalog
         Query<ReportJob>(ReportJobs, RequestTarget.Workloads, NodeScopeRules.ApplyAsync),
 
         Command<AckAlert>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe, AlertScopeRules.ApplyAsync),
-        Command<SetSilence>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe, AlertScopeRules.ApplyAsync),
-        Command<EndSilence>(Operate, RequestTarget.Alerts, r => new("silence.expire", r.Id), AlertScopeRules.ApplyAsync),
+        Command<SetMute>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe, AlertScopeRules.ApplyAsync),
+        Command<EndMute>(Operate, RequestTarget.Alerts, r => new("silence.expire", r.Id), AlertScopeRules.ApplyAsync),
         Command<SetMaintenance>(Operate, RequestTarget.Router, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
-        Command<KeepMaintenance>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
+        Command<SaveMaintenance>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
         Command<OpenIncident>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
         Command<UpdateIncident>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
 
         Query<ActionsQuery>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
         Query<ActionNext>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
         Query<ActionStop>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
-        Command<DoAction>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
+        Command<RunAction>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Command<RolloutRequest>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Command<LogSearch>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Query<LogPoll>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
@@ -74,7 +74,7 @@ internal static class RequestCatalog
             r => r.Start ? new("disk.scan", r.Node, r.Path) { Node = r.Node } : null,
             NodeScopeRules.ApplyAsync),
 
-        Command<TryCheck>(Configure, RequestTarget.Checks, r => new("check.test", r.Check) { Check = r.Check }, NodeScopeRules.ApplyAsync),
+        Command<TestCheck>(Configure, RequestTarget.Checks, r => new("check.test", r.Check) { Check = r.Check }, NodeScopeRules.ApplyAsync),
         Command<TestCheckDraft>(
             Configure, RequestTarget.Local, r => new("check.test", r.Name, "draft") { Check = r.Name }, ConfigScopeRules.ApplyAsync),
         Command<PushUrlQuery>(
@@ -86,7 +86,7 @@ internal static class RequestCatalog
         Command<KeepReceiver>(Configure, RequestTarget.Local, r => new("receiver.create", r.Name)),
         Command<TestReceiver>(Configure, RequestTarget.Local, r => new("receiver.test", r.Name)),
         Query<ListReceiverTypes>(Read, RequestTarget.Local),
-        Command<MakeToken>(ManageNodes, RequestTarget.Local, CommandDescriptions.Describe),
+        Command<CreateJoinToken>(ManageNodes, RequestTarget.Local, CommandDescriptions.Describe),
         Command<ForgetNode>(ManageNodes, RequestTarget.Local, r => new("node.remove", r.Node) { Node = r.Node }),
         Command<RemoveNodes>(
             ManageNodes,

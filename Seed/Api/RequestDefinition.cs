@@ -85,7 +85,7 @@ internal sealed record RequestDefinition(
 
     /// <summary>Used only to report the required role in the error message. The token handler enforces the requirement.</summary>
     private static bool RequiresAdminToGrant(IMessage request) =>
-        request is MakeToken { Role: PeerRoles.Operator or PeerRoles.Admin or PeerRoles.Seed } or MakeToken { Fleet: true };
+        request is CreateJoinToken { Role: PeerRoles.Operator or PeerRoles.Admin or PeerRoles.Seed } or CreateJoinToken { Fleet: true };
 }
 
 /// <summary>Asks the <see cref="RequestPipeline"/> for the <see cref="Permission"/> that changes to a config kind require.</summary>

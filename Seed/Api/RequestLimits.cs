@@ -9,22 +9,23 @@ internal static class RequestLimits
     /// <summary>Truncates the text stored with a command, so that a long reason does not cause the command to fail.</summary>
     public static object Truncate(object request) => request switch
     {
-        AckAlert r => new AckAlert(r) { Who = FreeTextTruncator.Truncate(r.Who), Why = FreeTextTruncator.Truncate(r.Why) },
-        SetSilence r => new SetSilence(r) { Who = FreeTextTruncator.Truncate(r.Who), Why = FreeTextTruncator.Truncate(r.Why) },
-        EndSilence r => new EndSilence(r) { Who = FreeTextTruncator.Truncate(r.Who) },
-        SetMaintenance r => new SetMaintenance(r) { Who = FreeTextTruncator.Truncate(r.Who), Why = FreeTextTruncator.Truncate(r.Why) },
-        DoAction r => new DoAction(r)
+        AckAlert r => new AckAlert(r) { User = FreeTextTruncator.Truncate(r.User), Reason = FreeTextTruncator.Truncate(r.Reason) },
+        SetMute r => new SetMute(r) { User = FreeTextTruncator.Truncate(r.User), Reason = FreeTextTruncator.Truncate(r.Reason) },
+        EndMute r => new EndMute(r) { User = FreeTextTruncator.Truncate(r.User) },
+        SetMaintenance r =>
+            new SetMaintenance(r) { User = FreeTextTruncator.Truncate(r.User), Reason = FreeTextTruncator.Truncate(r.Reason) },
+        RunAction r => new RunAction(r)
         {
-            Who = FreeTextTruncator.Truncate(r.Who),
-            Why = FreeTextTruncator.Truncate(r.Why),
+            User = FreeTextTruncator.Truncate(r.User),
+            Reason = FreeTextTruncator.Truncate(r.Reason),
             Verb = FreeTextTruncator.Truncate(r.Verb),
             Target = FreeTextTruncator.Truncate(r.Target),
             Alert = FreeTextTruncator.Truncate(r.Alert),
         },
         RolloutRequest r => new RolloutRequest(r)
         {
-            Who = FreeTextTruncator.Truncate(r.Who),
-            Why = FreeTextTruncator.Truncate(r.Why),
+            User = FreeTextTruncator.Truncate(r.User),
+            Reason = FreeTextTruncator.Truncate(r.Reason),
             Target = FreeTextTruncator.Truncate(r.Target),
         },
         _ => request,

@@ -92,16 +92,16 @@ internal sealed class RequestPipeline : ReceiveActor
     /// <summary>Sets the command's <c>who</c> field, if present, to the authenticated caller's name.</summary>
     private static (IMessage Request, string Remark) ApplyCallerName(IMessage request, Caller caller)
     {
-        if (request.Descriptor.FindFieldByName("who")?.Accessor is not { } who)
+        if (request.Descriptor.FindFieldByName("who")?.Accessor is not { } user)
         {
             return (request, "");
         }
 
-        var remark = who.GetValue(request) is string reported && reported != caller.Name ? reported : "";
+        var remark = user.GetValue(request) is string reported && reported != caller.Name ? reported : "";
 
         // Modify a copy, because an in-process sender may still use the original message.
         var copy = request.Descriptor.Parser.ParseFrom(request.ToByteString());
-        who.SetValue(copy, FormatUser(caller, remark));
+        user.SetValue(copy, FormatUser(caller, remark));
         return (copy, remark);
     }
 
@@ -233,7 +233,7 @@ internal sealed class RequestPipeline : ReceiveActor
             auditEvent = auditEvent with { Detail = CommandDescriptions.AddImportedEntries(auditEvent.Detail, report) };
         }
 
-        if (response is OperatorDone done && done.Node.Length + done.Check.Length > 0)
+        if (response is CommandSucceeded done && done.Node.Length + done.Check.Length > 0)
         {
             auditEvent = auditEvent with { Node = done.Node, Check = done.Check };
         }

@@ -44,7 +44,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private readonly RequestRouterDependencies _dependencies;
     private readonly StaleNodeReader _staleNodes;
     private readonly ViewerTracker _viewers = new();
-    private SeedsKnown _seeds = new();
+    private KnownSeeds _seeds = new();
 
     public RequestRouter(RequestRouterDependencies dependencies)
     {
@@ -61,7 +61,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
                 nodes, membership, dependencies.Fleet, history, boards, localNodeName, dependencies.Clock)),
             "workloads");
         Receive<DashboardHello>(HandleHello);
-        Receive<SeedsKnown>(known => _seeds = known);
+        Receive<KnownSeeds>(known => _seeds = known);
         Receive<ScopeQuery>(q => ScopeResolver
             .ResolveAsync(q, dependencies.GetNodeNames(), dependencies.Fleet, dependencies.Checks, dependencies.RetiredNodeResolver)
             .PipeTo(Sender, Self));
@@ -87,10 +87,10 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         RouteByNode<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);
         var actionDependencies = new ActionDependencies(nodes, dependencies.Fleet, dependencies.Alerts, dependencies.Clock);
         var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
-        Receive<MachineAction>(actions.Forward);
+        Receive<ActionRecord>(actions.Forward);
         Receive<RemediationStarted>(actions.Forward);
-        Receive<ReceiverTested>(tested => dependencies.Alerts.Tell(new AlertsSaid { Tested = tested }));
-        Receive<RefusedPeer>(refused => membership.Tell(new PeerRejected(refused.Name, refused.Who, refused.Reason)));
+        Receive<ReceiverTested>(tested => dependencies.Alerts.Tell(new AlertsUpdate { Tested = tested }));
+        Receive<RefusedPeer>(refused => membership.Tell(new PeerRejected(refused.Name, refused.User, refused.Reason)));
         Receive<AlertsQuery>(_ => ClientAddress.HasGlobalScope, QueryAlertsForRemote);
         var checks = dependencies.Checks;
         var seed = dependencies.Seed;
@@ -196,7 +196,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     private void HandleHello(DashboardHello hello)
     {
-        _viewers.Register(ClientAddress, hello.Who, MonotonicMs);
+        _viewers.Register(ClientAddress, hello.User, MonotonicMs);
         PublishViewerCount();
         var welcome = new DashboardWelcome
         {
@@ -218,9 +218,9 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         {
             var checkEventsTask = checks.Ask<object>(query, RequestTimeout);
             var response = await membership.Ask<object>(query, RequestTimeout).ConfigureAwait(false);
-            if (response is EventsAnswer events && await checkEventsTask.ConfigureAwait(false) is EventsAnswer checkEvents)
+            if (response is EventsResponse events && await checkEventsTask.ConfigureAwait(false) is EventsResponse checkEvents)
             {
-                events.Services.Add(checkEvents.Services);
+                events.Checks.Add(checkEvents.Checks);
                 events.Corrections.Add(checkEvents.Corrections);
                 events.OmittedCorrections += checkEvents.OmittedCorrections;
             }

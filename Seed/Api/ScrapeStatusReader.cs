@@ -72,8 +72,8 @@ internal sealed class ScrapeStatusReader(ICanTell registry, ICanTell membership,
         List<NodeResult> results = [];
         Task<WorkloadList?>? applications = null;
         var name = node.Identity.Name;
-        var isReporting = node.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
-        if (!isReporting && node.Standing.Ephemeral)
+        var isReporting = node.Status.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
+        if (!isReporting && node.Status.Ephemeral)
         {
             return results;
         }
@@ -103,7 +103,7 @@ internal sealed class ScrapeStatusReader(ICanTell registry, ICanTell membership,
     {
         try
         {
-            var request = new AgentRequest(nodeId, id => new WorkloadsWanted { Ask = id, Kind = WorkloadKind.WorkloadApplications });
+            var request = new AgentRequest(nodeId, id => new WorkloadsRequest { RequestId = id, Kind = WorkloadKind.WorkloadApplications });
             return await registry.Ask<IMessage>(request, RequestTimeout).ConfigureAwait(false) as WorkloadList;
         }
         catch (AskTimeoutException)

@@ -17,7 +17,7 @@ internal sealed class StaleNodeReader(INodeHistory history)
     /// <summary>Adds the last metric values and processes if the node is offline and the detail has none.</summary>
     public async Task PopulateAsync(NodeDetail detail)
     {
-        if (detail.Metrics.Count > 0 || detail.Node.Standing is not { } status || !IsOffline(status.State))
+        if (detail.Metrics.Count > 0 || detail.Node.Status is not { } status || !IsOffline(status.State))
         {
             return;
         }
@@ -57,7 +57,7 @@ internal sealed class StaleNodeReader(INodeHistory history)
         var schema = new MetricSchema([.. run.Schema.Descriptors.Where((_, i) => run.Samples.Values[i][^1] != MetricValue.Missing)]);
         var latest = GetSample(run.Count - 1);
         var previous = run.Count > 1 ? GetSample(run.Count - 2) : null;
-        var values = new NodeDetail { Node = new FleetNode { Vitals = NodeSummaryReader.ForSchema(schema).Read(latest, previous) } };
+        var values = new NodeDetail { Node = new FleetNode { Summary = NodeSummaryReader.ForSchema(schema).Read(latest, previous) } };
         LiveSampleBuffer.PopulateDetail(values, schema, latest, previous);
         return values;
 

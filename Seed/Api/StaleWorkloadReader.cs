@@ -56,7 +56,7 @@ internal sealed class StaleWorkloadReader(INodeHistory history, WorkloadKind kin
         return [.. nodes.Select(node => _cache.TryGetValue(GetKey(node), out var last) ? CreateList(node, last, nowMs) : (IMessage)error)];
     }
 
-    private static (string, long) GetKey(FleetNode node) => (node.NodeId, node.Standing.SinceMs);
+    private static (string, long) GetKey(FleetNode node) => (node.NodeId, node.Status.SinceMs);
 
     private async Task LoadAsync(List<FleetNode> nodes, long nowMs)
     {
@@ -88,8 +88,8 @@ internal sealed class StaleWorkloadReader(INodeHistory history, WorkloadKind kin
 
     private WorkloadList CreateList(FleetNode node, LastSample sample, long nowMs)
     {
-        var state = node.Standing.State;
-        var lastSeenMs = Math.Min(nowMs, sample.TimeMs - node.Standing.ClockSkewMs);
+        var state = node.Status.State;
+        var lastSeenMs = Math.Min(nowMs, sample.TimeMs - node.Status.ClockSkewMs);
         var message = FormatAge(lastSeenMs);
         var lines = sample.Series
             .Select(metric => kind == WorkloadKind.WorkloadApplications
@@ -109,19 +109,19 @@ internal sealed class StaleWorkloadReader(INodeHistory history, WorkloadKind kin
             line.State = "stale";
 
             // A node has dozens of units and containers, which would displace those of reporting nodes from a truncated list.
-            line.InTrouble = kind is WorkloadKind.WorkloadApplications or WorkloadKind.WorkloadJobs
+            line.HasProblem = kind is WorkloadKind.WorkloadApplications or WorkloadKind.WorkloadJobs
                 && state is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
             if (kind == WorkloadKind.WorkloadKubernetes)
             {
                 line.Kubernetes = new() { Application = line.Name, Kind = KubernetesObjects.ClusterKind, Desired = -1, Available = -1 };
                 line.Output = $"reader {line.Node} {message}";
-                line.InTrouble = true;
+                line.HasProblem = true;
             }
         }
 
         return new WorkloadList { TimeMs = nowMs, Total = lines.Count, Workloads = { lines } };
 
-        string FormatAge(long timeMs) => $"last seen {Durations.Say(Math.Max(0, nowMs - timeMs))} ago (node {StateNames.Format(state)})";
+        string FormatAge(long timeMs) => $"last seen {Durations.Format(Math.Max(0, nowMs - timeMs))} ago (node {StateNames.Format(state)})";
     }
 
     private static WorkloadLine CreateWorkload(string name, string message) => new()

@@ -25,7 +25,7 @@ internal sealed class TopNodesReader(INodeHistory history)
         }
 
         var step = GetStepMs(query.ToMs - query.FromMs);
-        var response = new TopAnswer { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, Nodes = nodes.Count };
+        var response = new TopResponse { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, Nodes = nodes.Count };
         var allEntries = new List<TopEntry>();
         QueryRefused? invalidQueryError = null;
         QueryRefused? unknownMetricError = null;

@@ -46,7 +46,7 @@ internal static class ViewerRedactor
         switch (message)
         {
             // Users write the texts of these messages, and a truncated configuration body would be invalid.
-            case ConfigItem or ConfigExport or StatusIncident or AlertWord:
+            case ConfigItem or ConfigExport or StatusIncident or Attribution:
                 return;
             case AuditEntry entry:
                 if (entry.Action == "disk.scan")
@@ -63,7 +63,7 @@ internal static class ViewerRedactor
                 break;
 
             // In the other lines, the seed or Kubernetes explains the state.
-            case WorkloadLine { Kubernetes: null, State: not "stale" } line when line.Engine != CheckKind.Push.Word():
+            case WorkloadLine { Kubernetes: null, State: not "stale" } line when line.Engine != CheckKind.Push.ToName():
                 line.Output = "";
                 break;
         }

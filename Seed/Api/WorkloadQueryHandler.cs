@@ -100,7 +100,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
     {
         var name = report.Node.Length > 0 ? report.Node : localNodeName;
         return FindNode(await GetNodesAsync().ConfigureAwait(false), name) is { } node
-            ? await SendToAgentAsync(node, AgentRequest.SupportsWorkloads, requestId => new JobReported { Ask = requestId, Run = report })
+            ? await SendToAgentAsync(node, AgentRequest.SupportsWorkloads, id => new JobRunRequest { RequestId = id, Run = report })
                 .ConfigureAwait(false)
             : CreateNodeNotFound(name);
     }
@@ -179,10 +179,10 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
     private static bool HasAgent(FleetNode node) => !DeviceNode.IsDeviceId(node.NodeId);
 
     private static bool IsReporting(FleetNode node) =>
-        node.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
+        node.Status.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
 
     private static bool IsDown(FleetNode node) =>
-        node.Standing.State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
+        node.Status.State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
     private static string GetNodeName(FleetNode node) => node.Identity?.Name ?? node.NodeId;
 
@@ -201,7 +201,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
         };
 
         static IEnumerable<WorkloadLine> Sort(IEnumerable<WorkloadLine> lines, bool failedFirst) => lines
-            .OrderByDescending(w => failedFirst && w.InTrouble)
+            .OrderByDescending(w => failedFirst && w.HasProblem)
             .ThenByDescending(w => w.CpuPermyriad)
             .ThenByDescending(w => w.MemoryBytes)
             .ThenBy(w => w.Node, NaturalOrder.Comparer);
@@ -210,7 +210,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
     private async Task<IMessage> QueryNodeAsync(FleetNode node, WorkloadKind kind)
     {
         var isSupported = kind == WorkloadKind.WorkloadApplications ? AgentRequest.SupportsApplications : AgentRequest.SupportsWorkloads;
-        var response = await SendToAgentAsync(node, isSupported, requestId => new WorkloadsWanted { Ask = requestId, Kind = kind })
+        var response = await SendToAgentAsync(node, isSupported, requestId => new WorkloadsRequest { RequestId = requestId, Kind = kind })
             .ConfigureAwait(false);
         if (response is not WorkloadList received)
         {

@@ -11,7 +11,7 @@ internal sealed class CertificateRenewalHandler : ReceiveActor
     /// <param name="databaseAddress">The address of the shared database, or an empty string if each seed has its own database.</param>
     public CertificateRenewalHandler(ICertificateIssuer issuer, string databaseAddress)
     {
-        Receive<CertificateWanted>(request =>
+        Receive<CertificateRenewalRequest>(request =>
         {
             if (PeerLinkManager.Get(Context.System).GetPeer(Sender.Path.Address) is { } peer)
             {
@@ -24,8 +24,8 @@ internal sealed class CertificateRenewalHandler : ReceiveActor
         });
 
         // The address contains the database password, so only seeds are allowed to request it.
-        Receive<StoreWanted>(
-            _ => Sender.Tell(new StoreGiven { Store = databaseAddress }, Self),
+        Receive<StoreRequest>(
+            _ => Sender.Tell(new StoreResponse { Store = databaseAddress }, Self),
             _ => PeerLinkManager.Get(Context.System).GetPeer(Sender.Path.Address)?.Role == PeerRoles.Seed);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class IssuingSeedClient(ActorSystem system, DataFolder folder)
                 $"no seeds listed in {folder.SeedListFile}; restore the file from a backup, or rejoin with `clustermonitor seed join`");
 
     /// <returns>The issued certificate, or a refusal if the request was denied or no seed responded.</returns>
-    public async Task<CertificateIssued> RequestCertificateAsync(CertificateWanted request)
+    public async Task<CertificateIssued> RequestCertificateAsync(CertificateRenewalRequest request)
     {
         var response = new CertificateIssued { Refusal = "no known seed can issue certificates" };
         foreach (var address in SeedRosterStore.Read(folder.SeedListFile).Seeds.SelectMany(s => s.Addresses.Reverse()))
@@ -35,7 +35,8 @@ internal sealed class IssuingSeedClient(ActorSystem system, DataFolder folder)
         return response;
     }
 
-    public static async Task<CertificateIssued> RequestCertificateAsync(ActorSystem system, HostPort seed, CertificateWanted request)
+    public static async Task<CertificateIssued> RequestCertificateAsync(
+        ActorSystem system, HostPort seed, CertificateRenewalRequest request)
     {
         try
         {

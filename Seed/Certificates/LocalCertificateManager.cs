@@ -73,7 +73,7 @@ internal static class LocalCertificateManager
         string seedName,
         ClockMonitor time,
         Action<string> log,
-        Func<CertificateWanted, Task<CertificateIssued>> requestCertificate,
+        Func<CertificateRenewalRequest, Task<CertificateIssued>> requestCertificate,
         (string Name, string NodeId)? agent = null)
     {
         try
@@ -85,7 +85,7 @@ internal static class LocalCertificateManager
             foreach (var program in programsToRenew)
             {
                 using var key = LinkCryptoProvider.Default.CreateKey();
-                var request = new CertificateWanted
+                var request = new CertificateRenewalRequest
                 {
                     CertificateRequest = ByteString.CopyFrom(key.CreateSigningRequest(program.Name)),
                     Role = program.Role,

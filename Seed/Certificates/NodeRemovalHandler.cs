@@ -19,13 +19,13 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
         }
 
         var response = await router.Ask<IMessage>(new ForgetNode(request) { Node = nodeId }, Timeout).ConfigureAwait(false);
-        if (response is not OperatorDone done)
+        if (response is not CommandSucceeded done)
         {
             return response;
         }
 
         var wasRevoked = await RevokeAsync([nodeId]).ConfigureAwait(false);
-        return wasRevoked ? new OperatorDone { Text = $"{done.Text} and revoked its certificate" } : done;
+        return wasRevoked ? new CommandSucceeded { Text = $"{done.Text} and revoked its certificate" } : done;
     }
 
     public async Task<IMessage> HandleAsync(RemoveNodes request)
@@ -48,12 +48,12 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
         var skipped = nodes.Count < matches.Count ? $"; skipped {Describe(matches.FindAll(IsMonitored))}: still monitored" : "";
         if (request.DryRun)
         {
-            return new OperatorDone { Text = $"Would {verb} {Describe(nodes)}{skipped}" };
+            return new CommandSucceeded { Text = $"Would {verb} {Describe(nodes)}{skipped}" };
         }
 
         var ids = nodes.ConvertAll(node => node.Id);
-        var error = await (request.Retire ? RetireAsync(ids, request.Who) : RemoveAsync(ids, request.Who)).ConfigureAwait(false);
-        return error ?? new OperatorDone
+        var error = await (request.Retire ? RetireAsync(ids, request.User) : RemoveAsync(ids, request.User)).ConfigureAwait(false);
+        return error ?? new CommandSucceeded
         {
             Text = $"{(request.Retire ? "Retired" : "Removed")} {Describe(nodes)}{skipped}",
             Node = nodes is [var single] ? single.Name : "",
@@ -121,16 +121,16 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
 
         if (request.DryRun)
         {
-            return new OperatorDone { Text = $"Would remove {summary}" };
+            return new CommandSucceeded { Text = $"Would remove {summary}" };
         }
 
-        var error = await RemoveAsync([.. list.Nodes.Select(node => node.NodeId)], request.Who).ConfigureAwait(false);
-        return error ?? new OperatorDone { Text = $"Removed {summary}" };
+        var error = await RemoveAsync([.. list.Nodes.Select(node => node.NodeId)], request.User).ConfigureAwait(false);
+        return error ?? new CommandSucceeded { Text = $"Removed {summary}" };
     }
 
     /// <returns>An error, or null if all nodes were retired.</returns>
     private async Task<IMessage?> RetireAsync(List<string> ids, string user) =>
-        await router.Ask<IMessage>(new RemoveNodes { Nodes = { ids }, Retire = true, Who = user }, Timeout).ConfigureAwait(false) switch
+        await router.Ask<IMessage>(new RemoveNodes { Nodes = { ids }, Retire = true, User = user }, Timeout).ConfigureAwait(false) switch
         {
             RetiredNodeList retired when retired.Total == ids.Count => null,
             RetiredNodeList retired => CreateConflict($"retired {retired.Total} of {ids.Count} nodes; the others have reconnected"),
@@ -144,9 +144,9 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
         var removedCount = 0;
         foreach (var batch in ids.Chunk(BatchSize))
         {
-            var requests = batch.Select(id => router.Ask<IMessage>(new ForgetNode { Node = id, Who = user }, Timeout));
+            var requests = batch.Select(id => router.Ask<IMessage>(new ForgetNode { Node = id, User = user }, Timeout));
             var responses = await Task.WhenAll(requests).ConfigureAwait(false);
-            var removedIds = batch.Where((_, i) => responses[i] is OperatorDone).ToHashSet();
+            var removedIds = batch.Where((_, i) => responses[i] is CommandSucceeded).ToHashSet();
             await RevokeAsync(removedIds).ConfigureAwait(false);
             removedCount += removedIds.Count;
             if (responses.OfType<QueryRefused>().FirstOrDefault() is { } error)

@@ -25,7 +25,8 @@ internal static class RolePolicy
         var path = recipient?.Elements ?? [];
         return path switch
         {
-            ["user", RenewalOptions.EnrollmentActorName] when message is CertificateWanted && PeerRoles.All.Contains(peer.Role) => null,
+            ["user", RenewalOptions.EnrollmentActorName]
+                when message is CertificateRenewalRequest && PeerRoles.All.Contains(peer.Role) => null,
 
             // The cluster actor performs its own authorization. The role determines which members can vote, and an agent can only send
             // messages about itself.
@@ -59,12 +60,12 @@ internal static class RolePolicy
             LiveSample m => m.NodeId,
             BlockOffered m => m.NodeId,
             BlocksAbandoned m => m.NodeId,
-            ProcessesSeen m => m.NodeId,
+            ProcessesResponse m => m.NodeId,
             HostEventsResponse m => m.NodeId,
-            WorkloadsSeen m => m.NodeId,
-            JobTaken m => m.NodeId,
-            ActionAnswered m => m.NodeId,
-            ChecksSeen m => m.NodeId,
+            WorkloadsResponse m => m.NodeId,
+            JobRunResponse m => m.NodeId,
+            AgentActionResponse m => m.NodeId,
+            CheckResults m => m.NodeId,
             SchemaAnnounced => id,
             _ => null,
         };

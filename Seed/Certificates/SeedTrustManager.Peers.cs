@@ -31,13 +31,13 @@ internal sealed partial class SeedTrustManager : ICanTell
                 Tell(_registry.Certificates.Values, peer.Name);
                 SendRetired(_registry.Retired.Ranges, peer.Name);
                 break;
-            case PeerMessage { Message: CertificatesNoted update }:
+            case PeerMessage { Message: CertificatesUpdate update }:
                 _ = MergeFromPeerAsync(update);
                 break;
         }
     }
 
-    private async Task MergeFromPeerAsync(CertificatesNoted update)
+    private async Task MergeFromPeerAsync(CertificatesUpdate update)
     {
         try
         {
@@ -78,8 +78,8 @@ internal sealed partial class SeedTrustManager : ICanTell
     {
         foreach (var batch in entries.Chunk(BatchSize))
         {
-            var update = new CertificatesNoted();
-            update.Certificates.Add(batch.Select(c => new CertificateNoted
+            var update = new CertificatesUpdate();
+            update.Certificates.Add(batch.Select(c => new ReplicatedCertificate
             {
                 Serial = c.Serial,
                 Name = c.Name,
@@ -103,14 +103,14 @@ internal sealed partial class SeedTrustManager : ICanTell
     {
         foreach (var batch in ranges.Chunk(BatchSize))
         {
-            var update = new CertificatesNoted();
+            var update = new CertificatesUpdate();
             update.Retired.Add(batch.Select(
                 r => new RetiredSerialRange { First = r.First, Last = r.Last, ExpiresMs = r.Expires.ToUnixTimeMilliseconds() }));
             Peers.Tell(new SendToPeers(update, peerName), ActorRefs.NoSender);
         }
     }
 
-    private static CertificateEntry ToEntry(CertificateNoted c) => new(
+    private static CertificateEntry ToEntry(ReplicatedCertificate c) => new(
         c.Serial,
         c.Name,
         c.Role,

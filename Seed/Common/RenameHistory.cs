@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <param name="TimeMs">The time in Unix milliseconds. Records up to and including this time have the old name.</param>
-internal sealed record NodeRename(string From, string To, long TimeMs, string Who = "");
+internal sealed record NodeRename(string From, string To, long TimeMs, string User = "");
 
 /// <summary>A period in which a node had a name. Both bounds are inclusive, in Unix milliseconds.</summary>
 internal sealed record NamePeriod(string Name, long FromMs, long ToMs);

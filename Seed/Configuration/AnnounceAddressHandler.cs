@@ -26,8 +26,8 @@ internal sealed class AnnounceAddressHandler(
         }
 
         var address = Parse(request.Address);
-        var notes = UpdateJoinAddress(address, request.Who, caller);
-        entry.Write(address, request.Who);
+        var notes = UpdateJoinAddress(address, request.User, caller);
+        entry.Write(address, request.User);
         var text = address.ToString();
         var fleet = await NodeSelection
             .WaitAsync(router, time, state => Describe(text, state).Unconfirmed.All(node => node.Reason != PendingReason))
@@ -117,7 +117,7 @@ internal sealed class AnnounceAddressHandler(
             Kind = ListenersKind.Kind,
             Name = ListenersKind.RemoteAgents,
             Body = ConfigJson.Serialize(body),
-            Who = author,
+            User = author,
         };
         service.Put(request, caller);
         return ["New install and join commands use this address."];

@@ -27,7 +27,7 @@ internal sealed class ConfigCommandHandler(
 
     private readonly Lock _lock = new();
 
-    public OperatorDone Save(KeepRule request, Caller caller)
+    public CommandSucceeded Save(KeepRule request, Caller caller)
     {
         var result = Create(RulesDocument.RulesKey, request.Name, request.Rule, caller);
         return CreateResponse(
@@ -36,11 +36,11 @@ internal sealed class ConfigCommandHandler(
             result);
     }
 
-    public OperatorDone Save(KeepReceiver request, Caller caller) => CreateResponse(
+    public CommandSucceeded Save(KeepReceiver request, Caller caller) => CreateResponse(
         $"Added receiver {request.Name}; the receiver is now active",
         Create(RulesDocument.ReceiversKey, request.Name, request.Receiver, caller));
 
-    public OperatorDone Save(KeepMaintenance request, Caller caller)
+    public CommandSucceeded Save(SaveMaintenance request, Caller caller)
     {
         if (request.Maintenance.Length == 0)
         {
@@ -94,7 +94,7 @@ internal sealed class ConfigCommandHandler(
 
         if (summary.IsDelivered)
         {
-            return new OperatorDone
+            return new CommandSucceeded
             {
                 Text = $"Test notification {summary.SuccessWord}: {receiver.Channel.Destination}{summary.FormatDetails()}",
             };
@@ -115,7 +115,7 @@ internal sealed class ConfigCommandHandler(
         .SelectMany(field => field.Choices)
         .First(choice => choice.Value == suggestion.Value).Label;
 
-    private static OperatorDone CreateResponse(string text, ConfigResult result) =>
+    private static CommandSucceeded CreateResponse(string text, ConfigResult result) =>
         new() { Text = text + string.Concat(result.Warnings.Select(warning => $". Warning: {warning}")) };
 
     /// <summary>Adds an entry. These commands never replace an existing entry, but they can override a default rule.</summary>
@@ -129,7 +129,7 @@ internal sealed class ConfigCommandHandler(
             () => service.Put(new PutConfig { Kind = kind, Name = name, Body = body, Precondition = precondition }, caller));
     }
 
-    private OperatorDone RemoveMaintenance(KeepMaintenance request, Caller caller)
+    private CommandSucceeded RemoveMaintenance(SaveMaintenance request, Caller caller)
     {
         const string Kind = RulesDocument.MaintenanceKey;
         var isInFile = service.Find(Kind, request.Name) is { Source: ConfigItemSource.File };
@@ -144,11 +144,11 @@ internal sealed class ConfigCommandHandler(
             lock (_lock)
             {
                 new RulesFileWriter(rulesFile, channels.GetEnvironmentVariable, channels, config)
-                    .Remove(Kind, request.Name, $"{time}, removed by {request.Who}");
+                    .Remove(Kind, request.Name, $"{time}, removed by {request.User}");
             }
         }
 
-        return new OperatorDone
+        return new CommandSucceeded
         {
             Text = $"Removed recurring maintenance {request.Name}. An active window suppresses alerts until it ends. "
                 + "Run `clustermonitor maintenance list` to list the affected nodes, or `clustermonitor maintenance end NODES` to end it",

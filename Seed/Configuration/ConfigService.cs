@@ -77,7 +77,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         }
 
         var body = ParseBody(kind, name, request.Body);
-        return Change(kind, name, request.DryRun, GetAuthor(request.Who, caller), (current, snapshot) =>
+        return Change(kind, name, request.DryRun, GetAuthor(request.User, caller), (current, snapshot) =>
         {
             EnsureNotInFile(kind, current);
             CheckPrecondition(kind, name, request.Precondition, current);
@@ -89,15 +89,15 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
     }
 
     public (List<BatchOutcome> Outcomes, List<string> Warnings) PutAll(
-        string kindName, IReadOnlyList<BatchEntry> entries, bool isDryRun, string who, Caller caller) =>
-        PutAll([.. entries.Select(entry => (kindName, entry))], isDryRun, who, caller);
+        string kindName, IReadOnlyList<BatchEntry> entries, bool isDryRun, string user, Caller caller) =>
+        PutAll([.. entries.Select(entry => (kindName, entry))], isDryRun, user, caller);
 
     /// <summary>
     /// Stores all valid entries in one transaction. The entries of a kind must be adjacent and have distinct names, and can refer only to
     /// entries of the preceding kinds. An entry is skipped if the caller may not write its kind.
     /// </summary>
     public (List<BatchOutcome> Outcomes, List<string> Warnings) PutAll(
-        IReadOnlyList<(string Kind, BatchEntry Entry)> entries, bool isDryRun, string who, Caller caller)
+        IReadOnlyList<(string Kind, BatchEntry Entry)> entries, bool isDryRun, string user, Caller caller)
     {
         List<BatchOutcome> outcomes = [];
         if (entries.Count == 0)
@@ -105,7 +105,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             return (outcomes, []);
         }
 
-        var result = Change(GetKind(entries[0].Kind), "", isDryRun, GetAuthor(who, caller), (_, snapshot) =>
+        var result = Change(GetKind(entries[0].Kind), "", isDryRun, GetAuthor(user, caller), (_, snapshot) =>
         {
             List<ConfigChange> allChanges = [];
             outcomes.Clear();
@@ -172,7 +172,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
     {
         var kind = GetKind(request.Kind);
         var name = request.Name;
-        return Change(kind, name, request.DryRun, GetAuthor(request.Who, caller), (current, snapshot) =>
+        return Change(kind, name, request.DryRun, GetAuthor(request.User, caller), (current, snapshot) =>
         {
             snapshot = snapshot.WithSuspended();
 
@@ -219,8 +219,8 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         };
     }
 
-    /// <param name="who">The author set by the request pipeline, or an empty string if the request bypassed the pipeline.</param>
-    private static string GetAuthor(string who, Caller caller) => who.Length > 0 ? who : caller.Name;
+    /// <param name="user">The author set by the request pipeline, or an empty string if the request bypassed the pipeline.</param>
+    private static string GetAuthor(string user, Caller caller) => user.Length > 0 ? user : caller.Name;
 
     private static IEnumerable<string> GetNames(
         IConfigKind kind, IReadOnlyDictionary<string, HoconObject> fileEntries, ConfigSnapshot snapshot) =>

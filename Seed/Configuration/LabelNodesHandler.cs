@@ -32,11 +32,11 @@ internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
         Put(isDryRun: false);
         var others = rows.Count > MaxListedNodes ? $" and {rows.Count - MaxListedNodes} more" : "";
         var names = string.Join(", ", rows.Take(MaxListedNodes).Select(row => row.Name));
-        return new OperatorDone { Text = $"Updated the labels of {Quantity.FormatCount(rows.Count, "node")}: {names}{others}" };
+        return new CommandSucceeded { Text = $"Updated the labels of {Quantity.FormatCount(rows.Count, "node")}: {names}{others}" };
 
         void Put(bool isDryRun)
         {
-            var outcomes = service.PutAll(NodeLabelsKind.Kind, entries, isDryRun, request.Who, caller).Outcomes;
+            var outcomes = service.PutAll(NodeLabelsKind.Kind, entries, isDryRun, request.User, caller).Outcomes;
             if (outcomes.Find(outcome => outcome.Error is not null) is { } failure)
             {
                 throw new UserError(failure.Error!);

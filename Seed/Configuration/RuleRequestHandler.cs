@@ -68,10 +68,13 @@ internal sealed class RuleRequestHandler(ICanTell router)
         return result;
     }
 
-    public async Task<IMessage> AddWarningsAsync(KeepRule request, OperatorDone result)
+    public async Task<IMessage> AddWarningsAsync(KeepRule request, CommandSucceeded result)
     {
         var warnings = await GetWarningsAsync(request.Name, request.Rule).ConfigureAwait(false);
-        return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning.Text}")) };
+        return new CommandSucceeded(result)
+        {
+            Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning.Text}")),
+        };
     }
 
     private static ConfigItem Describe(ConfigItem item, RuleStatus? status)

@@ -38,10 +38,10 @@ internal sealed record MaintenanceDue(
         _ => last.FromMs < FromMs || IsScheduled(last),
     };
 
-    public static bool IsScheduled(MaintenanceSet window) => window.Who.StartsWith(ScheduleUserPrefix, StringComparison.Ordinal);
+    public static bool IsScheduled(MaintenanceSet window) => window.User.StartsWith(ScheduleUserPrefix, StringComparison.Ordinal);
 
     public MaintenanceSet CreateEvent(string id, long nowMs) =>
-        new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Reason, Who = ScheduleUserPrefix + ScheduleName };
+        new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Reason = Reason, User = ScheduleUserPrefix + ScheduleName };
 }
 
 /// <summary>Lists all enabled checks except device checks. Alerts for unlisted checks are resolved.</summary>
@@ -56,4 +56,4 @@ internal sealed record ChecksConfigured(IReadOnlyCollection<string> Names, IRead
 /// <summary>
 /// Indicates that a rule has started a remediation action. Unlike operator actions, the action has already been recorded in the audit log.
 /// </summary>
-internal sealed record RemediationStarted(MachineAction Action);
+internal sealed record RemediationStarted(ActionRecord Action);

@@ -86,7 +86,7 @@ internal sealed class AssignedNames(IReadOnlyDictionary<string, AssignedName> by
     }
 
     private static JsonObject ToJson(NodeRename rename) =>
-        new() { ["from"] = rename.From, ["to"] = rename.To, ["time"] = rename.TimeMs, ["who"] = rename.Who };
+        new() { ["from"] = rename.From, ["to"] = rename.To, ["time"] = rename.TimeMs, ["who"] = rename.User };
 
     private static NodeRename ReadRename(ConfigBlock block) => new(
         block.GetString("from"),

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.History;
 namespace ClusterMonitor.Seed.Fleet;
 
 /// <summary>Indicates that a node's identity or status has changed. Null properties are unchanged.</summary>
-internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Status)
+internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStatus? Status)
 {
     /// <summary>
     /// True if the node left before the seed was upgraded and has not reconnected since. Releases before that upgrade did not alert on

@@ -19,7 +19,7 @@ internal sealed record AgentRejected(HelloRefused Refusal, IActorRef Agent);
 
 /// <summary>Published to the fleet, membership and alerts actors when a live sample arrives. The sender is the agent.</summary>
 /// <param name="Sample">The sample. The instance is shared and must not be modified.</param>
-internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, MetricSchema Schema, Sample Sample, NodeVitals SummaryMetrics)
+internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, MetricSchema Schema, Sample Sample, NodeSummary SummaryMetrics)
     : ISheddable
 {
     /// <summary>The arrival time according to the seed's clock, in Unix milliseconds.</summary>

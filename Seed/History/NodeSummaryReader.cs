@@ -38,9 +38,9 @@ internal sealed class NodeSummaryReader
 
     /// <summary>Computes the summary of a sample.</summary>
     /// <param name="previous">The preceding sample with the same schema, or null if rates cannot be calculated.</param>
-    public NodeVitals Read(Sample sample, Sample? previous)
+    public NodeSummary Read(Sample sample, Sample? previous)
     {
-        var vitals = new NodeVitals
+        var summary = new NodeSummary
         {
             TimeMs = sample.TimeMs,
             Containers = _containerColumns.Count(column => sample.Values[column] != MetricValue.Missing),
@@ -55,10 +55,10 @@ internal sealed class NodeSummaryReader
             var value = column.Unit.EndsWith("/s", StringComparison.Ordinal) ? SumRates(columns, sample, previous)
                 : column.IsHighest ? Max(columns, sample.Values)
                 : Sum(columns, sample.Values);
-            column.Set(vitals, column.Unit == "1" ? Clamp(value) : value);
+            column.Set(summary, column.Unit == "1" ? Clamp(value) : value);
         }
 
-        return vitals;
+        return summary;
     }
 
     /// <summary>Invokes <paramref name="callback"/> with the timestamp and CPU utilization (0 to 1) of each sample.</summary>

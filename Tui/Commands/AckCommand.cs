@@ -16,9 +16,9 @@ internal static class AckCommand
         command.SetHandler(run => OperatorCommandRunner.RunAsync(run, userName => new AckAlert
         {
             Id = run.Arguments.GetValue(id),
-            Why = run.Arguments.GetValue(reason),
+            Reason = run.Arguments.GetValue(reason),
             Undo = run.Arguments.GetValue(undo),
-            Who = userName,
+            User = userName,
         }));
     }
 }

@@ -32,13 +32,13 @@ internal static class ActionCommand
         command.Add([node, action, target, skipConfirmation, reason, alert, follow, lines, grep, .. rollout.Options]);
         command.SetHandler(async run =>
         {
-            var actionRequest = new DoAction
+            var actionRequest = new RunAction
             {
                 Node = run.Arguments.GetValue(node) ?? "",
                 Verb = ActionVerbs.FromName(run.Arguments.GetValue(action) ?? ""),
                 Target = run.Arguments.GetValue(target) ?? "",
-                Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
-                Why = run.Arguments.GetValue(reason) ?? "",
+                User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+                Reason = run.Arguments.GetValue(reason) ?? "",
                 Alert = run.Arguments.GetValue(alert) ?? "",
                 Follow = run.Arguments.GetValue(follow),
                 Lines = run.Arguments.GetValue(lines),
@@ -90,7 +90,7 @@ internal static class ActionCommand
         }
     }
 
-    private static async Task ListAllowedActionsAsync(CommandInvocation run, SeedLink link, DoAction actionRequest)
+    private static async Task ListAllowedActionsAsync(CommandInvocation run, SeedLink link, RunAction actionRequest)
     {
         var allowed = await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false);
         if (allowed.Actions.Count == 0)
@@ -108,17 +108,17 @@ internal static class ActionCommand
             [.. allowed.Actions.Select(a => new[] { ActionVerbs.ToName(a.Verb), a.Target, a.State })]);
     }
 
-    private static Task<ActionsAllowed> GetAllowedActionsAsync(SeedLink link, DoAction actionRequest) =>
-        link.AskAsync<ActionsAllowed>(new ActionsQuery { Node = actionRequest.Node }, ActionSession.RequestTimeout);
+    private static Task<AllowedActions> GetAllowedActionsAsync(SeedLink link, RunAction actionRequest) =>
+        link.AskAsync<AllowedActions>(new ActionsQuery { Node = actionRequest.Node }, ActionSession.RequestTimeout);
 
-    private static async Task<ProcessLine> FindProcessAsync(SeedLink link, DoAction actionRequest)
+    private static async Task<ProcessLine> FindProcessAsync(SeedLink link, RunAction actionRequest)
     {
         var processes = await link.AskAsync<ProcessList>(new ProcessesQuery { Node = actionRequest.Node }).ConfigureAwait(false);
         return processes.Processes.FirstOrDefault(p => p.Pid.ToString(CultureInfo.InvariantCulture) == actionRequest.Target)
             ?? throw new UserError($"process {actionRequest.Target} not found on {actionRequest.Node}");
     }
 
-    private static async Task<bool> ConfirmAsync(CommandInvocation run, SeedLink link, DoAction actionRequest)
+    private static async Task<bool> ConfirmAsync(CommandInvocation run, SeedLink link, RunAction actionRequest)
     {
         EnsureCanConfirm(run.Context);
         var state = actionRequest.Verb == ActionVerbs.KillWireValue

@@ -54,7 +54,7 @@ internal static class AlertsCommand
         if (range is var (from, to))
         {
             var query = new AlertsQuery { FromMs = from, ToMs = to, Filter = filter };
-            var history = await link.AskAsync<AlertsAnswer>(query).ConfigureAwait(false);
+            var history = await link.AskAsync<AlertsResponse>(query).ConfigureAwait(false);
             return ([.. history.Alerts], history.Omitted, null);
         }
 

@@ -5,7 +5,7 @@ internal static class CheckHistoryQuery
 {
     private static readonly (string Phase, Func<CheckPhases, long> Microseconds)[] Phases =
         [
-            ("all", p => p.AllUs), ("dns", p => p.DnsUs), ("connect", p => p.ConnectUs), ("tls", p => p.TlsUs),
+            ("all", p => p.TotalUs), ("dns", p => p.DnsUs), ("connect", p => p.ConnectUs), ("tls", p => p.TlsUs),
             ("first_byte", p => p.FirstByteUs),
         ];
 
@@ -15,9 +15,9 @@ internal static class CheckHistoryQuery
     public static async Task<IReadOnlyList<string>> PrepareAsync(HistoryQuery query, string checkName, SeedLink link)
     {
         var frame = await link.GetChecksAsync().ConfigureAwait(false);
-        var check = frame.Services.FirstOrDefault(s => s.Name == checkName)
+        var check = frame.Checks.FirstOrDefault(s => s.Name == checkName)
             ?? throw new UsageError($"check \"{checkName}\" not found; to query a node, specify a metric");
-        List<PlaceSeen> locations = [.. check.Places.Where(p => p.Last is { Outcome: not CheckOutcome.NotDone })];
+        List<LocationStatus> locations = [.. check.Locations.Where(p => p.Last is { Outcome: not CheckOutcome.NotRun })];
         foreach (var (phase, _) in Phases.Where(p => p.Phase == "all"
             || locations.Exists(s => p.Microseconds(s.Last.Phases ?? new CheckPhases()) > 0)))
         {
@@ -27,6 +27,6 @@ internal static class CheckHistoryQuery
 
         return locations.Count > 0
             ? locations.ConvertAll(p => p.NodeId)
-            : throw new UserError($"check {checkName} has no results yet: {check.Standing.Reason}");
+            : throw new UserError($"check {checkName} has no results yet: {check.Status.Reason}");
     }
 }

@@ -17,11 +17,11 @@ internal static class ChecksCommand
             var frame = await link.GetChecksAsync(checkName).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLinesOutput.Write(run, frame.Services.Select(check => new CheckDto(check, includeHistory: checkName.Length > 0)));
+                JsonLinesOutput.Write(run, frame.Checks.Select(check => new CheckDto(check, includeHistory: checkName.Length > 0)));
             }
             else if (checkName.Length > 0)
             {
-                CheckTableWriter.WriteDetails(run.Output, frame.Services[0], new Clock(run.Context.Time));
+                CheckTableWriter.WriteDetails(run.Output, frame.Checks[0], new Clock(run.Context.Time));
             }
             else
             {

@@ -49,7 +49,7 @@ internal static class CompleteCommand
                 // The settings of all checks can exceed the frame size.
                 var running = await link.GetChecksAsync().ConfigureAwait(false);
                 var paused = await link.AskAsync<ConfigList>(new ListConfig { Kind = source, DisabledOnly = true }).ConfigureAwait(false);
-                return running.Services.Select(check => check.Name).Concat(paused.Items.Select(item => item.Name));
+                return running.Checks.Select(check => check.Name).Concat(paused.Items.Select(item => item.Name));
             default:
                 return (await link.AskAsync<ConfigList>(new ListConfig { Kind = source }).ConfigureAwait(false)).Items.Select(i => i.Name);
         }

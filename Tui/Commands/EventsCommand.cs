@@ -46,7 +46,7 @@ internal static class EventsCommand
                 var actionsQuery = log.CreateActionsQuery(from, query.ToMs);
                 actionsQuery.FromMs = Math.Min(actionsQuery.FromMs, maxFromMs);
                 query.FromMs = Math.Min(query.FromMs, maxFromMs);
-                var changes = await EventPager.ReadAllAsync(page => link.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
+                var changes = await EventPager.ReadAllAsync(page => link.AskAsync<EventsResponse>(page), query).ConfigureAwait(false);
                 var actions = await link.AskAsync<object>(actionsQuery).ConfigureAwait(false);
                 if (actions is QueryRefused refused)
                 {
@@ -58,7 +58,7 @@ internal static class EventsCommand
                     run.Context.WriteError("warning: some corrections are not shown; use a shorter time range");
                 }
 
-                var commands = actions as AlertsAnswer ?? new();
+                var commands = actions as AlertsResponse ?? new();
                 List<EventLine> added = [.. log.Append(changes), .. log.Append(commands)];
 
                 // By default, programs that read the JSON expect only states and actions.
@@ -72,12 +72,12 @@ internal static class EventsCommand
                     }
                 }
 
-                if (!isJson && actions is AlertsAnswer)
+                if (!isJson && actions is AlertsResponse)
                 {
                     var alerts = log.CreateAlertsQuery(from, query.ToMs);
                     alerts.FromMs = Math.Min(alerts.FromMs, maxFromMs);
                     var hasWarned = log.HasOmittedAlerts;
-                    added.AddRange(log.AppendAlerts(alerts, await link.AskAsync<AlertsAnswer>(alerts).ConfigureAwait(false)));
+                    added.AddRange(log.AppendAlerts(alerts, await link.AskAsync<AlertsResponse>(alerts).ConfigureAwait(false)));
                     if (log.HasOmittedAlerts && !hasWarned)
                     {
                         run.Context.WriteError(

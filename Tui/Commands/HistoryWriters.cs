@@ -4,7 +4,7 @@ namespace ClusterMonitor.Tui.Commands;
 internal interface IHistoryWriter
 {
     /// <summary>Writes the next chunk. Chunks are grouped by node and arrive in chronological order.</summary>
-    void Write(HistoryAnswer chunk);
+    void Write(HistoryResponse chunk);
 
     void Complete()
     {
@@ -20,14 +20,14 @@ internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector reques
     /// <summary>Any chunk can have warnings, so they are written after the points.</summary>
     private readonly HashSet<string> _warnings = [];
 
-    public void Write(HistoryAnswer chunk)
+    public void Write(HistoryResponse chunk)
     {
         var series = chunk.Series.Count > 0 ? chunk.Series[0] : new HistorySeries();
         series.Selector ??= requestedSelector;
         _warnings.UnionWith(chunk.Warnings);
         if (_separator is null)
         {
-            var header = new HistoryAnswer { Node = chunk.Node, StepMs = chunk.StepMs };
+            var header = new HistoryResponse { Node = chunk.Node, StepMs = chunk.StepMs };
             var emptySeriesJson = Json.Serialize(
                 new SeriesDto(header, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
             output.Write(emptySeriesJson[..^"]}".Length]);
@@ -55,7 +55,7 @@ internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector reques
 /// </summary>
 internal sealed class HistoryJsonLinesWriter(TextWriter output) : IHistoryWriter
 {
-    public void Write(HistoryAnswer chunk)
+    public void Write(HistoryResponse chunk)
     {
         foreach (var series in chunk.Series)
         {
@@ -75,7 +75,7 @@ internal sealed class HistoryCsvWriter(TextWriter output, bool isMultiSeries) : 
     private readonly CsvWriter _csv = new();
     private bool _isHeaderWritten;
 
-    public void Write(HistoryAnswer chunk)
+    public void Write(HistoryResponse chunk)
     {
         EnsureHeader();
         foreach (var series in chunk.Series)
@@ -121,10 +121,10 @@ internal sealed class HistoryTableWriter(CommandOutput output) : IHistoryWriter
 {
     private const int MaxRows = 20_000;
 
-    private readonly List<(HistoryAnswer Part, HistorySeries Series)> _series = [];
+    private readonly List<(HistoryResponse Part, HistorySeries Series)> _series = [];
     private int _rowCount;
 
-    public void Write(HistoryAnswer chunk)
+    public void Write(HistoryResponse chunk)
     {
         foreach (var series in chunk.Series)
         {

@@ -48,7 +48,7 @@ internal static class LogSearchCommand
                 ToMs = toMs,
                 Limit = run.Arguments.GetValue(limit) ?? LogResultBuilder.DefaultLimit,
                 Follow = run.Arguments.GetValue(follow),
-                Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+                User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
             };
             return search.Follow && run.Arguments.GetValue(until) is not null
                 ? throw new UsageError("--follow cannot be used with --until")

@@ -56,7 +56,7 @@ internal static class NodeShowCommand
                 ", ",
                 identity.Cores > 0 ? Quantity.FormatCount(identity.Cores, "core") : "",
                 identity.MemoryBytes > 0 ? $"{Quantity.Size(identity.MemoryBytes, buffer)} of memory" : "")),
-            ("uptime", isUptimeKnown ? Durations.Say(clock.SeedNowMs - identity.BootedMs) : ""),
+            ("uptime", isUptimeKnown ? Durations.Format(clock.SeedNowMs - identity.BootedMs) : ""),
             ("available", FormatAvailability(row.Status)),
             ("agent", JoinKnown(" at ", identity.AgentVersion, Json.GetHostAndPort(identity.Address))),
             ("labels", string.Join(' ', Json.ToSortedMap(identity.Labels).Select(label => $"{label.Key}={label.Value}"))),
@@ -66,7 +66,7 @@ internal static class NodeShowCommand
 
     private static string JoinKnown(string separator, params string[] parts) => string.Join(separator, parts.Where(p => p.Length > 0));
 
-    private static string FormatAvailability(NodeStanding status) =>
+    private static string FormatAvailability(NodeStatus status) =>
         AvailabilityRatio.GetLastDay(status) is var ratio && double.IsFinite(ratio.Value) ? ratio.Format(" of the last 24h") : "";
 
     private static void WriteValues(CommandOutput output, FleetRow row)

@@ -6,7 +6,7 @@ internal static class OperatorCommandRunner
     {
         var userName = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
         await using var link = SeedLink.OpenAsOperator(run);
-        var result = await link.AskAsync<OperatorDone>(createRequest(userName)).ConfigureAwait(false);
+        var result = await link.AskAsync<CommandSucceeded>(createRequest(userName)).ConfigureAwait(false);
         return run.Report(result.Text);
     }
 }

@@ -95,7 +95,7 @@ internal static class ProcessListCommand
             FormatRate(process.ReadBytesPerS),
             FormatRate(process.WriteBytesPerS),
             process.Threads?.ToString(CultureInfo.InvariantCulture) ?? "-",
-            process.Started is { } started ? Durations.Say(Math.Max(0, list.TimeMs - started.ToUnixTimeMilliseconds())) : "-",
+            process.Started is { } started ? Durations.Format(Math.Max(0, list.TimeMs - started.ToUnixTimeMilliseconds())) : "-",
         });
         output.WriteTopRows(
             [

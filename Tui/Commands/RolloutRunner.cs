@@ -38,7 +38,7 @@ internal sealed class RolloutRunner
     public bool AppliesTo(CommandInvocation run, string nodes) => IsSelector(nodes) || run.Arguments.GetValue(_dryRun)
         || run.Arguments.GetValue(_skip) || run.Arguments.GetValue(_wait) is not null || run.Arguments.GetValue(_parallel) is not null;
 
-    public async Task<int> RunAsync(CommandInvocation run, SeedLink link, DoAction action, bool isConfirmed)
+    public async Task<int> RunAsync(CommandInvocation run, SeedLink link, RunAction action, bool isConfirmed)
     {
         var start = new RolloutRequest
         {
@@ -48,8 +48,8 @@ internal sealed class RolloutRunner
                 : run.Arguments.GetValue(_parallel) ?? 0,
             WaitMs = HoconUnits.TryDuration(run.Arguments.GetValue(_wait) ?? "", out var wait) ? (long)wait.TotalMilliseconds : 0,
             SkipsBlocked = run.Arguments.GetValue(_skip),
-            Who = action.Who,
-            Why = action.Why,
+            User = action.User,
+            Reason = action.Reason,
         };
         var plan = await AskAsync(
             link, new(start) { Operation = RolloutOperation.Plan, Nodes = { action.Node }, Verb = action.Verb, Target = action.Target })

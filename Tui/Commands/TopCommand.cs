@@ -55,7 +55,7 @@ internal static class TopCommand
                 Lowest = arguments.GetValue(lowest),
             };
             await using var link = SeedLink.Open(run);
-            var response = await link.AskAsync<TopAnswer>(query, QueryTimeout).ConfigureAwait(false);
+            var response = await link.AskAsync<TopResponse>(query, QueryTimeout).ConfigureAwait(false);
             if (arguments.GetValue(json))
             {
                 run.Context.Out.WriteLine(Json.Serialize(new TopDto(query, response)));

@@ -17,7 +17,7 @@ internal static class TuiCommand
         WorkloadsCommand.AddTo(root);
         AckCommand.AddTo(root);
         ActionCommand.AddTo(root);
-        SilenceCommand.AddTo(root);
+        MuteCommand.AddTo(root);
         FrameCommand.AddTo(root);
         JoinDashboardCommand.AddTo(root);
 

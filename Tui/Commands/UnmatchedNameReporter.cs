@@ -12,7 +12,7 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
 
     private IEnumerable<Subject> Nodes => rows.Select(row => new Subject(row.Name, row.Identity.Labels));
 
-    private IEnumerable<Subject> Checks => frame.Services.Select(check => new Subject(check.Name, check.Labels))
+    private IEnumerable<Subject> Checks => frame.Checks.Select(check => new Subject(check.Name, check.Labels))
         .Concat(frame.Paused.Select(check => new Subject(check.Name, check.Labels)));
 
     public static Task ReportAsync(CommandInvocation run, SeedLink link, string kind, ConfigItem entry) => ReportAsync(
@@ -110,7 +110,7 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
 
     private string? FindInComponent(HoconValue component)
     {
-        var selector = new ServiceParts
+        var selector = new ComponentSource
         {
             Nodes = component is HoconScalar filter ? filter.Text : GetTerms(component, "nodes").FirstOrDefault(""),
             Node = GetTerms(component, "node").FirstOrDefault(""),

@@ -29,7 +29,7 @@ internal static class WallCommands
             "Name, as shown by `clustermonitor wall list`",
             async (run, name) =>
             {
-                await ChangeAsync(run, new DeleteConfig { Kind = WallLinkDto.Kind, Name = name, Who = GetUserName(run) })
+                await ChangeAsync(run, new DeleteConfig { Kind = WallLinkDto.Kind, Name = name, User = GetUserName(run) })
                     .ConfigureAwait(false);
                 return await run.PrintAsync($"Revoked wall link {name}").ConfigureAwait(false);
             });
@@ -52,7 +52,7 @@ internal static class WallCommands
             var terms = arguments.GetValue(variables) ?? [];
             var request = WallLinkForm.CreateRequest(
                 arguments.GetValue(name) ?? boardName, boardName, arguments.GetValue(since) ?? "1h", terms);
-            request.Who = GetUserName(run);
+            request.User = GetUserName(run);
             var url = (await ChangeAsync(run, request).ConfigureAwait(false)).GeneratedSecret;
             await run.PrintAsync(url).ConfigureAwait(false);
             run.Context.WriteRemark(WallLinkDto.DescribeUrl(url));

@@ -63,7 +63,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private TimeSpan Now => _options.Time.GetElapsedTime(0);
 
     private void SendHello() =>
-        Send(new DashboardHello { Who = _options.User, Version = _options.Version }, HandshakeTimeout, static response =>
+        Send(new DashboardHello { User = _options.User, Version = _options.Version }, HandshakeTimeout, static response =>
             new HandshakeCompleted(response));
 
     private void OnHandshakeCompleted(HandshakeCompleted handshake)

@@ -74,7 +74,7 @@ internal sealed class MetricColumn(MetricSelection metric) : NodeColumn(metric.T
 
     private void HandleResponse(object response)
     {
-        if (response is TopAnswer top)
+        if (response is TopResponse top)
         {
             _unit = KnownMetric.GetFormatUnit(metric.GetSelector().Metric, top.Unit);
             Error = "";

@@ -83,19 +83,19 @@ internal sealed class CheckForm : EntryForm
     protected override IEnumerable<string> GetWarnings(AppState state) =>
         FindUnmatchedNodes(state, FieldText.SplitTerms($"{Settings.GetText("from")} {Settings.GetText("runs-on")}").Except(["all"]));
 
-    private static FormMessage Describe(CheckTried result)
+    private static FormMessage Describe(CheckTestResult result)
     {
-        var passed = result.Places.Count(location => location.Says == PlaceSays.Good);
-        var summary = $"Passed from {passed} of {Quantity.Say(result.Places.Count, "{location}")}. Not saved yet.";
-        var lines = result.Places.OrderBy(location => location.Says == PlaceSays.Good).Select(location =>
+        var passed = result.Locations.Count(location => location.Result == LocationResult.Passed);
+        var summary = $"Passed from {passed} of {Quantity.Say(result.Locations.Count, "{location}")}. Not saved yet.";
+        var lines = result.Locations.OrderBy(location => location.Result == LocationResult.Passed).Select(location =>
         {
-            var duration = location.Last?.Phases is { AllUs: > 0 } phases ? $" in {Quantity.Say(phases.AllUs / 1e6, "s")}" : "";
+            var duration = location.Last?.Phases is { TotalUs: > 0 } phases ? $" in {Quantity.Say(phases.TotalUs / 1e6, "s")}" : "";
             var details = string.Join("  ", new[] { location.Last?.Reason, location.Last?.Warning?.Text }.Distinct()).Trim();
-            return $"{location.Node}: {CheckTableWriter.FormatResult(location.Says)}{duration}  {details}";
+            return $"{location.Node}: {CheckTableWriter.FormatResult(location.Result)}{duration}  {details}";
         });
 
         // Report success as a neutral result, because a success result moves the focus to the next button.
-        return new FormMessage(string.Join('\n', lines.Prepend(summary)), passed == result.Places.Count ? null : false);
+        return new FormMessage(string.Join('\n', lines.Prepend(summary)), passed == result.Locations.Count ? null : false);
     }
 
     private void Test(AppState state)
@@ -108,7 +108,7 @@ internal sealed class CheckForm : EntryForm
         Message = new FormMessage("running the check from each location");
         state.Send(new TestCheckDraft { Name = Name, Body = ConfigJson.Serialize(CreateBody(_ => false)) }, response =>
         {
-            Message = response is CheckTried result
+            Message = response is CheckTestResult result
                 ? Describe(result)
                 : new FormMessage((response as QueryRefused)?.Text ?? "no response from the seed", false);
             if (response is QueryRefused rejection)

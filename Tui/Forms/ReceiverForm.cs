@@ -62,7 +62,7 @@ internal sealed class ReceiverForm : EntryForm
         Message = new FormMessage("sending a test notification");
         state.Send(state.WithUser(new TestReceiver { Name = Name, Receiver = ConfigJson.Serialize(CreateBody(_ => false)) }), response =>
         {
-            Message = response is OperatorDone done
+            Message = response is CommandSucceeded done
                 ? new FormMessage(done.Text, true)
                 : new FormMessage((response as QueryRefused)?.Text ?? "no response; check the address of the destination", false);
             if (response is QueryRefused rejection)

@@ -27,12 +27,12 @@ internal static partial class RuleBacktest
     /// <param name="noun">What the rule applies to: <c>node</c> or <c>check</c>.</param>
     public static FormMessage Describe(object response, string noun) => new(response switch
     {
-        ReplayAnswer replay => Summarize(replay, noun) + string.Concat(replay.Warnings.Select(warning => $" Warning: {warning}.")),
+        ReplayResponse replay => Summarize(replay, noun) + string.Concat(replay.Warnings.Select(warning => $" Warning: {warning}.")),
         QueryRefused refused => $"No backtest: {PositionRegex().Replace(refused.Text, "")}",
         _ => "No backtest: the request timed out",
     });
 
-    private static string Summarize(ReplayAnswer replay, string noun)
+    private static string Summarize(ReplayResponse replay, string noun)
     {
         if (replay is { Total: 0, SeriesTotal: 0, Nodes: > 0 })
         {

@@ -23,7 +23,7 @@ internal sealed class RuleForm : EntryForm
         Default = ErrorRatio.DefaultErrors,
     };
 
-    private ReplayAnswer? _replay;
+    private ReplayResponse? _replay;
     private bool _isDurationEdited;
     private string? _chartTitle;
 
@@ -142,7 +142,7 @@ internal sealed class RuleForm : EntryForm
             // Ignore a stale response, and do not hide an error or a warning of the last submission.
             if (CreateDraft() == rule)
             {
-                _replay = response as ReplayAnswer;
+                _replay = response as ReplayResponse;
                 if (!Fields.Any(field => field.Error.Length > 0) && !IsAwaitingConfirmation)
                 {
                     Message = RuleBacktest.Describe(response, SubjectNoun);

@@ -206,7 +206,7 @@ internal sealed class TokenForm : Form
             return;
         }
 
-        var request = new MakeToken
+        var request = new CreateJoinToken
         {
             Role = IsFleet ? "agent" : _role.Text,
             ForMs = (long)lifetime.TotalMilliseconds,
@@ -246,9 +246,9 @@ internal sealed class TokenForm : Form
         });
     }
 
-    private void RequestToken(AppState state, MakeToken request, string? cluster) => state.Send(state.WithUser(request), response =>
+    private void RequestToken(AppState state, CreateJoinToken request, string? cluster) => state.Send(state.WithUser(request), response =>
     {
-        if (response is not OperatorDone done)
+        if (response is not CommandSucceeded done)
         {
             ShowError(response);
             return;

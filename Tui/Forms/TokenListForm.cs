@@ -63,7 +63,7 @@ internal sealed class TokenListForm : Form
         "Revoke",
         (current, report) => current.Send(current.WithUser(new RevokeJoinToken { Id = id }), response =>
         {
-            if (response is OperatorDone)
+            if (response is CommandSucceeded)
             {
                 report($"Revoked token {id}", true);
             }

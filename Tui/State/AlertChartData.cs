@@ -48,7 +48,7 @@ internal sealed class AlertChartData
     /// <summary>Returns true if the loaded series belongs to the given alert and contains data.</summary>
     public bool HasDataFor(AlertInfo alert) => _series.LatestTimestampMs > 0 && _alertKey == AlertListState.GetKey(alert);
 
-    public void Load(string key, HistoryAnswer response)
+    public void Load(string key, HistoryResponse response)
     {
         _alertKey = key;
         _series.Reset(TimeSpan.FromMilliseconds(response.StepMs));

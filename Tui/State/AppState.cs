@@ -164,7 +164,7 @@ internal sealed class AppState
     {
         HandledResponseCount++;
         request.OnResponse(response);
-        if (response is HistoryAnswer { Warnings: [var warning, ..] })
+        if (response is HistoryResponse { Warnings: [var warning, ..] })
         {
             Notice = (warning, false);
         }
@@ -264,7 +264,7 @@ internal sealed class AppState
         {
             var (text, succeeded) = response switch
             {
-                OperatorDone done => (done.Text, true),
+                CommandSucceeded done => (done.Text, true),
                 ConfigResult saved => (string.Join(". Warning: ", saved.Warnings.Prepend($"Added {saved.Item.Name}")), true),
                 QueryRefused refused => (refused.Text, false),
                 _ => (UnknownOutcomeMessage, false),
@@ -431,10 +431,10 @@ internal sealed class AppState
         return command;
     }
 
-    private FleetSight CreateViewport()
+    private FleetViewport CreateViewport()
     {
         var viewport = Nodes.CreateViewport(Node.Id);
-        viewport.LeftAlone = !View.ShowsAllNodes && Nodes.FilterText.Length == 0
+        viewport.IsIdle = !View.ShowsAllNodes && Nodes.FilterText.Length == 0
             && Clock.Time.GetElapsedTime(_lastInputTimestamp) > IdleTimeout;
         return viewport;
     }

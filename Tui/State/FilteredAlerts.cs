@@ -41,7 +41,7 @@ internal sealed class FilteredAlerts
         {
             matches.Apply(frame);
         }
-        else if (response is AlertsAnswer history)
+        else if (response is AlertsResponse history)
         {
             matches.ApplyHistory(history);
         }

@@ -87,8 +87,8 @@ internal sealed class NameFinder
             _checks.AddRange(frame.Paused.Select(check => CreateSuggestion("checks", check.Name, "check, paused")));
         }
 
-        _checks.AddRange(frame.Services.Select(
-            check => CreateSuggestion("checks", check.Name, $"check, {StateNames.Format(check.Standing.State, isCheck: true)}")));
+        _checks.AddRange(frame.Checks.Select(
+            check => CreateSuggestion("checks", check.Name, $"check, {StateNames.Format(check.Status.State, isCheck: true)}")));
     }
 
     private void LoadRules(ConfigList? list)

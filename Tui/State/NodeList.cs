@@ -139,9 +139,9 @@ internal sealed class NodeList : RowList<FleetRow>
 
     /// <summary>Describes the visible nodes and the range of sort values that would bring another node into view.</summary>
     /// <param name="openNodeId">The ID of a node that is open in another view, or null.</param>
-    public FleetSight CreateViewport(string? openNodeId)
+    public FleetViewport CreateViewport(string? openNodeId)
     {
-        var viewport = new FleetSight();
+        var viewport = new FleetViewport();
         var end = Math.Min(RowOffset + Viewport.Height, Rows.Count);
         for (var i = RowOffset; i < end; i++)
         {

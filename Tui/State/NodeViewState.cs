@@ -193,11 +193,11 @@ internal sealed class NodeViewState
         UpdateChartPeriod(detail);
         Pools.Update(detail, DisplayedRange, isLive: _clock.SelectedTimeMs is null);
         Error = "";
-        if (DiskMount is null && _metrics.Filesystems.Count > 0 && detail.Node?.Vitals is { } vitals)
+        if (DiskMount is null && _metrics.Filesystems.Count > 0 && detail.Node?.Summary is { } summary)
         {
             // The seed selects the filesystem and excludes network mounts, so find the mount whose usage is closest to the reported value.
             DiskMount = _metrics.Filesystems.Where(f => !double.IsNaN(f.SpaceUtilization))
-                .MinBy(f => Math.Abs(f.SpaceUtilization - vitals.Disk))?.Mount;
+                .MinBy(f => Math.Abs(f.SpaceUtilization - summary.Disk))?.Mount;
         }
     }
 
@@ -206,11 +206,11 @@ internal sealed class NodeViewState
     /// <summary>Returns to live values. The charts keep their data until the current history is loaded.</summary>
     public void ClearHistoricalValues() => HistoricalMetrics = null;
 
-    public void Append(NodeVitals vitals)
+    public void Append(NodeSummary summary)
     {
         for (var i = 0; i < Charts.Count; i++)
         {
-            Series[i].Append(vitals.TimeMs, Charts[i].Column.Get(vitals), DisplayedRange.Span);
+            Series[i].Append(summary.TimeMs, Charts[i].Column.Get(summary), DisplayedRange.Span);
         }
     }
 
@@ -263,7 +263,7 @@ internal sealed class NodeViewState
     {
         if (id == Id && range == DisplayedRange && atMs.HasValue == ChartEndMs.HasValue && response is not RequestFailed)
         {
-            var series = response is HistoryAnswer { Series: [var first, ..] } ? first : new HistorySeries();
+            var series = response is HistoryResponse { Series: [var first, ..] } ? first : new HistorySeries();
             chart.Load(series, keepLivePoints: atMs is null);
         }
     }

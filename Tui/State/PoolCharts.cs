@@ -36,7 +36,7 @@ internal sealed class PoolCharts
 
             if (isLive)
             {
-                chart.Series.Append(detail.Node?.Vitals?.TimeMs ?? 0, value, range.Span);
+                chart.Series.Append(detail.Node?.Summary?.TimeMs ?? 0, value, range.Span);
             }
 
             charts.Add(chart);

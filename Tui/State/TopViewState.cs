@@ -34,7 +34,7 @@ internal sealed class TopViewState
     public ChartRange Range => ChartRange.All[_rangeIndex];
     public TopBy Aggregation => TopAggregations.All[_aggregationIndex];
     public bool LowestFirst { get; private set; }
-    public TopAnswer? Response { get; private set; }
+    public TopResponse? Response { get; private set; }
     public TopSelection ResponseSelection { get; private set; }
     public string FormatUnit { get; private set; } = "";
     public string Error { get; private set; } = "";
@@ -58,7 +58,7 @@ internal sealed class TopViewState
             selection.CreateQuery(nowMs),
             response =>
             {
-                if (response is TopAnswer top)
+                if (response is TopResponse top)
                 {
                     Apply(selection, top);
                 }
@@ -84,7 +84,7 @@ internal sealed class TopViewState
 
     public void Reverse() => LowestFirst = !LowestFirst;
 
-    public void Apply(TopSelection selection, TopAnswer response)
+    public void Apply(TopSelection selection, TopResponse response)
     {
         if (selection with { AtMs = null } != ResponseSelection with { AtMs = null })
         {

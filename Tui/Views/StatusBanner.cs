@@ -46,7 +46,7 @@ internal static class StatusBanner
         var hint = !state.IsOperator || ViewCatalog.FindTab(state.View.Name)?.Name == "settings" || screen.Width < 60 ? ""
             : warnings[0].Kind is NotificationWarningKind.NoRoute or NotificationWarningKind.EscalationIgnored
                 or NotificationWarningKind.OnCallGap ? " (type :routes)"
-            : warnings[0].Kind == NotificationWarningKind.Silenced ? " (type :unmute)"
+            : warnings[0].Kind == NotificationWarningKind.Muted ? " (type :unmute)"
             : warnings[0].Kind == NotificationWarningKind.RulePaused ? " (type :rules)"
             : " (type :receivers)";
         var text = warnings[0].Text;

@@ -58,7 +58,8 @@ internal static class ChangesBenchmark
         await MeasureAsync("what changed", reader =>
         {
             var analysis = ChangeAnalysis.Read(reader, fromMs, EndMs, node: null, forNotification: false, CancellationToken.None);
-            return $"{analysis.Window.History.Series.Count} series, baseline {Durations.Say(analysis.ToMessage(NodeId, []).BaselineMs)}, "
+            return $"{analysis.Window.History.Series.Count} series, "
+                + $"baseline {Durations.Format(analysis.ToMessage(NodeId, []).BaselineMs)}, "
                 + $"{reader.GetUnarchivedHours(range.FromMs, range.ToMs).Count} hours not archived";
         });
         await MeasureAsync("one other node", reader =>

@@ -207,7 +207,7 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
                 StepMs = stepMs,
                 Selectors = { new MetricSelector { Metric = metric } },
             };
-            return await seed.Nodes.Ask<object>(query, Timeout) as HistoryAnswer
+            return await seed.Nodes.Ask<object>(query, Timeout) as HistoryResponse
                 ?? throw new InvalidOperationException("The history query failed.");
         });
     }

@@ -39,7 +39,7 @@ internal static class SyntheticFleet
         var nodes = Enumerable.Range(1, count).Select(n => (Id: $"{n:x32}", Source: new SyntheticSampleSource(n, 120))).ToList();
         foreach (var (n, node) in nodes.Index())
         {
-            var status = new NodeStanding { State = AvailabilityState.AvailabilityUp };
+            var status = new NodeStatus { State = AvailabilityState.AvailabilityUp };
             fleet.Tell(new NodeStatusChanged(node.Id, new NodeIdentity { Name = $"load-{n + 1:d5}" }, status));
         }
 
@@ -52,9 +52,9 @@ internal static class SyntheticFleet
             {
                 var collected = node.Source.Collect();
                 var sample = new Sample(nowMs / 1000 * 1000, collected.Values, []);
-                var vitals = NodeSummaryReader.ForSchema(collected.Schema).Read(sample, previousSamples[n]);
+                var summary = NodeSummaryReader.ForSchema(collected.Schema).Read(sample, previousSamples[n]);
                 fleet.Tell(
-                    new NodeSampleReceived(node.Id, 1, collected.Schema, previousSamples[n] = sample, vitals) { ReceivedAtMs = nowMs });
+                    new NodeSampleReceived(node.Id, 1, collected.Schema, previousSamples[n] = sample, summary) { ReceivedAtMs = nowMs });
             }
         }
     }

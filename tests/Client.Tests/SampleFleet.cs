@@ -31,7 +31,7 @@ internal static class SampleFleet
                 Os = "Debian GNU/Linux 12 (bookworm)",
                 Labels = { ["rack"] = $"a{i % 4}" },
             },
-            Standing = new NodeStanding
+            Status = new NodeStatus
             {
                 State = state,
                 SinceMs = NowMs - 131_000,
@@ -41,9 +41,9 @@ internal static class SampleFleet
                 Availability7D = 0.9871,
                 Availability30D = double.NaN,
             },
-            Vitals = state == AvailabilityJoining
+            Summary = state == AvailabilityJoining
                 ? null
-                : new NodeVitals { TimeMs = NowMs - 250, Cpu = 0.5f, Memory = 0.25f, Swap = i % 5 == 1 ? float.NaN : 0.1f, Disk = 0.75f },
+                : new NodeSummary { TimeMs = NowMs - 250, Cpu = 0.5f, Memory = 0.25f, Swap = i % 5 == 1 ? float.NaN : 0.1f, Disk = 0.75f },
         };
     }
 

@@ -75,7 +75,7 @@ public sealed class AlertsPageTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
-    public async Task An_operator_acknowledges_silences_and_schedules_maintenance()
+    public async Task An_operator_acknowledges_mutes_and_schedules_maintenance()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
         await SignInAsync("operator");

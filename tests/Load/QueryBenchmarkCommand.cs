@@ -88,8 +88,8 @@ internal static class QueryBenchmarkCommand
                     latenciesMs[i] = elapsedMs;
                     points += response switch
                     {
-                        HistoryAnswer history => history.Series.Sum(s => s.TimeMs.Count),
-                        FleetAt at => at.Nodes.Count(n => n.Vitals is not null),
+                        HistoryResponse history => history.Series.Sum(s => s.TimeMs.Count),
+                        FleetAt at => at.Nodes.Count(n => n.Summary is not null),
                         QueryRefused rejection => throw new UserError($"{name}: {rejection.Text}"),
                         _ => 0,
                     };

@@ -71,20 +71,20 @@ internal static class WatchBenchmarkCommand
         private void RecordFrame(FleetFrame frame)
         {
             var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-            foreach (var node in frame.Nodes.Where(n => n.Vitals is not null))
+            foreach (var node in frame.Nodes.Where(n => n.Summary is not null))
             {
                 if (_latestByNode.TryGetValue(node.NodeId, out var previous))
                 {
-                    if (previous.TimeMs == node.Vitals.TimeMs)
+                    if (previous.TimeMs == node.Summary.TimeMs)
                     {
                         continue;
                     }
 
-                    _agesMs.Add(now - node.Vitals.TimeMs);
+                    _agesMs.Add(now - node.Summary.TimeMs);
                     _maxGapMs = Math.Max(_maxGapMs, now - previous.SeenAt);
                 }
 
-                _latestByNode[node.NodeId] = (node.Vitals.TimeMs, now);
+                _latestByNode[node.NodeId] = (node.Summary.TimeMs, now);
             }
         }
     }

@@ -18,8 +18,8 @@ public sealed class MonitorSerializerTests
             .Where(f => f.FieldType == Google.Protobuf.Reflection.FieldType.Message)
             .Select(f => f.MessageType.ClrType)
             .ToHashSet();
-        // These messages are exchanged before the actor system starts. See enrolment.proto.
-        Type[] enrollmentFrames = [typeof(EnrolmentGreeting), typeof(EnrolmentRequest), typeof(EnrolmentAnswer)];
+        // These messages are exchanged before the actor system starts. See enrollment.proto.
+        Type[] enrollmentFrames = [typeof(EnrollmentGreeting), typeof(EnrollmentRequest), typeof(EnrollmentResponse)];
 
         // These messages are stored in their own tables or files, outside the journal.
         Type[] storedRows = [typeof(RawHour), typeof(RollupRow), typeof(AgentRun)];

@@ -46,7 +46,7 @@ public sealed class QuantityTests
     [InlineData(11_520_000, "3h 12m")]
     [InlineData(1_483_200_000, "17d 4h")]
     public void Formats_a_duration_using_at_most_its_two_largest_units(long ms, string expected) =>
-        Assert.Equal(expected, Durations.Say(ms));
+        Assert.Equal(expected, Durations.Format(ms));
 
     [Theory]
     [InlineData(0, "0 samples")]

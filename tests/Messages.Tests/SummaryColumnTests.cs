@@ -7,14 +7,14 @@ public sealed class SummaryColumnTests
     [Fact]
     public void Each_column_maps_to_a_distinct_field()
     {
-        var vitals = SummaryColumn.NothingKnown();
+        var summary = SummaryColumn.NothingKnown();
         for (var i = 0; i < SummaryColumn.All.Count; i++)
         {
-            Assert.True(double.IsNaN(SummaryColumn.All[i].Get(vitals)), SummaryColumn.All[i].Title);
-            SummaryColumn.All[i].Set(vitals, i + 1);
+            Assert.True(double.IsNaN(SummaryColumn.All[i].Get(summary)), SummaryColumn.All[i].Title);
+            SummaryColumn.All[i].Set(summary, i + 1);
         }
 
-        Assert.Equal(Enumerable.Range(1, SummaryColumn.All.Count).Select(i => (double)i), SummaryColumn.All.Select(c => c.Get(vitals)));
+        Assert.Equal(Enumerable.Range(1, SummaryColumn.All.Count).Select(i => (double)i), SummaryColumn.All.Select(c => c.Get(summary)));
     }
 
     [Fact]
@@ -22,7 +22,7 @@ public sealed class SummaryColumnTests
     {
         // The disk column also shows inode and btrfs metadata usage.
         string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers", "applications", "inodes", "disk_metadata"];
-        Assert.Equal(NodeVitals.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
+        Assert.Equal(NodeSummary.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
     }
 
     [Fact]

@@ -42,8 +42,8 @@ public sealed class AvailabilityTests
         {
             var spans = nodes.Single(timeline => timeline.Id == node.NodeId).Spans;
             var component = ComponentUptimeCalculator.BuildHistory(spans, minUp: 1, query.ToMs).ToIntervals(query.ToMs);
-            Assert.Equal(node.Standing.Availability24H, AvailabilityCalculator.GetTotals(spans).Availability);
-            Assert.Equal(node.Standing.Availability24H, AvailabilityCalculator.GetTotals(component).Availability);
+            Assert.Equal(node.Status.Availability24H, AvailabilityCalculator.GetTotals(spans).Availability);
+            Assert.Equal(node.Status.Availability24H, AvailabilityCalculator.GetTotals(component).Availability);
         }
     }
 

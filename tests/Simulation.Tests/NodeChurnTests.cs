@@ -23,14 +23,14 @@ public sealed class NodeChurnTests
 
         AssertOnlyStoppedNodesRetired(fleet, stopTimes);
         Assert.InRange(maxAggregates, PoolSize, 50);
-        foreach (var (node, ledger) in fleet.Retirement.Records.Values)
+        foreach (var (node, availability) in fleet.Retirement.Records.Values)
         {
             Assert.InRange(node.LastSeenMs - stopTimes[node.Name], 0, DetectionTimeMs);
             Assert.True(node.RetiredMs - node.LastSeenMs >= Fleet.RetireAfter.TotalMilliseconds);
             Assert.Equal(
                 [AvailabilityJoining, AvailabilityUp],
-                ledger.Transitions.Where(change => change.TimeMs < stopTimes[node.Name]).Select(change => change.To));
-            Assert.Equal(AvailabilityDown, ledger.Transitions[^1].To);
+                availability.Transitions.Where(change => change.TimeMs < stopTimes[node.Name]).Select(change => change.To));
+            Assert.Equal(AvailabilityDown, availability.Transitions[^1].To);
         }
     }
 

@@ -74,7 +74,7 @@ internal sealed class SimulationRun(SimulationOptions options)
                 histories.TryAdd(change.NodeId, new AvailabilityHistory());
                 histories[change.NodeId].Add(change);
             }
-            else if (e is SeedWatched { Correction: { } correction })
+            else if (e is SeedLivenessMarker { Correction: { } correction })
             {
                 foreach (var history in histories.Values)
                 {

@@ -100,7 +100,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     public object CreateSnapshot(TimeProvider timeProvider) => new WorkloadList
     {
         TimeMs = timeProvider.GetUtcNow().ToUnixTimeMilliseconds(),
-        Workloads = { _lines.OrderByDescending(line => line.InTrouble).ThenBy(line => line.Name, StringComparer.Ordinal) },
+        Workloads = { _lines.OrderByDescending(line => line.HasProblem).ThenBy(line => line.Name, StringComparer.Ordinal) },
     };
 
     public void Reset()
@@ -271,7 +271,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
             .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationNeedsSetup && a.Target.Process?.Pod is not null)
                 .Take(MaxPodErrors)
                 .Select(a => CreateError(a.Target.Name, a.Status.Message)),
-            .. _assigned.Rejected.Where(line => line.InTrouble).Take(1).Select(line => CreateError(line.Name, line.Application.Message)),
+            .. _assigned.Rejected.Where(line => line.HasProblem).Take(1).Select(line => CreateError(line.Name, line.Application.Message)),
             .. _cacheError is null ? [] : new[] { CreateError("scrape target cache", _cacheError) },
             .. _discoveryError is null ? [] : new[] { CreateError("application discovery", _discoveryError) },
         ];

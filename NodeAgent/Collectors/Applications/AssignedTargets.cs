@@ -105,7 +105,7 @@ internal sealed class AssignedTargets
     {
         Name = NameSanitizer.Sanitize(name, ApplicationSettings.MaxNameLength),
         State = "needs setup",
-        InTrouble = isError,
+        HasProblem = isError,
         Application = new ApplicationInfo
         {
             Type = Prometheus.PrometheusReader.Type.Name,

@@ -247,7 +247,7 @@ internal sealed class MonitoredApplication : IDisposable
     {
         Name = Target.Name,
         State = FormatState(Status.State),
-        InTrouble = IsDown || Status.State == ApplicationState.ApplicationLoginRefused,
+        HasProblem = IsDown || Status.State == ApplicationState.ApplicationLoginRefused,
         Application = new ApplicationInfo
         {
             Type = Target.Type.Name,

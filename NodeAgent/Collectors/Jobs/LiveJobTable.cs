@@ -21,13 +21,13 @@ internal sealed class LiveJobTable(JobRegistry jobs) : ILiveTable
                         Engine = job.HasTimer ? "systemd" : "",
                         Name = job.Name,
                         State = job.GetState(now),
-                        InTrouble = !HealthyStates.Contains(job.GetState(now)),
+                        HasProblem = !HealthyStates.Contains(job.GetState(now)),
                         StartedMs = job.LastRun?.StartedMs ?? 0,
                         DurationMs = job.LastRun?.DurationMs ?? 0,
                         NextMs = job.Timer?.NextTriggerMs ?? 0,
                         Output = job.LastCompletedRun?.Output ?? "",
                     })
-                    .OrderByDescending(w => w.InTrouble)
+                    .OrderByDescending(w => w.HasProblem)
                     .ThenByDescending(w => w.StartedMs),
             },
         };

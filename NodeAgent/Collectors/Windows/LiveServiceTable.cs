@@ -33,7 +33,7 @@ internal sealed class LiveServiceTable(IWindowsApi windows) : ILiveTable
         Engine = "windows",
         Name = service.Name,
         State = service.ActiveState == "active" ? "running" : service.ActiveState,
-        InTrouble = service.ActiveState == "failed",
+        HasProblem = service.ActiveState == "failed",
         StartedMs = process?.StartedMs ?? 0,
         CpuPermyriad = process?.RecentUsage.GetCpuPermyriad(elapsed) ?? 0,
         MemoryBytes = process?.ResidentBytes ?? -1,

@@ -13,10 +13,10 @@ internal sealed record ActionRequest(
 
     public string Description => Action == ActionNames.Kill ? $"terminating process {Target}" : $"action \"{Action} {Target}\"";
 
-    public static ActionRequest FromMessage(DoAction message) => new(
+    public static ActionRequest FromMessage(RunAction message) => new(
         SanitizeArgument(message.Verb),
         SanitizeArgument(message.Target),
-        SanitizeArgument(message.Who),
+        SanitizeArgument(message.User),
         message.StartedMs,
         SanitizeArgument(message.Filter),
         message.Lines <= 0 ? DefaultLineCount : Math.Min(message.Lines, MaxLineCount),

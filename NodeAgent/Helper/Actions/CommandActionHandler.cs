@@ -60,5 +60,5 @@ internal static class CommandActionHandler
 
     private static string GetUnitName(string name) => $"clustermonitor-run-{name}.service";
 
-    private static string FormatDuration(TimeSpan duration) => Durations.Say((long)duration.TotalMilliseconds);
+    private static string FormatDuration(TimeSpan duration) => Durations.Format((long)duration.TotalMilliseconds);
 }

@@ -69,7 +69,7 @@ internal static unsafe partial class ScanSyscalls
     /// <summary>Applies only to the calling thread. If a call fails, the scan runs at normal priority.</summary>
     public static void UseIdlePriority()
     {
-        _ = setpriority(which: 0, who: 0, LowestNiceValue);
+        _ = setpriority(which: 0, user: 0, LowestNiceValue);
         _ = syscall(SetIOPriorityNumber, 1, 0, IdleIOPriority, 0, 0);
     }
 
@@ -160,7 +160,7 @@ internal static unsafe partial class ScanSyscalls
     private static partial nint readlink(byte* path, byte* buffer, nint size);
 
     [LibraryImport("libc")]
-    private static partial int setpriority(int which, int who, int priority);
+    private static partial int setpriority(int which, int user, int priority);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial nint syscall(nint number, nint first, nint second, nint third, nint fourth, nint fifth);

@@ -31,7 +31,7 @@ internal static class SearchLogsTask
             : throw new IOException("invalid log search request; check that the agent and helper versions match");
 
         // The search text is omitted because this message would match the search.
-        request.Log($"Log search requested by {ControlCharEscaper.Escape(search.Who)}");
+        request.Log($"Log search requested by {ControlCharEscaper.Escape(search.User)}");
         var query = new LogQuery(search, request.Permissions, request.Time.GetUtcNow());
         var results = LogResultBuilder.ForSearch(Math.Clamp(search.Limit, 1, LogResultBuilder.MaxLimit));
         foreach (var refusal in query.GetRefusals())

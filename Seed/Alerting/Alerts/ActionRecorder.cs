@@ -5,9 +5,9 @@ namespace ClusterMonitor.Seed.Alerting.Alerts;
 /// <summary>Records the node actions of operators and remediation rules. No action may start before its audit entry is persisted.</summary>
 /// <param name="actions">The actor that runs actions on nodes.</param>
 /// <param name="persist">Persists an action, and invokes the callback only if the write succeeds.</param>
-internal sealed class ActionRecorder(AlertEngine engine, ICanTell actions, IActorRef owner, Action<MachineAction, Action> persist)
+internal sealed class ActionRecorder(AlertEngine engine, ICanTell actions, IActorRef owner, Action<ActionRecord, Action> persist)
 {
-    public void Record(MachineAction action, IActorRef requester, bool canWrite)
+    public void Record(ActionRecord action, IActorRef requester, bool canWrite)
     {
         if (action.EndedMs == 0 && !canWrite)
         {
@@ -16,7 +16,7 @@ internal sealed class ActionRecorder(AlertEngine engine, ICanTell actions, IActo
             return;
         }
 
-        persist(action, () => requester.Tell(new OperatorDone()));
+        persist(action, () => requester.Tell(new CommandSucceeded()));
     }
 
     /// <summary>Must be called before notifications are planned, so that a successful remediation can suppress them.</summary>

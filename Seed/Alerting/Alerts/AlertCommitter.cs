@@ -55,9 +55,9 @@ internal sealed class AlertCommitter(
     }
 
     /// <summary>Unlike <see cref="PersistEvents"/>, invokes the callback only if the write succeeds.</summary>
-    public void PersistAction(MachineAction action, Action onCommitted)
+    public void PersistAction(ActionRecord action, Action onCommitted)
     {
-        log.Info("Action by {Who}: {Action}", action.Word.Who, ActionWords.Say(action));
+        log.Info("Action by {User}: {Action}", action.Attribution.User, ActionText.Format(action));
         PersistEvents();
         engine.Lifecycle.Emit(action, Now);
         engine.MarkChanged();

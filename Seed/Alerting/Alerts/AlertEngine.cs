@@ -52,7 +52,7 @@ internal sealed class AlertEngine
     public AlertsState State { get; private set; } = null!;
     public AlertLifecycle Lifecycle { get; private set; } = null!;
     public RuleEvaluator Evaluator { get; private set; } = null!;
-    public SilenceTargets SilenceTargets { get; private set; } = null!;
+    public MuteTargets MuteTargets { get; private set; } = null!;
     public AlertSuppressions Suppressions { get; private set; } = null!;
     public IsolationTracker Isolation { get; } = new();
 
@@ -88,7 +88,7 @@ internal sealed class AlertEngine
         _receiverFailures = new ReceiverFailureMonitor(state, Lifecycle);
         _planner = new NotificationPipeline(_events);
         Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _failureLog);
-        SilenceTargets = new SilenceTargets(Evaluator);
+        MuteTargets = new MuteTargets(Evaluator);
         _inhibitions = new InhibitionExtender(state, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert))?.RecoveryStartMs);
         Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
@@ -161,7 +161,7 @@ internal sealed class AlertEngine
 
     public void MarkNodesLoaded()
     {
-        SilenceTargets.AreNodesLoaded = true;
+        MuteTargets.AreNodesLoaded = true;
         _hasChanges = true;
     }
 
@@ -183,7 +183,7 @@ internal sealed class AlertEngine
         }
 
         Evaluator.SetPausedChecks(knownChecks.Paused);
-        SilenceTargets.SetChecks(knownChecks.Names);
+        MuteTargets.SetChecks(knownChecks.Names);
         _hasChanges = true;
         var pausedIds = knownChecks.Paused.Select(c => AlertSubject.CheckPrefix + c.Name).ToHashSet(StringComparer.Ordinal);
         ResolveWhere(a => pausedIds.Contains(a.NodeId), ChecksConfigured.PausedReason, now);
@@ -218,19 +218,19 @@ internal sealed class AlertEngine
         foreach (var e in ReportPlanner.Plan(State, Evaluator.Rules, now))
         {
             _events.Emit(e, now);
-            _hasChanges |= e is NotificationPlanned;
+            _hasChanges |= e is NotificationAdded;
         }
     }
 
     public IMessage ExecuteCommand(IMessage request, ClockReading now)
     {
         _hasChanges = true;
-        _isPlanOutdated |= request is SetSilence;
+        _isPlanOutdated |= request is SetMute;
         return request switch
         {
             AckAlert ack => Acknowledge(ack, now),
-            SetSilence set => CreateSilence(set, now),
-            EndSilence end => ExpireSilence(end, now),
+            SetMute set => CreateMute(set, now),
+            EndMute end => ExpireMute(end, now),
             _ => throw new ArgumentException($"unsupported command: {request.Descriptor.Name}", nameof(request)),
         };
     }
@@ -249,7 +249,7 @@ internal sealed class AlertEngine
     }
 
     /// <summary>
-    /// Starts the attempts that are due. None are started after a restart, a new silence or a rule change until the planner has run.
+    /// Starts the attempts that are due. None are started after a restart, a new mute or a rule change until the planner has run.
     /// </summary>
     public IReadOnlyList<IReadOnlyList<QueuedNotification>> StartDueAttempts(ClockReading now) =>
         _isPlanOutdated || !ReferenceEquals(Suppressions.Rules, Evaluator.Rules) ? [] : _deliveries.StartDueAttempts(Suppressions, now);
@@ -331,7 +331,7 @@ internal sealed class AlertEngine
     }
 
     /// <summary>A paused or removed receiver has no channel, so its incidents are assumed to need resolving.</summary>
-    public bool TracksIncidents(string receiver) => Evaluator.Rules.FindChannel(receiver) is not { TracksIncidents: false };
+    public bool TracksAlertState(string receiver) => Evaluator.Rules.FindChannel(receiver) is not { TracksAlertState: false };
 
     /// <summary>Forces the next <see cref="Tick"/> call to return true.</summary>
     public void MarkChanged() => _hasChanges = true;
@@ -372,7 +372,7 @@ internal sealed class AlertEngine
     }
 
     /// <summary>Returns the remediation actions for alerts that have just fired. Each action must be journaled before it runs.</summary>
-    public IReadOnlyList<MachineAction> PlanRemediations(ClockReading now) =>
+    public IReadOnlyList<ActionRecord> PlanRemediations(ClockReading now) =>
         HasRemediations ? AutoRemediation.CreateActions(RefreshSuppressions(now), Evaluator.GetNodeName, now) : [];
 
     public void PlanNotifications(ClockReading now)
@@ -413,7 +413,7 @@ internal sealed class AlertEngine
         Isolation.IsHeld,
         AlertRouter.ExplainMissingReceivers)
     {
-        IsTargetRemoved = SilenceTargets.IsRemoved,
+        IsTargetRemoved = MuteTargets.IsRemoved,
     };
 
     /// <summary>Returns an event that records all <c>for</c> timers, including those that have only just started.</summary>
@@ -426,12 +426,12 @@ internal sealed class AlertEngine
     public IReadOnlyList<IMessage> DrainEvents() => _events.Drain();
 
     /// <summary>
-    /// Creates a silence. A silence that matches nothing is accepted with a warning, because it may target a node that has not joined yet.
+    /// Creates a mute. A mute that matches nothing is accepted with a warning, because it may target a node that has not joined yet.
     /// </summary>
-    private IMessage CreateSilence(SetSilence set, ClockReading now)
+    private IMessage CreateMute(SetMute set, ClockReading now)
     {
-        var response = Lifecycle.CreateSilence(set, now, SilenceTargets.Exists(set.Rule, set.Node));
-        if (response is OperatorDone success)
+        var response = Lifecycle.CreateMute(set, now, MuteTargets.Exists(set.Rule, set.Node));
+        if (response is CommandSucceeded success)
         {
             success.Text += string.Concat(
                 new UnmatchedNameFinder(Evaluator.Rules, [.. Evaluator.Subjects]).FindIn(set).Select(w => $". Warning: {w}"));
@@ -440,11 +440,11 @@ internal sealed class AlertEngine
         return response;
     }
 
-    private IMessage ExpireSilence(EndSilence end, ClockReading now)
+    private IMessage ExpireMute(EndMute end, ClockReading now)
     {
-        var silence = State.Silences.GetValueOrDefault(end.Id);
-        var alerts = State.OpenAlerts.Values.Where(alert => silence?.Matches(alert) ?? alert.Id == end.Id).ToList();
-        var response = Lifecycle.ExpireSilence(end, now);
+        var mute = State.Mutes.GetValueOrDefault(end.Id);
+        var alerts = State.OpenAlerts.Values.Where(alert => mute?.Matches(alert) ?? alert.Id == end.Id).ToList();
+        var response = Lifecycle.ExpireMute(end, now);
         var scope = new ScopeMatcher(end.Scope);
         var view = new AlertView(RefreshSuppressions(now), scope);
         return UnmuteResult.AddRemainingSuppressions(response, alerts.Where(scope.ContainsAlert).Select(view.ToView));

@@ -17,9 +17,9 @@ internal sealed class AlertFollower(
 {
     private ClockReading Now => ClockReading.From(dependencies.Clock);
 
-    public void Apply(AlertsSaid replicated, string leaderName)
+    public void Apply(AlertsUpdate replicated, string leaderName)
     {
-        if (replicated.All is { } snapshot)
+        if (replicated.Full is { } snapshot)
         {
             ApplySnapshot(snapshot, leaderName);
         }
@@ -48,7 +48,7 @@ internal sealed class AlertFollower(
     private void ApplySnapshot(AlertsSnapshot snapshot, string leaderName)
     {
         var own = (AlertsSnapshot)engine.State.ToSnapshot(Now);
-        var merged = AlertsMerger.Merge(snapshot, own, engine.TracksIncidents);
+        var merged = AlertsMerger.Merge(snapshot, own, engine.TracksAlertState);
         if (!merged.Equals(snapshot))
         {
             log.Info("Sending the alerts, mutes and deliveries that seed {Seed} does not have", leaderName);

@@ -44,30 +44,31 @@ internal static class AlertHistoryQuery
             DeliveryBudget.RemoveExcessDetails(newestFirst);
         }
 
-        var response = new AlertsAnswer { Omitted = matches.Count - newestFirst.Count, Alerts = { Enumerable.Reverse(newestFirst) } };
-        response.Deeds.Add(
-            view.AuditEntries.Select(d => WithCurrentName(d, names)).Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
+        var response = new AlertsResponse { Omitted = matches.Count - newestFirst.Count, Alerts = { Enumerable.Reverse(newestFirst) } };
+        response.OperatorEvents.Add(
+            view.AuditEntries.Select(d => WithCurrentName(d, names))
+                .Where(d => d.Attribution.TimeMs >= query.FromMs && d.Attribution.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || (d.AlertId.Length > 0 && ids.Contains(d.AlertId)))
                 && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
         if (query.Id.Length == 0)
         {
-            var renames = GetRenames(query, names, scope).OrderBy(entry => entry.Word.TimeMs).ToList();
-            response.Deeds.Add(renames.TakeLast(MaxRenames));
+            var renames = GetRenames(query, names, scope).OrderBy(entry => entry.Attribution.TimeMs).ToList();
+            response.OperatorEvents.Add(renames.TakeLast(MaxRenames));
             response.OmittedRenames = Math.Max(0, renames.Count - MaxRenames);
         }
 
         return response;
     }
 
-    private static IEnumerable<AlertDeed> GetRenames(AlertsQuery query, AssignedNames names, ScopeMatcher scope) =>
+    private static IEnumerable<OperatorEvent> GetRenames(AlertsQuery query, AssignedNames names, ScopeMatcher scope) =>
         from node in names.ByNodeId
         where scope.ContainsNode(node.Key) && (query.Node.Length == 0 || MatchesNode(query.Node, node.Value.Name, node.Key))
         from rename in node.Value.Renames
         where rename.TimeMs >= query.FromMs && rename.TimeMs < query.ToMs
-        select new AlertDeed
+        select new OperatorEvent
         {
-            Word = new AlertWord { Who = rename.Who, TimeMs = rename.TimeMs },
-            What = $"renamed {rename.From} to {rename.To}",
+            Attribution = new Attribution { User = rename.User, TimeMs = rename.TimeMs },
+            Description = $"renamed {rename.From} to {rename.To}",
             IsRename = true,
         };
 
@@ -75,9 +76,9 @@ internal static class AlertHistoryQuery
     private static AlertInfo WithCurrentName(AlertInfo alert, AssignedNames names) =>
         names.ApplyPendingRename(alert.NodeId, alert.Node) is var name && name != alert.Node ? new AlertInfo(alert) { Node = name } : alert;
 
-    private static AlertDeed WithCurrentName(AlertDeed entry, AssignedNames names) =>
+    private static OperatorEvent WithCurrentName(OperatorEvent entry, AssignedNames names) =>
         entry.Action is { } action && names.ApplyPendingRename(action.NodeId, action.Node) is var name && name != action.Node
-            ? new AlertDeed(entry) { Action = new MachineAction(action) { Node = name } }
+            ? new OperatorEvent(entry) { Action = new ActionRecord(action) { Node = name } }
             : entry;
 
     private static long GetLastChangeMs(AlertInfo alert, long toMs) =>

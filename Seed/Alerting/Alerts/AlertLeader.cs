@@ -126,13 +126,13 @@ internal sealed class AlertLeader
             case AckAlert ack:
                 ReplyAfterCommit(sender, _engine.ExecuteCommand(ack, Now), ack.Undo ? "change" : "acknowledgment");
                 break;
-            case SetSilence set:
+            case SetMute set:
                 ReplyAfterCommit(sender, _engine.ExecuteCommand(set, Now), "mute");
                 break;
-            case EndSilence end:
+            case EndMute end:
                 ReplyAfterCommit(sender, _engine.ExecuteCommand(end, Now), "change");
                 break;
-            case MachineAction action:
+            case ActionRecord action:
                 _actions.Record(action, sender, canWrite);
                 break;
             case NotificationHealthQuery:
@@ -155,13 +155,13 @@ internal sealed class AlertLeader
             case ReportGenerated generated:
                 _notifications.Apply(generated);
                 break;
-            case AlertsSaid { Tested: { } tested }:
+            case AlertsUpdate { Tested: { } tested }:
                 _notifications.Apply(tested);
                 break;
-            case PeerMessage { Message: AlertsSaid { Tested: { } tested } }:
+            case PeerMessage { Message: AlertsUpdate { Tested: { } tested } }:
                 _notifications.Apply(tested);
                 break;
-            case PeerMessage { Message: AlertsSaid { SnapshotRequested: true } } peer:
+            case PeerMessage { Message: AlertsUpdate { SnapshotRequested: true } } peer:
                 _peers.SendSnapshot(_engine.State, peer.Name, Now);
                 break;
         }
@@ -215,7 +215,7 @@ internal sealed class AlertLeader
     /// <param name="noun">What the command has created, for the error message.</param>
     private void ReplyAfterCommit(IActorRef requester, IMessage response, string noun) => _committer.PersistEvents(isStored =>
     {
-        if (isStored || response is not OperatorDone)
+        if (isStored || response is not CommandSucceeded)
         {
             requester.Tell(response);
             return;

@@ -34,15 +34,15 @@ internal sealed class AlertPeers(IActorContext context, bool requiresElection)
 
     /// <param name="seedName">The recipient, or null for all seeds.</param>
     public void SendSnapshot(AlertsState state, string? seedName, ClockReading now) =>
-        Send(new AlertsSaid { All = (AlertsSnapshot)state.ToSnapshot(now) }, seedName);
+        Send(new AlertsUpdate { Full = (AlertsSnapshot)state.ToSnapshot(now) }, seedName);
 
     /// <summary>Needed after a takeover, because the leader resends its state only if it also noticed the disconnection.</summary>
-    public void RequestSnapshot() => SendToLeader(new AlertsSaid { SnapshotRequested = true });
+    public void RequestSnapshot() => SendToLeader(new AlertsUpdate { SnapshotRequested = true });
 
     /// <summary>Asks the leader to merge a state, after which it sends a new snapshot.</summary>
-    public void RequestMerge(AlertsSnapshot state) => SendToLeader(new AlertsSaid { Unmerged = state });
+    public void RequestMerge(AlertsSnapshot state) => SendToLeader(new AlertsUpdate { Unmerged = state });
 
-    public void SendToLeader(AlertsSaid message) => Send(message, Leader?.Name);
+    public void SendToLeader(AlertsUpdate message) => Send(message, Leader?.Name);
 
     /// <summary>Forwards the current request to the leader and pipes the response back to its sender.</summary>
     public void ForwardToLeader(object request)
@@ -59,7 +59,7 @@ internal sealed class AlertPeers(IActorContext context, bool requiresElection)
             .PipeTo(context.Sender, failure: _ => unavailable);
     }
 
-    private void Send(AlertsSaid message, string? seedName)
+    private void Send(AlertsUpdate message, string? seedName)
     {
         foreach (var (name, link) in _links)
         {

@@ -48,10 +48,10 @@ internal sealed class AlertTable(ulong seedIncarnation)
             _calendar = new OnCallCalendar(suppressions.Rules, nowMs);
         }
 
-        List<SilenceInfo> silences = [.. view.Silences];
+        List<MuteInfo> mutes = [.. view.Mutes];
         List<NotificationWarning> warnings =
         [
-            .. NotificationWarnings.Find(silences, nowMs),
+            .. NotificationWarnings.Find(mutes, nowMs),
             .. NotificationWarnings.FindPausedRules(_calendar.Rules),
             .. _calendar.Warnings,
         ];
@@ -59,8 +59,8 @@ internal sealed class AlertTable(ulong seedIncarnation)
         {
             RulesProblem = rulesError,
             Counts = AlertFormatter.Count(alerts),
-            Silences = { silences },
-            Troubles = { ReceiverStatusReader.GetTroubles(suppressions.State) },
+            Mutes = { mutes },
+            ReceiverErrors = { ReceiverStatusReader.GetReceiverErrors(suppressions.State) },
             Warnings = { warnings },
         };
         var hasChanged = Update(AlertRows.Truncate(alerts, summary), summary)
@@ -90,12 +90,12 @@ internal sealed class AlertTable(ulong seedIncarnation)
             Full = true,
             TimeMs = nowMs,
             Counts = AlertFormatter.Count(alerts),
-            Silences = { view.Silences },
+            Mutes = { view.Mutes },
         };
         if (pull.Scope is null)
         {
             frame.RulesProblem = _summary.RulesProblem;
-            frame.Troubles.Add(_summary.Troubles);
+            frame.ReceiverErrors.Add(_summary.ReceiverErrors);
             frame.Warnings.Add(_summary.Warnings);
         }
 

@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
-/// <summary>A view of the alerts and silences within a scope. References to out-of-scope resources are removed.</summary>
+/// <summary>A view of the alerts and mutes within a scope. References to out-of-scope resources are removed.</summary>
 internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher scope)
 {
     public IEnumerable<AlertInfo> OpenAlerts => suppressions.State.OpenAlerts.Values.Where(scope.ContainsAlert).Select(ToView);
@@ -13,9 +13,9 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
     public IEnumerable<AlertInfo> PendingAlerts =>
         suppressions.PendingAlerts.Select(p => p.Alert).Where(scope.ContainsAlert).Select(RemoveHiddenReferences);
 
-    public IEnumerable<SilenceInfo> Silences => suppressions.ListSilences().Where(ContainsSilence);
+    public IEnumerable<MuteInfo> Mutes => suppressions.ListMutes().Where(ContainsMute);
 
-    public IEnumerable<AlertDeed> AuditEntries => scope.IsUnlimited
+    public IEnumerable<OperatorEvent> AuditEntries => scope.IsUnlimited
         ? suppressions.State.AuditLog
         : suppressions.State.AuditLog.Where(e => e.Action is { } action ? ContainsAction(action) : ContainsAlert(e.AlertId));
 
@@ -39,20 +39,20 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
 
     private bool ContainsAlert(string id) => suppressions.State.Find(id) is { } alert && scope.ContainsAlert(alert);
 
-    private bool ContainsAction(MachineAction action) =>
+    private bool ContainsAction(ActionRecord action) =>
         scope.ContainsNode(action.NodeId) && (action.Alert.Length == 0 || ContainsAlert(action.Alert));
 
     /// <summary>
-    /// Determines whether a silence is visible. The silence must target a single visible alert, node or check, because a pattern could also
+    /// Determines whether a mute is visible. The mute must target a single visible alert, node or check, because a pattern could also
     /// match resources outside the scope.
     /// </summary>
-    private bool ContainsSilence(SilenceInfo silence) => silence switch
+    private bool ContainsMute(MuteInfo mute) => mute switch
     {
         _ when scope.IsUnlimited => true,
         { Subject: { } subject } => scope.ContainsAlert(subject),
-        { AlertId.Length: > 0 } => ContainsAlert(silence.AlertId),
-        _ => (scope.ContainsNodeName(silence.Node) || scope.ContainsCheck(silence.Node))
-            && !silence.Labels.Keys.Any(key => key == "node" || ScopeMatcher.IsReferenceAttribute(key)),
+        { AlertId.Length: > 0 } => ContainsAlert(mute.AlertId),
+        _ => (scope.ContainsNodeName(mute.Node) || scope.ContainsCheck(mute.Node))
+            && !mute.Labels.Keys.Any(key => key == "node" || ScopeMatcher.IsReferenceAttribute(key)),
     };
 
     private AlertInfo RemoveHiddenReferences(AlertInfo alert)
@@ -62,15 +62,15 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
             return alert;
         }
 
-        // If the silence is outside the scope, hide its ID but still report when it expires.
-        var hasVisibleSilence = suppressions.State.Silences.TryGetValue(alert.SilenceId, out var silence) && ContainsSilence(silence.Info);
+        // If the mute is outside the scope, hide its ID but still report when it expires.
+        var hasVisibleMute = suppressions.State.Mutes.TryGetValue(alert.MuteId, out var mute) && ContainsMute(mute.Info);
         var copy = new AlertInfo(alert)
         {
             Cause = ContainsAlert(alert.Cause) ? alert.Cause : "",
             MachineId = scope.ContainsNode(alert.MachineId) ? alert.MachineId : "",
             Evidence = scope.ContainsNode(ChangesQueries.GetNodeId(alert)) ? alert.Evidence : null,
             SuppressionReason = DelayReasons.Redact(alert.SuppressionReason),
-            SilenceId = hasVisibleSilence ? alert.SilenceId : "",
+            MuteId = hasVisibleMute ? alert.MuteId : "",
         };
         foreach (var suppression in copy.Suppressions)
         {

@@ -114,7 +114,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void HandleWhileLoading(object message)
     {
         // Samples can be dropped because new ones arrive every second. Other messages are sent only once.
-        if (IsQuery(message) || message is AckAlert or SetSilence or EndSilence or MachineAction)
+        if (IsQuery(message) || message is AckAlert or SetMute or EndMute or ActionRecord)
         {
             Sender.Tell(new QueryRefused
             {
@@ -171,7 +171,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             var (newer, older) = unwritten.SequenceNr >= LastSequenceNr ? (saved, recovered) : (recovered, saved);
             var rules = _dependencies.Config.Current.Rules.RuleSet;
             var state = new AlertsState();
-            state.Load(AlertsMerger.Merge(newer, older, receiver => rules.FindChannel(receiver) is { TracksIncidents: true }), Now);
+            state.Load(AlertsMerger.Merge(newer, older, receiver => rules.FindChannel(receiver) is { TracksAlertState: true }), Now);
             ReplaceState(state);
             CorrectRecoveredTimes();
         }
@@ -287,7 +287,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _engine.HandOverDeliveries(Now);
         _leader.PersistEvents();
         var own = (AlertsSnapshot)State.ToSnapshot(Now);
-        var merged = AlertsMerger.Merge(own, other, _engine.TracksIncidents);
+        var merged = AlertsMerger.Merge(own, other, _engine.TracksAlertState);
         if (merged.Equals(own))
         {
             return;
@@ -345,7 +345,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _leader.Handle(change, Sender, canWrite: JournalError is null);
         });
         Receive<PeerMessage>(
-            peer => peer.Message is AlertsSaid { Unmerged: not null }, peer => MergeState(((AlertsSaid)peer.Message).Unmerged));
+            peer => peer.Message is AlertsUpdate { Unmerged: not null }, peer => MergeState(((AlertsUpdate)peer.Message).Unmerged));
         ReceiveAny(message => _leader.Handle(message, Sender, canWrite: JournalError is null));
     }
 
@@ -378,11 +378,11 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         RegisterCommonHandlers();
         Receive<IMessage>(
-            _peers.ForwardToLeader, request => request is AckAlert or SetSilence or EndSilence or MachineAction or RuleStatusQuery);
-        Receive<AlertsSaid>(_peers.SendToLeader);
+            _peers.ForwardToLeader, request => request is AckAlert or SetMute or EndMute or ActionRecord or RuleStatusQuery);
+        Receive<AlertsUpdate>(_peers.SendToLeader);
         Receive<PeerMessage>(peer =>
         {
-            if (peer.Message is AlertsSaid replicated && peer.Name == _peers.Leader?.Name)
+            if (peer.Message is AlertsUpdate replicated && peer.Name == _peers.Leader?.Name)
             {
                 _follower.Apply(replicated, peer.Name);
                 RefreshFollowerView();

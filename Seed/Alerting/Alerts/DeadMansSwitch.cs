@@ -95,7 +95,7 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         {
             if (!_hasLoggedSuccess || _consecutiveFailures > 1)
             {
-                _log.Info("Sending a heartbeat to {Url} every {Interval}", _config.Url.DisplayText, Durations.Say(
+                _log.Info("Sending a heartbeat to {Url} every {Interval}", _config.Url.DisplayText, Durations.Format(
                     (long)_config.Interval.TotalMilliseconds));
                 SetWarning("");
             }

@@ -36,7 +36,7 @@ internal static class DeliveryBudget
 
     private static int GetStateBytes(AlertInfo alert) =>
         DeliveryFormatter.GetAll(alert).Sum(delivery => FixedBytes + Encoding.UTF8.GetByteCount(delivery.Receiver))
-        + alert.Told.Sum(GetStringBytes)
+        + alert.Notified.Sum(GetStringBytes)
         + alert.Suppressions.Sum(suppression => StringHeaderBytes + suppression.CalculateSize())
         + alert.DelayReasons.Sum(GetStringBytes);
 

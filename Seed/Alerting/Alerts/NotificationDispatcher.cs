@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.State;
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
 /// <summary>Reports that the node changes for a notification have been read, or that the read has timed out.</summary>
-internal sealed record ChangesRead(PagePlanned Notification, NodeChanges? Changes, bool IsNew);
+internal sealed record ChangesRead(NotificationPlanned Notification, NodeChanges? Changes, bool IsNew);
 
 /// <summary>Prepares the content of planned notifications, and passes each attempt that is due to the sender.</summary>
 /// <param name="owner">The actor that receives delivery results and prepared content.</param>
@@ -13,7 +13,7 @@ internal sealed class NotificationDispatcher(
     AlertEngine engine, AlertSettings settings, AlertDependencies dependencies, IActorRef owner, ILoggingAdapter log)
 {
     /// <summary>The notifications that wait for each report. The recipients of a receiver share one report.</summary>
-    private readonly Dictionary<ReportQuery, List<PagePlanned>> _awaitingReport = [];
+    private readonly Dictionary<ReportQuery, List<NotificationPlanned>> _awaitingReport = [];
 
     private ClockReading Now => ClockReading.From(dependencies.Clock);
 
@@ -46,7 +46,7 @@ internal sealed class NotificationDispatcher(
             log.Warning("Notification {Key} was not delivered: {Reason}", dropped.Key, reason);
         }
 
-        foreach (var notification in events.OfType<PagePlanned>())
+        foreach (var notification in events.OfType<NotificationPlanned>())
         {
             Prepare(notification, isNew: true);
         }
@@ -83,7 +83,7 @@ internal sealed class NotificationDispatcher(
     {
         foreach (var attempt in engine.StartDueAttempts(Now))
         {
-            List<PagePlanned> parts = [.. attempt.Select(queued => queued.Planned)];
+            List<NotificationPlanned> parts = [.. attempt.Select(queued => queued.Planned)];
             var notification = NotificationBuilder.Build(parts, engine.State, settings.GetExternalUrl()) with
             {
                 Changes = attempt[0].Changes,
@@ -93,7 +93,7 @@ internal sealed class NotificationDispatcher(
         }
     }
 
-    private void Prepare(PagePlanned notification, bool isNew)
+    private void Prepare(NotificationPlanned notification, bool isNew)
     {
         if (notification.Report is { } report)
         {

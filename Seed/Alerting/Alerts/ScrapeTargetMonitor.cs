@@ -69,7 +69,7 @@ internal sealed class ScrapeTargetMonitor(
         var agents = connected.ToDictionary(agent => agent.Hello.NodeId);
         foreach (var node in nodes)
         {
-            if (!node.Standing.Ephemeral && _agents.TryGetValue(node.NodeId, out var previous))
+            if (!node.Status.Ephemeral && _agents.TryGetValue(node.NodeId, out var previous))
             {
                 agents.TryAdd(node.NodeId, previous);
             }

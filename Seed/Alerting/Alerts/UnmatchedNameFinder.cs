@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.State;
 namespace ClusterMonitor.Seed.Alerting.Alerts;
 
 /// <summary>
-/// Finds names and labels in rules and silences that match no known node or check. These are warnings rather than errors because a node may
+/// Finds names and labels in rules and mutes that match no known node or check. These are warnings rather than errors because a node may
 /// join later. Exclusion patterns are not validated.
 /// </summary>
 /// <param name="subjects">All known nodes and checks.</param>
@@ -32,7 +32,7 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
             [
                 .. fleet.Rows.Select(n =>
                     new AlertSubject(n.Id, n.Name, n.Identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
-                .. checks.Services.Select(s =>
+                .. checks.Checks.Select(s =>
                     new AlertSubject(
                         AlertSubject.CheckPrefix + s.Name, s.Name, s.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
                 .. checks.Paused.Select(AlertSubject.ForPausedCheck),
@@ -52,8 +52,8 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
 
     public IEnumerable<string> FindIn(NodeSelector selector) => _combinedScope.ValidateSelector(selector);
 
-    public IEnumerable<string> FindIn(SetSilence silence) => silence.Labels
-        .Concat([KeyValuePair.Create("rule", silence.Rule), KeyValuePair.Create("node", silence.Node)])
+    public IEnumerable<string> FindIn(SetMute mute) => mute.Labels
+        .Concat([KeyValuePair.Create("rule", mute.Rule), KeyValuePair.Create("node", mute.Node)])
         .Where(field => field.Value.Length > 0)
         .Select(field => ValidateAlertField(field.Key, field.Value))
         .OfType<string>();
@@ -64,7 +64,7 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
     private IEnumerable<string> FindIn(Rule rule)
     {
         var path = $"rules.{HoconPath.Render([rule.Name])}";
-        var scope = rule.Condition is ServiceCondition ? _checkScope : _nodeScope;
+        var scope = rule.Condition is CheckCondition ? _checkScope : _nodeScope;
         return PrefixWithPath($"{path}.nodes", scope.ValidateSelector(rule.Nodes))
             .Concat(rule.Overrides.SelectMany(o => PrefixWithPath($"{path}.overrides", scope.ValidateSelector(o.Nodes))));
     }

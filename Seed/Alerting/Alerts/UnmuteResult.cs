@@ -17,7 +17,7 @@ internal static class UnmuteResult
         var note = $". Notifications are still suppressed for {SeedProblem.Summarize(reasons)}";
         return response switch
         {
-            OperatorDone done => new OperatorDone(done) { Text = done.Text + note },
+            CommandSucceeded done => new CommandSucceeded(done) { Text = done.Text + note },
             QueryRefused refused => new QueryRefused(refused) { Text = refused.Text + note },
             _ => response,
         };

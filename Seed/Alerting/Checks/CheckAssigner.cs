@@ -6,10 +6,10 @@ using ClusterMonitor.Seed.Alerting.Checks.Quorum;
 namespace ClusterMonitor.Seed.Alerting.Checks;
 
 /// <summary>Keeps the assignment of checks and latency mesh probes to agents up to date.</summary>
-/// <param name="services">A live view of the checks, keyed by name.</param>
+/// <param name="monitoredChecks">A live view of the checks, keyed by name.</param>
 /// <param name="mesh">The latency mesh, or null if the mesh is disabled.</param>
 internal sealed class CheckAssigner(
-    IReadOnlyDictionary<string, MonitoredService> services, ProbeLocationRegistry locations, AgentMesh? mesh)
+    IReadOnlyDictionary<string, MonitoredCheck> monitoredChecks, ProbeLocationRegistry locations, AgentMesh? mesh)
 {
     /// <summary>
     /// Limits how often the mesh is recomputed, because each update iterates over all agents. With 5,000 agents, the mesh is updated at
@@ -36,7 +36,7 @@ internal sealed class CheckAssigner(
         NeedsReassignment |= locations.Remove(nodeId);
     }
 
-    public void RecordMeshResults(ChecksSeen report, ClockReading now) => NeedsReassignment |= mesh?.RecordResults(report, now) ?? false;
+    public void RecordMeshResults(CheckResults report, ClockReading now) => NeedsReassignment |= mesh?.RecordResults(report, now) ?? false;
 
     /// <param name="replacement">The new latency mesh, or null to disable the mesh.</param>
     public void SetMesh(AgentMesh? replacement)
@@ -53,7 +53,7 @@ internal sealed class CheckAssigner(
     {
         var tasks = _checks
             .SelectMany(check =>
-                CheckAssignmentPlanner.CreateTasks(check, _assignments[check.Name], services[check.Name].ShouldPoll)
+                CheckAssignmentPlanner.CreateTasks(check, _assignments[check.Name], monitoredChecks[check.Name].ShouldPoll)
                     .Concat(CheckAssignmentPlanner.CreateTasks(check, GetRetryingLocations(check))))
             .Concat(trials.SelectMany(trial => trial.Locations.Select(location => (location.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);
@@ -90,18 +90,18 @@ internal sealed class CheckAssigner(
         _needsMeshUpdate = true;
         _assignments = CheckAssignmentPlanner.Create(
             _checks, GetAvailableLocations(), (check, location) => locations.CanRun(check, location, now));
-        foreach (var service in services.Values)
+        foreach (var monitoredCheck in monitoredChecks.Values)
         {
-            var previous = service.LocationStates.ToDictionary(v => v.Location.NodeId, StringComparer.Ordinal);
-            service.LocationStates = [.. _assignments[service.Check.Name].Select(
+            var previous = monitoredCheck.LocationStates.ToDictionary(v => v.Location.NodeId, StringComparer.Ordinal);
+            monitoredCheck.LocationStates = [.. _assignments[monitoredCheck.Check.Name].Select(
                 p => previous.GetValueOrDefault(p.NodeId) ?? new LocationState(p, now))];
-            foreach (var locationState in service.LocationStates)
+            foreach (var locationState in monitoredCheck.LocationStates)
             {
                 locationState.Location = locations.Find(locationState.Location.NodeId)!;
             }
 
-            service.SelectPoller(!previous.Keys.ToHashSet().SetEquals(service.LocationStates.Select(v => v.Location.NodeId)));
-            service.HostNode = locations.FindHostNode(service.Check);
+            monitoredCheck.SelectPoller(!previous.Keys.ToHashSet().SetEquals(monitoredCheck.LocationStates.Select(v => v.Location.NodeId)));
+            monitoredCheck.HostNode = locations.FindHostNode(monitoredCheck.Check);
         }
     }
 

@@ -13,20 +13,20 @@ internal sealed class CheckStateEvaluator(
     public CheckCorrector Corrector => field ??= new(state, locations, isolation, RaiseEvent);
 
     /// <returns>True if the state, reason or warnings of the check have changed.</returns>
-    public bool Evaluate(MonitoredService service, ClockReading now)
+    public bool Evaluate(MonitoredCheck check, ClockReading now)
     {
-        if (service.Error is { } error)
+        if (check.Error is { } error)
         {
-            return MarkFailed(service, error, now);
+            return MarkFailed(check, error, now);
         }
 
         try
         {
-            return EvaluateQuorum(service, now);
+            return EvaluateQuorum(check, now);
         }
         catch (Exception e)
         {
-            return MarkFailed(service, failureLog.Report($"check {service.Check.Name}", e), now);
+            return MarkFailed(check, failureLog.Report($"check {check.Check.Name}", e), now);
         }
     }
 
@@ -64,51 +64,51 @@ internal sealed class CheckStateEvaluator(
     }
 
     /// <summary>The check is not being monitored, so it raises the same alert as a check that no agent can run.</summary>
-    private bool MarkFailed(MonitoredService service, string error, ClockReading now)
+    private bool MarkFailed(MonitoredCheck check, string error, ClockReading now)
     {
-        if (service.History.State != AvailabilityState.AvailabilityUnknown)
+        if (check.History.State != AvailabilityState.AvailabilityUnknown)
         {
-            RecordTransition(service.Check.Name, AvailabilityState.AvailabilityUnknown, error, "", now.WallMs);
+            RecordTransition(check.Check.Name, AvailabilityState.AvailabilityUnknown, error, "", now.WallMs);
         }
-        else if (service.Reason == error)
+        else if (check.Reason == error)
         {
             return false;
         }
 
-        service.ReasonParts = error;
-        service.IsUnassigned = true;
+        check.ReasonParts = error;
+        check.IsUnassigned = true;
         return true;
     }
 
-    private bool EvaluateQuorum(MonitoredService service, ClockReading now)
+    private bool EvaluateQuorum(MonitoredCheck check, ClockReading now)
     {
-        var flapping = QuorumResult.GetFlappingWarning(service);
-        var slow = QuorumResult.GetSlowWarning(service);
-        var slowReason = slow ?? QuorumResult.GetUnconfirmedSlowReason(service);
-        var result = QuorumResult.Evaluate(service, locations, now.WallMs).WithWarning(slowReason).WithWarning(flapping);
-        var warning = QuorumResult.GetWarning(service);
-        var isCorrected = Corrector.Review(service, result, now);
-        var wasExplained = service.IsDownDuringIsolation;
-        service.IsDownDuringIsolation = result.State == AvailabilityState.AvailabilityDown && isolation.MayExplain(service);
-        if (result.State != service.History.State)
+        var flapping = QuorumResult.GetFlappingWarning(check);
+        var slow = QuorumResult.GetSlowWarning(check);
+        var slowReason = slow ?? QuorumResult.GetUnconfirmedSlowReason(check);
+        var result = QuorumResult.Evaluate(check, locations, now.WallMs).WithWarning(slowReason).WithWarning(flapping);
+        var warning = QuorumResult.GetWarning(check);
+        var isCorrected = Corrector.Review(check, result, now);
+        var wasExplained = check.IsDownDuringIsolation;
+        check.IsDownDuringIsolation = result.State == AvailabilityState.AvailabilityDown && isolation.MayExplain(check);
+        if (result.State != check.History.State)
         {
             var evidence = string.Join(
-                "; ", service.LocationStates.Select(
-                    v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
-            RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
+                "; ", check.LocationStates.Select(
+                    v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(check.Check) : v.Status.ToName())}"));
+            RecordTransition(check.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
-        else if (!isCorrected && wasExplained == service.IsDownDuringIsolation
-            && (result.Reason, warning, flapping, slow).Equals(service.Details))
+        else if (!isCorrected && wasExplained == check.IsDownDuringIsolation
+            && (result.Reason, warning, flapping, slow).Equals(check.Details))
         {
             return false;
         }
 
-        service.ReasonParts = result.ReasonParts;
-        service.Warning = warning;
-        service.FlappingWarning = flapping;
-        service.SlowWarning = slow;
-        service.HasWarning = !string.IsNullOrEmpty(slowReason) || !string.IsNullOrEmpty(flapping) || !string.IsNullOrEmpty(warning?.Text);
-        service.IsUnassigned = service.Check.Push is null && service.LocationStates.TrueForAll(v => v.Status == PlaceSays.NotDone)
+        check.ReasonParts = result.ReasonParts;
+        check.Warning = warning;
+        check.FlappingWarning = flapping;
+        check.SlowWarning = slow;
+        check.HasWarning = !string.IsNullOrEmpty(slowReason) || !string.IsNullOrEmpty(flapping) || !string.IsNullOrEmpty(warning?.Text);
+        check.IsUnassigned = check.Check.Push is null && check.LocationStates.TrueForAll(v => v.Status == LocationResult.NotRun)
             && result.Reason != ProbeLocationRegistry.AgentsOfflineReason;
         return true;
     }

@@ -94,7 +94,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         {
             _pushes?.Apply(elected);
         }
-        else if (IsQuery(message) || message is TryCheck or SetMaintenance or TestCheckDraft)
+        else if (IsQuery(message) || message is TestCheck or SetMaintenance or TestCheckDraft)
         {
             Sender.Tell(new QueryRefused
             {
@@ -105,7 +105,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
 
     private void RegisterUpdateHandlers()
     {
-        Receive<ChecksSeen>(report =>
+        Receive<CheckResults>(report =>
         {
             _engine.Apply(report, Now);
             _onDemandChecks.RecordResults(report);
@@ -173,36 +173,36 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
                 ApplyConfigChanges();
                 _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _engine.Version);
             });
-        Receive<ChecksPull>(pull => WithService(pull.Check, service => Sender.Tell(new ChecksFrame
+        Receive<ChecksPull>(pull => WithCheck(pull.Check, check => Sender.Tell(new ChecksFrame
         {
             SeedIncarnation = _settings.SeedIncarnation,
             Full = true,
             TimeMs = Now.WallMs,
             Problem = _config.File.ErrorMessage,
-            Services = { _engine.GetServiceInfo(service, Now.WallMs, includeHistory: true) },
+            Checks = { _engine.GetCheckInfo(check, Now.WallMs, includeHistory: true) },
         })));
         Receive<MeshPull>(
             _ => Sender.Tell(_mesh?.CreateFrame(Now)
                 ?? (object)new QueryRefused { Text = "the latency mesh is disabled (monitor.seed.mesh = off)" }));
         Receive<EventsQuery>(query => Sender.Tell(QueryEvents(query)));
         Receive<FleetStatusQuery>(query => Sender.Tell(
-            new FleetStatus([.. _engine.Services.Values.Where(s => !s.Check.IsDevice).Select(s => s.ToNode(query.TimeMs))])));
+            new FleetStatus([.. _engine.Checks.Values.Where(s => !s.Check.IsDevice).Select(s => s.ToNode(query.TimeMs))])));
         Receive<CheckStatesQuery>(
-            query => Sender.Tell(new CheckStates([.. _engine.Services.Values.Select(s => s.ToStateAt(query.TimeMs))])));
-        Receive<ScopeMatchQuery>(query => Sender.Tell(new ScopeMatches(_engine.Services.Values
+            query => Sender.Tell(new CheckStates([.. _engine.Checks.Values.Select(s => s.ToStateAt(query.TimeMs))])));
+        Receive<ScopeMatchQuery>(query => Sender.Tell(new ScopeMatches(_engine.Checks.Values
             .Where(s => query.Matches(s.Check.Name, s.Check.Labels))
             .ToDictionary(s => s.Check.Name, s => s.Check.Name, StringComparer.Ordinal))));
         Receive<StateTimelinesQuery>(query => Sender.Tell(
-            State.GetTimelines(query) with { PausedNames = _config.PausedNames, EnabledNames = [.. _engine.Services.Keys] }));
+            State.GetTimelines(query) with { PausedNames = _config.PausedNames, EnabledNames = [.. _engine.Checks.Keys] }));
         Receive<CheckTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
-        Receive<TryCheck>(request => WithService(
-            request.Check, service => StartOnDemandCheck(service.Check, _engine.Assigner.GetLocations(service.Check), service.Reason)));
+        Receive<TestCheck>(request => WithCheck(
+            request.Check, check => StartOnDemandCheck(check.Check, _engine.Assigner.GetLocations(check.Check), check.Reason)));
         Receive<TestCheckDraft>(TestDraft);
-        Receive<WorkloadsQuery>(q => Sender.Tell(PushJobList.Create(q, _engine.Services.Values, _config.Paused, Now.WallMs)));
-        Receive<SetMaintenance>(request => WithService(
+        Receive<WorkloadsQuery>(q => Sender.Tell(PushJobList.Create(q, _engine.Checks.Values, _config.Paused, Now.WallMs)));
+        Receive<SetMaintenance>(request => WithCheck(
             request.Node,
-            service => HandleSetMaintenance(service, request),
+            check => HandleSetMaintenance(check, request),
             "node or check",
             "run `clustermonitor node list` to list nodes or `clustermonitor check list` to list checks"));
         Receive<MaintenanceDue>(due =>
@@ -218,7 +218,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
                 _dependencies.Alerts.Tell(known, Self);
             }
 
-            PublishStatuses(_engine.Services.Values);
+            PublishStatuses(_engine.Checks.Values);
         });
     }
 
@@ -232,13 +232,13 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
 
         ApplyConfigChanges();
         var scope = new ScopeMatcher(query.Scope);
-        var histories = State.Services
+        var histories = State.Checks
             .Where(s => (query.Node.Length == 0 || s.Key == query.Node) && scope.ContainsCheck(s.Key))
             .Select(s => s.Value)
             .ToList();
         return query.Node.Length > 0 && histories.Count == 0
             ? MembershipQueries.CreateUnknownNodeError(query.Node)
-            : new EventsAnswer { Services = { AvailabilityHistory.Find(query, histories) } }
+            : new EventsResponse { Checks = { AvailabilityHistory.Find(query, histories) } }
                 .AddCorrections(query, histories.SelectMany(history => CorrectionEvents.Find(query, history.Transitions, isCheck: true)));
     }
 
@@ -256,9 +256,9 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         _lastTickMonotonicMs = now.MonotonicMs;
         try
         {
-            foreach (var service in _pushes?.Tick(now, hasPaused) ?? [])
+            foreach (var check in _pushes?.Tick(now, hasPaused) ?? [])
             {
-                _engine.Refresh(service, now);
+                _engine.Refresh(check, now);
             }
         }
         catch (UserError e)
@@ -275,7 +275,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         if (_haveStatesChanged)
         {
             _haveStatesChanged = false;
-            _dependencies.Fleet.Tell(new CheckStates([.. _engine.Services.Values.Select(s => s.ToState())]), Self);
+            _dependencies.Fleet.Tell(new CheckStates([.. _engine.Checks.Values.Select(s => s.ToState())]), Self);
         }
 
         if (_publishedVersion != _engine.Version)
@@ -309,14 +309,14 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             _log.Warning("Loaded the checks file with a warning: {Problem}", problem.Text);
         }
 
-        if (checks.Count > 0 || _engine.Services.Count > 0)
+        if (checks.Count > 0 || _engine.Checks.Count > 0)
         {
             _log.Info("Loaded {Checks}", Quantity.FormatCount(checks.Count, "check"));
         }
 
         _engine.SetNodeNames(_config.NodeNames);
         var names = _engine.UpdateChecks(checks, _config.PausedNames, Now, _config.IsComplete);
-        _pushes?.Configure(_engine.Services.Values, names, _config.PausedNames);
+        _pushes?.Configure(_engine.Checks.Values, names, _config.PausedNames);
         _configuredChecks = new ChecksConfigured([.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], _config.Paused);
         _configuredDevices = _engine.GetConfiguredDevices(names);
         _dependencies.Alerts.Tell(_configuredChecks, Self);
@@ -348,21 +348,21 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         }
 
         Commit(events);
-        PublishStatuses(_engine.DrainChangedServices());
+        PublishStatuses(_engine.DrainChangedChecks());
     }
 
     private void PublishAssignments() =>
         _dependencies.Nodes.Tell(new CheckAssignmentsChanged(_engine.Assigner.GetAssignments(_onDemandChecks.Tasks)), Self);
 
-    private void PublishStatuses(IEnumerable<MonitoredService> services)
+    private void PublishStatuses(IEnumerable<MonitoredCheck> checks)
     {
-        foreach (var service in services)
+        foreach (var check in checks)
         {
             _haveStatesChanged = true;
-            _dependencies.Alerts.Tell(service.ToStatusChange(Now.WallMs), Self);
-            if (service.Check.IsDevice)
+            _dependencies.Alerts.Tell(check.ToStatusChange(Now.WallMs), Self);
+            if (check.Check.IsDevice)
             {
-                _dependencies.Membership.Tell(service.TakeDeviceStatus(), Self);
+                _dependencies.Membership.Tell(check.TakeDeviceStatus(), Self);
             }
         }
     }
@@ -373,7 +373,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         if (_configuredDevices is { } devices)
         {
             _dependencies.Membership.Tell(devices, Self);
-            PublishStatuses(_engine.Services.Values.Where(s => s.Check.IsDevice));
+            PublishStatuses(_engine.Checks.Values.Where(s => s.Check.IsDevice));
         }
     }
 
@@ -405,7 +405,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         PublishAssignments();
     }
 
-    private void HandleSetMaintenance(MonitoredService service, SetMaintenance request)
+    private void HandleSetMaintenance(MonitoredCheck check, SetMaintenance request)
     {
         if (MembershipQueries.Validate(request) is { } rejection)
         {
@@ -413,26 +413,26 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             return;
         }
 
-        _engine.ApplyMaintenance(service, request, Now);
+        _engine.ApplyMaintenance(check, request, Now);
         var replyTo = Sender;
-        var name = service.Check.Name;
+        var name = check.Check.Name;
         var text = MembershipQueries.FormatMaintenanceResult(name, request, Now.WallMs);
-        Commit(_engine.DrainEvents(), () => replyTo.Tell(new OperatorDone { Text = text, Node = name, Check = name }));
+        Commit(_engine.DrainEvents(), () => replyTo.Tell(new CommandSucceeded { Text = text, Node = name, Check = name }));
         PublishChanges();
     }
 
     /// <summary>Invokes the action with the named check, or replies with an error if the check is not found.</summary>
     /// <param name="subject">The resource type to use in the error message, such as "check".</param>
-    private void WithService(
+    private void WithCheck(
         string name,
-        Action<MonitoredService> action,
+        Action<MonitoredCheck> action,
         string subject = "check",
         string hint = "run `clustermonitor check list` to list checks")
     {
         ApplyConfigChanges();
-        if (_engine.Services.TryGetValue(name, out var service))
+        if (_engine.Checks.TryGetValue(name, out var check))
         {
-            action(service);
+            action(check);
         }
         else
         {

@@ -15,15 +15,15 @@ namespace ClusterMonitor.Seed.Alerting.Checks;
 /// <param name="mesh">The latency mesh, or null if the mesh is disabled.</param>
 internal sealed class ChecksEngine(ChecksState state, string seedName, string localNodeName, FailureLog failureLog, AgentMesh? mesh = null)
 {
-    private readonly SortedDictionary<string, MonitoredService> _services = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, MonitoredCheck> _checks = new(StringComparer.Ordinal);
     private readonly ProbeLocationRegistry _locations = new();
     private readonly IsolationReviewer _isolation = new(localNodeName);
-    private readonly HashSet<MonitoredService> _changedServices = [];
+    private readonly HashSet<MonitoredCheck> _changedChecks = [];
     private long _lastRemovalVersion = 1;
     private bool _isSeedBehind;
     private long? _lastTickMonotonicMs;
 
-    public IReadOnlyDictionary<string, MonitoredService> Services => _services;
+    public IReadOnlyDictionary<string, MonitoredCheck> Checks => _checks;
 
     /// <summary>The version of the latest change visible to dashboards. Clients use 0 to indicate that they have no frame.</summary>
     public long Version { get; private set; } = 1;
@@ -34,14 +34,14 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     /// <summary>Records the probes that reach another host, which show that the seed is not isolated.</summary>
     public RemoteContactTracker? RemoteContacts { get; init; }
 
-    public CheckAssigner Assigner => field ??= new(_services, _locations, mesh);
+    public CheckAssigner Assigner => field ??= new(_checks, _locations, mesh);
 
     private CheckStateEvaluator Evaluator => field ??= new(state, _locations, _isolation, seedName, failureLog);
 
     /// <summary>Called after recovery. Marks all active checks as unknown, backdated to the last time that a seed was running.</summary>
     public void Start(ClockReading now)
     {
-        foreach (var (name, _) in state.Services
+        foreach (var (name, _) in state.Checks
             .Where(s => s.Value.State is not (AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityLeft))
             .ToList())
         {
@@ -60,10 +60,10 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     public void Apply(SeedPaused pause, ClockReading now)
     {
-        foreach (var service in _services.Values)
+        foreach (var check in _checks.Values)
         {
-            Evaluator.Corrector.ExcludePause(service, pause, now);
-            IncrementVersion(service);
+            Evaluator.Corrector.ExcludePause(check, pause, now);
+            IncrementVersion(check);
         }
     }
 
@@ -80,61 +80,61 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         var names = checks.Select(c => c.Name).ToHashSet(StringComparer.Ordinal);
         if (!isComplete)
         {
-            names.UnionWith(state.Services
-                .Where(s => !_services.ContainsKey(s.Key) && s.Value.State != AvailabilityState.AvailabilityLeft)
+            names.UnionWith(state.Checks
+                .Where(s => !_checks.ContainsKey(s.Key) && s.Value.State != AvailabilityState.AvailabilityLeft)
                 .Select(s => s.Key));
         }
 
-        foreach (var (name, history) in state.Services.Where(s => !names.Contains(s.Key)).ToList())
+        foreach (var (name, history) in state.Checks.Where(s => !names.Contains(s.Key)).ToList())
         {
             var isPaused = pausedNames.Contains(name);
             var isDeletedWhilePaused = isComplete && !isPaused && history.Transitions is [.., { Reason: ChecksConfigured.PausedReason }];
             if (history.State != AvailabilityState.AvailabilityLeft || isDeletedWhilePaused)
             {
-                var task = isPaused ? null : _services.GetValueOrDefault(name)?.Check.Task;
+                var task = isPaused ? null : _checks.GetValueOrDefault(name)?.Check.Task;
                 var renamed = checks.FirstOrDefault(
-                    c => !_services.ContainsKey(c.Name) && c.Task.Kind == task?.Kind && c.Task.Target == task.Target);
+                    c => !_checks.ContainsKey(c.Name) && c.Task.Kind == task?.Kind && c.Task.Target == task.Target);
                 var reason = isPaused ? ChecksConfigured.PausedReason
                     : renamed is null ? ChecksConfigured.RemovedReason : $"check renamed to {renamed.Name}";
                 var change = Evaluator.CreateTransition(name, AvailabilityState.AvailabilityLeft, reason, "", now.WallMs);
                 change.RenamedTo = renamed?.Name ?? "";
-                change.Labels.Add(_services.TryGetValue(name, out var removed)
+                change.Labels.Add(_checks.TryGetValue(name, out var removed)
                     ? removed.Check.Labels
                     : history.Transitions is [.., var last] ? last.Labels : ImmutableDictionary<string, string>.Empty);
                 Evaluator.RaiseEvent(change, now);
             }
         }
 
-        foreach (var name in _services.Keys.Where(n => !names.Contains(n)).ToList())
+        foreach (var name in _checks.Keys.Where(n => !names.Contains(n)).ToList())
         {
-            _services.Remove(name);
+            _checks.Remove(name);
             _lastRemovalVersion = ++Version;
         }
 
         foreach (var check in checks)
         {
-            if (!_services.TryGetValue(check.Name, out var service))
+            if (!_checks.TryGetValue(check.Name, out var monitoredCheck))
             {
-                _services.Add(check.Name, service = new MonitoredService(check, state.GetOrCreateHistory(check.Name)));
+                _checks.Add(check.Name, monitoredCheck = new MonitoredCheck(check, state.GetOrCreateHistory(check.Name)));
             }
-            else if (ReferenceEquals(service.Check, check))
+            else if (ReferenceEquals(monitoredCheck.Check, check))
             {
                 continue;
             }
-            else if (service.Check.Task.Revision != check.Task.Revision || service.Check.IsInverted != check.IsInverted)
+            else if (monitoredCheck.Check.Task.Revision != check.Task.Revision || monitoredCheck.Check.IsInverted != check.IsInverted)
             {
                 // Discard results from the previous revision of the check.
-                service.LocationStates = [];
+                monitoredCheck.LocationStates = [];
             }
 
-            if (check.IsDevice || (check.Title, check.DisplayTarget) != (service.Check.Title, service.Check.DisplayTarget))
+            if (check.IsDevice || (check.Title, check.DisplayTarget) != (monitoredCheck.Check.Title, monitoredCheck.Check.DisplayTarget))
             {
                 // Publish even without a state change: a device's address or labels, or the title or target in alerts, may have changed.
-                _changedServices.Add(service);
+                _changedChecks.Add(monitoredCheck);
             }
 
-            service.Check = check;
-            IncrementVersion(service);
+            monitoredCheck.Check = check;
+            IncrementVersion(monitoredCheck);
         }
 
         return names;
@@ -146,71 +146,71 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     public void RemoveNode(string nodeId) => Assigner.RemoveNode(nodeId);
 
-    public void Apply(ChecksSeen report, ClockReading now)
+    public void Apply(CheckResults report, ClockReading now)
     {
         Assigner.RecordMeshResults(report, now);
         foreach (var result in report.Results)
         {
-            if (!_services.TryGetValue(result.Check, out var service) || service.Check.Task.Revision != result.Revision)
+            if (!_checks.TryGetValue(result.Check, out var check) || check.Check.Task.Revision != result.Revision)
             {
                 continue;
             }
 
             try
             {
-                RecordResult(service, report.NodeId, result, now);
+                RecordResult(check, report.NodeId, result, now);
             }
             catch (Exception e)
             {
-                service.Error = failureLog.Report($"check {service.Check.Name}", e);
-                Refresh(service, now);
+                check.Error = failureLog.Report($"check {check.Check.Name}", e);
+                Refresh(check, now);
             }
         }
     }
 
     /// <param name="names">The result of <see cref="UpdateChecks"/>, which can include checks whose type is unknown.</param>
     public DevicesConfigured GetConfiguredDevices(IEnumerable<string> names) => new(
-        names.Where(name => _services.GetValueOrDefault(name)?.Check.IsDevice ?? true).Select(DeviceNode.GetId).ToHashSet(),
-        state.Services.Where(s => s.Value.State == AvailabilityState.AvailabilityLeft)
+        names.Where(name => _checks.GetValueOrDefault(name)?.Check.IsDevice ?? true).Select(DeviceNode.GetId).ToHashSet(),
+        state.Checks.Where(s => s.Value.State == AvailabilityState.AvailabilityLeft)
             .ToDictionary(s => DeviceNode.GetId(s.Key), s => s.Value.Transitions[^1].Reason));
 
-    public void ApplyMaintenance(MonitoredService service, SetMaintenance set, ClockReading now) => ApplyMaintenance(
-        service,
+    public void ApplyMaintenance(MonitoredCheck check, SetMaintenance set, ClockReading now) => ApplyMaintenance(
+        check,
         new MaintenanceSet
         {
-            NodeId = service.Check.Name,
+            NodeId = check.Check.Name,
             FromMs = now.WallMs,
             ToMs = now.WallMs + set.ForMs,
-            Why = set.Why,
-            Who = set.Who,
+            Reason = set.Reason,
+            User = set.User,
         },
         now);
 
     /// <summary>Applies a scheduled maintenance window to the matching checks.</summary>
     public void ApplyMaintenance(MaintenanceDue due, ClockReading now)
     {
-        foreach (var service in _services.Values)
+        foreach (var check in _checks.Values)
         {
-            if (due.Matches(service.Check.Name, service.Check.Labels)
-                && due.ShouldApply(service.History.MaintenanceWindows.LastOrDefault()))
+            if (due.Matches(check.Check.Name, check.Check.Labels)
+                && due.ShouldApply(check.History.MaintenanceWindows.LastOrDefault()))
             {
-                ApplyMaintenance(service, due.CreateEvent(service.Check.Name, now.WallMs), now);
+                ApplyMaintenance(check, due.CreateEvent(check.Check.Name, now.WallMs), now);
             }
         }
     }
 
-    private void ApplyMaintenance(MonitoredService service, MaintenanceSet set, ClockReading now)
+    private void ApplyMaintenance(MonitoredCheck check, MaintenanceSet set, ClockReading now)
     {
         Evaluator.RaiseEvent(set, now);
-        _changedServices.Add(service);
-        Refresh(service, now);
+        _changedChecks.Add(check);
+        Refresh(check, now);
     }
 
     /// <summary>Evaluates a check after a change that dashboards must see.</summary>
-    public void Refresh(MonitoredService service, ClockReading now)
+    public void Refresh(MonitoredCheck check, ClockReading now)
     {
-        IncrementVersion(service);
-        Evaluate(service, now);
+        IncrementVersion(check);
+        Evaluate(check, now);
     }
 
     /// <summary>Performs time-based processing. Returns true if the agent assignments must be republished.</summary>
@@ -219,17 +219,17 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         var unobservedMs = hasPaused || _isSeedBehind ? now.MonotonicMs - _lastTickMonotonicMs ?? 0 : 0;
         _lastTickMonotonicMs = now.MonotonicMs;
-        foreach (var service in _services.Values)
+        foreach (var check in _checks.Values)
         {
-            ExpireLocations(service, unobservedMs, now);
+            ExpireLocations(check, unobservedMs, now);
         }
 
         foreach (var (name, failure) in _isolation.TakeExcused())
         {
-            if (_services.TryGetValue(name, out var service) && Evaluator.Corrector.Excuse(service, failure, now))
+            if (_checks.TryGetValue(name, out var check) && Evaluator.Corrector.Excuse(check, failure, now))
             {
-                _changedServices.Add(service);
-                IncrementVersion(service);
+                _changedChecks.Add(check);
+                IncrementVersion(check);
             }
         }
 
@@ -238,16 +238,16 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         if (shouldReassign)
         {
             Assigner.Reassign(now);
-            foreach (var service in _services.Values)
+            foreach (var check in _checks.Values)
             {
-                IncrementVersion(service);
+                IncrementVersion(check);
             }
         }
 
         // Results are evaluated on arrival. Reevaluate here only after a reassignment or if the check has maintenance windows.
-        foreach (var service in _services.Values.Where(s => shouldReassign || s.History.MaintenanceWindows.Count > 0))
+        foreach (var check in _checks.Values.Where(s => shouldReassign || s.History.MaintenanceWindows.Count > 0))
         {
-            Evaluate(service, now);
+            Evaluate(check, now);
         }
 
         return Assigner.TryUpdateMesh(now) || shouldReassign;
@@ -257,11 +257,11 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     public IReadOnlyList<IMessage> DrainEvents() => Evaluator.DrainEvents();
 
     /// <summary>Returns the checks whose state, reason, warning, maintenance or reading has changed since the last call.</summary>
-    public IReadOnlyList<MonitoredService> DrainChangedServices()
+    public IReadOnlyList<MonitoredCheck> DrainChangedChecks()
     {
-        MonitoredService[] services = [.. _changedServices.Where(s => _services.ContainsKey(s.Check.Name))];
-        _changedServices.Clear();
-        return services;
+        MonitoredCheck[] checks = [.. _changedChecks.Where(s => _checks.ContainsKey(s.Check.Name))];
+        _changedChecks.Clear();
+        return checks;
     }
 
     /// <summary>
@@ -276,13 +276,13 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             Version = Version,
             Full = isFullFrame,
             TimeMs = nowMs,
-            Services = { _services.Values.Where(s => isFullFrame || s.Version > knownVersion)
-                .Select(s => GetServiceInfo(s, nowMs, includeHistory: false)) },
+            Checks = { _checks.Values.Where(s => isFullFrame || s.Version > knownVersion)
+                .Select(s => GetCheckInfo(s, nowMs, includeHistory: false)) },
         };
     }
 
-    public ServiceInfo GetServiceInfo(MonitoredService service, long nowMs, bool includeHistory) =>
-        service.ToInfo(nowMs, _locations.GetRejectedResults(service.Check), includeHistory);
+    public CheckInfo GetCheckInfo(MonitoredCheck check, long nowMs, bool includeHistory) =>
+        check.ToInfo(nowMs, _locations.GetRejectedResults(check.Check), includeHistory);
 
     /// <summary>Signals a dashboard-visible change that is not specific to one check.</summary>
     public void IncrementVersion() => Version++;
@@ -290,108 +290,108 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private static ulong ComputeHash(IReadOnlyList<Check> checks) =>
         StableHash.Compute(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
 
-    private void ExpireLocations(MonitoredService service, long unobservedMs, ClockReading now)
+    private void ExpireLocations(MonitoredCheck check, long unobservedMs, ClockReading now)
     {
-        foreach (var locationState in service.LocationStates)
+        foreach (var locationState in check.LocationStates)
         {
             locationState.ExtendTimeout(unobservedMs, now);
         }
 
-        foreach (var locationState in service.LocationStates.Where(v => v.IsLate(service.Check, now)).ToList())
+        foreach (var locationState in check.LocationStates.Where(v => v.IsLate(check.Check, now)).ToList())
         {
-            if (locationState.IsStale(service.Check, now))
+            if (locationState.IsStale(check.Check, now))
             {
-                ExcludeLocation(service, locationState, now);
+                ExcludeLocation(check, locationState, now);
             }
             else if (_isSeedBehind && !locationState.IsOverdue)
             {
                 locationState.IsOverdue = true;
-                Refresh(service, now);
+                Refresh(check, now);
             }
         }
     }
 
-    private void RecordResult(MonitoredService service, string nodeId, CheckResult result, ClockReading now)
+    private void RecordResult(MonitoredCheck check, string nodeId, CheckResult result, ClockReading now)
     {
-        if (service.LocationStates.Find(v => v.Location.NodeId == nodeId) is not { } locationState)
+        if (check.LocationStates.Find(v => v.Location.NodeId == nodeId) is not { } locationState)
         {
-            Assigner.NeedsReassignment |= result.Outcome != CheckOutcome.NotDone && _locations.ClearRejection(service.Check, nodeId);
+            Assigner.NeedsReassignment |= result.Outcome != CheckOutcome.NotRun && _locations.ClearRejection(check.Check, nodeId);
             return;
         }
 
         // The clock skew can change without a reassignment.
         locationState.Location = _locations.Find(nodeId) ?? locationState.Location;
-        if (locationState.RecordResult(result, service.Check, now))
+        if (locationState.RecordResult(result, check.Check, now))
         {
-            if (_isolation.IsContradictedBy(service, result, now.WallMs))
+            if (_isolation.IsContradictedBy(check, result, now.WallMs))
             {
                 RemoteContacts?.RecordContact();
             }
 
-            if (locationState.Status == PlaceSays.NotDone && !result.Inconclusive)
+            if (locationState.Status == LocationResult.NotRun && !result.Inconclusive)
             {
-                ExcludeLocation(service, locationState, now);
+                ExcludeLocation(check, locationState, now);
             }
-            else if (!result.Inconclusive && !service.IsInMaintenance(now.WallMs) && !_isolation.IsIsolated)
+            else if (!result.Inconclusive && !check.IsInMaintenance(now.WallMs) && !_isolation.IsIsolated)
             {
-                locationState.CountLastResult(service.Check, service.History.State == AvailabilityState.AvailabilityUp);
-            }
-
-            if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && nodeId == service.PollerId)
-            {
-                RecordReading(service, reading, result.TimeMs, now);
+                locationState.CountLastResult(check.Check, check.History.State == AvailabilityState.AvailabilityUp);
             }
 
-            Assigner.NeedsReassignment |= service.NeedsPollerFailover;
-            service.Error = null;
-            Refresh(service, now);
+            if (result is { Outcome: CheckOutcome.Passed, Device: { } reading } && nodeId == check.PollerId)
+            {
+                RecordReading(check, reading, result.TimeMs, now);
+            }
+
+            Assigner.NeedsReassignment |= check.NeedsPollerFailover;
+            check.Error = null;
+            Refresh(check, now);
         }
     }
 
-    private void RecordReading(MonitoredService service, DeviceReading reading, long startMs, ClockReading now)
+    private void RecordReading(MonitoredCheck check, DeviceReading reading, long startMs, ClockReading now)
     {
-        var name = service.Check.Name;
+        var name = check.Check.Name;
         if (UsedPortTracker.Update(state.GetUsedPorts(name), reading) is { } ports)
         {
             Evaluator.RaiseEvent(new UsedPortsChanged { Check = name, Ports = { ports } }, now);
         }
 
-        service.PendingValues = new DeviceValues
+        check.PendingValues = new DeviceValues
         {
             Reading = UsedPortTracker.ApplyLinkStates(state.GetUsedPorts(name), reading),
-            ExpiresMs = now.WallMs + service.Check.MaxResultAgeMs,
+            ExpiresMs = now.WallMs + check.Check.MaxResultAgeMs,
 
             // The start of the poll is in the agent's time, which can be wrong.
-            ReadMs = Math.Clamp(startMs, now.WallMs - service.Check.Task.IntervalMs, now.WallMs),
-            IntervalMs = service.Check.Task.IntervalMs,
+            ReadMs = Math.Clamp(startMs, now.WallMs - check.Check.Task.IntervalMs, now.WallMs),
+            IntervalMs = check.Check.Task.IntervalMs,
         };
-        Assigner.NeedsReassignment |= service.ClearFailedPollers();
-        _changedServices.Add(service);
+        Assigner.NeedsReassignment |= check.ClearFailedPollers();
+        _changedChecks.Add(check);
     }
 
-    private void ExcludeLocation(MonitoredService service, LocationState locationState, ClockReading now)
+    private void ExcludeLocation(MonitoredCheck check, LocationState locationState, ClockReading now)
     {
         var locationResult = locationState.ToProto();
-        if (locationState.Status != PlaceSays.NotDone)
+        if (locationState.Status != LocationResult.NotRun)
         {
-            locationResult.Says = PlaceSays.NotDone;
+            locationResult.Result = LocationResult.NotRun;
             locationResult.Last = new CheckResult { Reason = "no response from the agent; it may be running an older version" };
         }
 
-        service.LocationStates.Remove(locationState);
-        _locations.RecordRejection(service.Check, locationState.Location, locationResult, now);
+        check.LocationStates.Remove(locationState);
+        _locations.RecordRejection(check.Check, locationState.Location, locationResult, now);
         Assigner.NeedsReassignment = true;
-        IncrementVersion(service);
+        IncrementVersion(check);
     }
 
-    private void Evaluate(MonitoredService service, ClockReading now)
+    private void Evaluate(MonitoredCheck check, ClockReading now)
     {
-        if (Evaluator.Evaluate(service, now))
+        if (Evaluator.Evaluate(check, now))
         {
-            _changedServices.Add(service);
-            IncrementVersion(service);
+            _changedChecks.Add(check);
+            IncrementVersion(check);
         }
     }
 
-    public void IncrementVersion(MonitoredService service) => service.Version = ++Version;
+    public void IncrementVersion(MonitoredCheck check) => check.Version = ++Version;
 }

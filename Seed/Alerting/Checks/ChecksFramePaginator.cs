@@ -10,21 +10,21 @@ internal static class ChecksFramePaginator
     /// <param name="after">The name of the last check on the previous page, or empty for the first page.</param>
     public static ChecksFrame TrimToPage(ChecksFrame frame, string after, int maxFrameBytes)
     {
-        var remaining = frame.Services.Where(check => string.CompareOrdinal(check.Name, after) > 0).ToList();
-        frame.Services.Clear();
+        var remaining = frame.Checks.Where(check => string.CompareOrdinal(check.Name, after) > 0).ToList();
+        frame.Checks.Clear();
         var bytes = ReservedBytes + frame.CalculateSize();
         foreach (var check in remaining)
         {
             // The field tag takes one byte.
             bytes += 1 + CodedOutputStream.ComputeMessageSize(check);
-            if (bytes > maxFrameBytes && frame.Services.Count > 0)
+            if (bytes > maxFrameBytes && frame.Checks.Count > 0)
             {
-                frame.Next = frame.Services[^1].Name;
+                frame.Next = frame.Checks[^1].Name;
                 frame.Problem = "the check list is incomplete; upgrade this client to see all checks";
                 break;
             }
 
-            frame.Services.Add(check);
+            frame.Checks.Add(check);
         }
 
         return frame;

@@ -13,7 +13,7 @@ internal sealed class OnDemandCheckTracker
     /// <summary>The time added to the check timeout for communication with the agents.</summary>
     private const long RoundTripAllowanceMs = 3_000;
 
-    /// <summary>See <see cref="HttpExpected.KumaCompatible"/>.</summary>
+    /// <summary>See <see cref="HttpOptions.KumaCompatible"/>.</summary>
     private const long KumaTimeoutExtensionMs = 10_000;
 
     private readonly Dictionary<string, OnDemandRun> _runs = new(StringComparer.Ordinal);
@@ -29,7 +29,7 @@ internal sealed class OnDemandCheckTracker
             : $"{check.Name} is a push check; to test it, {(check.IsDraft ? "save it and " : "")}call its URL",
     };
 
-    public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTried> onCompleted, ClockReading now)
+    public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTestResult> onCompleted, ClockReading now)
     {
         // Check names cannot contain '?', so this name is unique.
         var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastRunId}", Once = true, Poll = check.IsDevice };
@@ -38,7 +38,7 @@ internal sealed class OnDemandCheckTracker
         _runs.Add(task.Check, new OnDemandRun(check, task, locations, onCompleted, deadlineMs));
     }
 
-    public void RecordResults(ChecksSeen report)
+    public void RecordResults(CheckResults report)
     {
         foreach (var result in report.Results)
         {
@@ -61,28 +61,28 @@ internal sealed class OnDemandCheckTracker
         foreach (var trial in completed)
         {
             _runs.Remove(trial.Task.Check);
-            var locations = trial.Locations.OrderBy(p => p.Name, StringComparer.Ordinal).Select(p => new PlaceSeen
+            var locations = trial.Locations.OrderBy(p => p.Name, StringComparer.Ordinal).Select(p => new LocationStatus
             {
                 NodeId = p.NodeId,
                 Node = p.Name,
                 Last = trial.Results.GetValueOrDefault(p.NodeId),
-                Says = trial.Results.GetValueOrDefault(p.NodeId)?.Outcome switch
+                Result = trial.Results.GetValueOrDefault(p.NodeId)?.Outcome switch
                 {
-                    CheckOutcome.Good => PlaceSays.Good,
-                    CheckOutcome.Bad => PlaceSays.Bad,
-                    CheckOutcome.NotDone => PlaceSays.NotDone,
-                    _ => PlaceSays.Nothing,
+                    CheckOutcome.Passed => LocationResult.Passed,
+                    CheckOutcome.Failed => LocationResult.Failed,
+                    CheckOutcome.NotRun => LocationResult.NotRun,
+                    _ => LocationResult.None,
                 },
             });
-            trial.OnCompleted(new CheckTried { Places = { locations.Select(location => ApplyThresholds(location, trial.Check)) } });
+            trial.OnCompleted(new CheckTestResult { Locations = { locations.Select(location => ApplyThresholds(location, trial.Check)) } });
         }
 
         return completed.Count > 0;
     }
 
-    private static PlaceSeen ApplyThresholds(PlaceSeen location, Check check)
+    private static LocationStatus ApplyThresholds(LocationStatus location, Check check)
     {
-        if (location.Says != PlaceSays.Good)
+        if (location.Result != LocationResult.Passed)
         {
             return location;
         }
@@ -96,14 +96,14 @@ internal sealed class OnDemandCheckTracker
         // For compatibility, a slow response does not change the exit code of `check test`.
         if (failure is not null && check.IsDraft)
         {
-            location.Says = PlaceSays.Slow;
+            location.Result = LocationResult.Slow;
         }
 
         return location;
     }
 
     private sealed record OnDemandRun(
-        Check Check, CheckTask Task, IReadOnlyList<ProbeLocation> Locations, Action<CheckTried> OnCompleted, long DeadlineMonotonicMs)
+        Check Check, CheckTask Task, IReadOnlyList<ProbeLocation> Locations, Action<CheckTestResult> OnCompleted, long DeadlineMonotonicMs)
     {
         public Dictionary<string, CheckResult> Results { get; } = new(StringComparer.Ordinal);
     }

@@ -31,7 +31,7 @@ internal sealed record MaintenanceSchedule(
     public MaintenanceDue? GetUpcomingWindow(long nowMs) =>
         GetActiveWindow(nowMs + LookaheadMs) is { } due && due.FromMs > nowMs ? due with { IsUpcoming = true } : null;
 
-    /// <param name="subjects">The maintenance of the selected nodes and checks, as in <see cref="NodeStanding"/>.</param>
+    /// <param name="subjects">The maintenance of the selected nodes and checks, as in <see cref="NodeStatus"/>.</param>
     public PlannedMaintenance ToProto(long nowMs, IEnumerable<(long UntilMs, long OverriddenMs)> subjects)
     {
         var (fromMs, toMs) = GetEffectiveWindow(nowMs, subjects) ?? default;
@@ -40,7 +40,7 @@ internal sealed record MaintenanceSchedule(
             Name = Name,
             Nodes = NodesText,
             When = ScheduleText,
-            Why = Reason,
+            Reason = Reason,
             FromMs = fromMs,
             ToMs = toMs,
             Announcement = Announcement,

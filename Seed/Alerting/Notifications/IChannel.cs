@@ -25,7 +25,7 @@ internal interface IChannel
     bool HandlesTimeouts => false;
 
     /// <summary>Whether the service keeps an alert open and escalates it until a resolved notification arrives.</summary>
-    bool TracksIncidents => false;
+    bool TracksAlertState => false;
 
     /// <summary>Whether the service repeats or escalates an alert until it receives <see cref="NotificationKind.Acknowledged"/>.</summary>
     bool AcceptsAcknowledgments => false;

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Alerting.Notifications;
 /// <param name="Address">One of the receiver's <see cref="IChannel.Recipients"/>.</param>
 internal readonly record struct RecipientId(string Receiver, string Address)
 {
-    public static RecipientId Of(PagePlanned notification) => new(notification.Receiver, notification.Recipient);
+    public static RecipientId Of(NotificationPlanned notification) => new(notification.Receiver, notification.Recipient);
 
     public override string ToString() => Address.Length == 0 ? Receiver : $"{Receiver} ({Address})";
 }

@@ -55,11 +55,11 @@ internal sealed record AlertCheckpoint(long FiredMs, string State, int Count)
             }
         }
 
-        if (checkpoint.State != alert.State.Word())
+        if (checkpoint.State != alert.State.ToName())
         {
             yield return (alert, Advance(alert));
         }
 
-        AlertCheckpoint Advance(AlertInfo current) => checkpoint with { State = current.State.Word(), Count = checkpoint.Count + 1 };
+        AlertCheckpoint Advance(AlertInfo current) => checkpoint with { State = current.State.ToName(), Count = checkpoint.Count + 1 };
     }
 }

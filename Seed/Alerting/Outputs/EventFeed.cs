@@ -83,7 +83,7 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
     private async Task ReadChangesAsync(
         string subjectPrefix,
         string id,
-        NodeStanding? status,
+        NodeStatus? status,
         ICanTell historyActor,
         List<OutputEvent> events,
         CancellationToken cancellationToken)
@@ -104,11 +104,11 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
         }
 
         var query = new EventsQuery { Node = id, FromMs = checkpoint.TimeMs, ToMs = long.MaxValue, Limit = int.MaxValue };
-        if (await historyActor.Ask<object>(query, QueryTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer response)
+        if (await historyActor.Ask<object>(query, QueryTimeout, cancellationToken).ConfigureAwait(false) is EventsResponse response)
         {
             // Checks and nodes report their changes in different fields of the response.
-            var isCheck = response.Services.Count > 0;
-            var changes = isCheck ? response.Services : response.Transitions;
+            var isCheck = response.Checks.Count > 0;
+            var changes = isCheck ? response.Checks : response.Transitions;
             events.AddRange(checkpoint.GetUnconfirmed(changes).Select(c => OutputEvent.Create(subject, c.Change, c.Checkpoint, isCheck)));
             _lastSeenStatus[subject] = (status.SinceMs, status.State);
         }
@@ -134,7 +134,7 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
         var nowMs = NowMs;
         var query = new AlertsQuery { FromMs = _alertsFromMs, ToMs = long.MaxValue, Limit = int.MaxValue };
         if (await eventSources.Alerts.Ask<object>(query, QueryTimeout, cancellationToken)
-            .ConfigureAwait(false) is not AlertsAnswer response)
+            .ConfigureAwait(false) is not AlertsResponse response)
         {
             return;
         }

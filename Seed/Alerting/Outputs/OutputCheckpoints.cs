@@ -32,7 +32,7 @@ internal sealed record OutputProgress(
 
     /// <summary>Returns the last delivered state of an alert, or null if none has been delivered.</summary>
     public AlertCheckpoint? FindCheckpoint(AlertInfo alert) => Alerts.GetValueOrDefault(alert.Id)
-        ?? (alert.FiredMs < SinceMs ? new AlertCheckpoint(alert.FiredMs, AlertState.Firing.Word(), 1) : null);
+        ?? (alert.FiredMs < SinceMs ? new AlertCheckpoint(alert.FiredMs, AlertState.Firing.ToName(), 1) : null);
 
     public ChangeCheckpoint GetCheckpoint(string subject) => Changes.GetValueOrDefault(subject) ?? new ChangeCheckpoint(SinceMs, 0);
 }

@@ -17,7 +17,7 @@ internal sealed record OutputEvent(
             change.TimeMs,
             subject,
             $"{subject}:{checkpoint.TimeMs}:{checkpoint.Count}",
-            [isCheck ? "service" : "node", change.To.Word(), name],
+            [isCheck ? "service" : "node", change.To.ToName(), name],
             Encoding.UTF8.GetBytes(Client.Dtos.Json.Serialize(new EventDto(entry))),
             progress => progress with { Changes = progress.Changes.SetItem(subject, checkpoint) });
     }
@@ -26,7 +26,7 @@ internal sealed record OutputEvent(
         alert.ResolvedMs > 0 ? alert.ResolvedMs : alert.FiredMs,
         $"alert:{alert.Id}",
         $"alert:{alert.Id}:{checkpoint.FiredMs}:{checkpoint.Count}",
-        ["alert", alert.State.Word(), alert.Severity.Word(), alert.Rule, alert.Node],
+        ["alert", alert.State.ToName(), alert.Severity.ToName(), alert.Rule, alert.Node],
         Encoding.UTF8.GetBytes(Client.Dtos.Json.Serialize(new AlertDto(alert))),
         progress => progress with { Alerts = progress.Alerts.SetItem(alert.Id, checkpoint) });
 }

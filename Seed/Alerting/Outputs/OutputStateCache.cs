@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.History;
 namespace ClusterMonitor.Seed.Alerting.Outputs;
 
 /// <summary>The current state of a node. Each property is null until its first update.</summary>
-internal sealed record OutputNode(NodeIdentity? Identity, NodeStanding? Status, NodeSampleReceived? LatestSample);
+internal sealed record OutputNode(NodeIdentity? Identity, NodeStatus? Status, NodeSampleReceived? LatestSample);
 
 /// <summary>
 /// Caches the latest sample, identity and status of each node, and the status of each check. Thread-safe, because actors write to it while
@@ -14,7 +14,7 @@ internal sealed record OutputNode(NodeIdentity? Identity, NodeStanding? Status, 
 internal sealed class OutputStateCache : ICanTell
 {
     private readonly ConcurrentDictionary<string, OutputNode> _nodes = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, NodeStanding> _checks = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, NodeStatus> _checks = new(StringComparer.Ordinal);
 
     /// <summary>All nodes, keyed by node ID.</summary>
     public IEnumerable<KeyValuePair<string, OutputNode>> Nodes => _nodes;
@@ -22,7 +22,7 @@ internal sealed class OutputStateCache : ICanTell
     public bool ContainsNode(string nodeId) => _nodes.ContainsKey(nodeId);
 
     /// <summary>The status of each check, keyed by name.</summary>
-    public IEnumerable<KeyValuePair<string, NodeStanding>> Checks => _checks;
+    public IEnumerable<KeyValuePair<string, NodeStatus>> Checks => _checks;
 
     public void Tell(object message, IActorRef? sender)
     {

@@ -7,8 +7,8 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 internal static class ComponentUptimeCalculator
 {
     /// <param name="nodes">The timelines of all nodes, including removed nodes with the labels they had at the time.</param>
-    public static ServicesPast Calculate(
-        ServicesQuery query,
+    public static ComponentHistories Calculate(
+        ComponentsQuery query,
         IReadOnlyList<StateTimeline> nodes,
         IReadOnlyList<StateTimeline> checks,
         IReadOnlyCollection<string> pausedChecks,
@@ -16,16 +16,17 @@ internal static class ComponentUptimeCalculator
         IReadOnlyCollection<string>? enabledChecks = null)
     {
         var rows = nodes.Select(n => (Row: FleetRow.From(new FleetNode { NodeId = n.Id, Identity = n.Identity }), n.Spans)).ToList();
-        var history = new ServicesPast { Services = { query.Services.Select(s => BuildHistory(GetIntervals(s), s.Needs, nowMs)) } };
+        var history =
+            new ComponentHistories { Components = { query.Components.Select(s => BuildHistory(GetIntervals(s), s.MinUp, nowMs)) } };
         var currentNodes = rows.Where(n => n.Spans is not [.., var last] || last.ToMs >= nowMs).Select(n => n.Row).ToList();
         var currentChecks = checks
             .Where(c => c.Spans is not [.., { State: AvailabilityState.AvailabilityLeft }])
             .Select(c => c.Name)
             .Union(enabledChecks ?? [])
             .ToList();
-        foreach (var (index, component) in query.Services.Index())
+        foreach (var (index, component) in query.Components.Index())
         {
-            history.Services[index].IsPaused = pausedChecks.Contains(component.Check);
+            history.Components[index].IsPaused = pausedChecks.Contains(component.Check);
             if (UnmatchedNameWarnings.ForComponent(component, currentNodes, currentChecks) is { } warning)
             {
                 history.Unmatched[index] = pausedChecks.Contains(component.Check) ? $"check \"{component.Check}\" is paused" : warning;
@@ -34,7 +35,7 @@ internal static class ComponentUptimeCalculator
 
         return history;
 
-        IEnumerable<StateInterval> GetIntervals(ServiceParts component)
+        IEnumerable<StateInterval> GetIntervals(ComponentSource component)
         {
             if (component.Check.Length > 0)
             {
@@ -54,7 +55,7 @@ internal static class ComponentUptimeCalculator
     }
 
     /// <param name="intervals">The state intervals of all nodes in the component.</param>
-    public static ServicePast BuildHistory(IEnumerable<StateInterval> intervals, int minUp, long nowMs)
+    public static ComponentHistory BuildHistory(IEnumerable<StateInterval> intervals, int minUp, long nowMs)
     {
         var changes = intervals
             .SelectMany<StateInterval, (long TimeMs, int Nodes, AvailabilityState State)>(
@@ -66,7 +67,7 @@ internal static class ComponentUptimeCalculator
         // Until the node count first reaches min-up, the component is considered up if all of its existing nodes are up.
         var nodeCount = 0;
         var minUpReachedMs = changes.Find(c => (nodeCount += c.Nodes) >= minUp).TimeMs;
-        ServicePast? history = null;
+        ComponentHistory? history = null;
         var stateCounts = new int[Enum.GetValues<UptimeCategory>().Length];
         foreach (var changeGroup in changes.GroupBy(c => c.TimeMs))
         {
@@ -76,7 +77,7 @@ internal static class ComponentUptimeCalculator
             }
 
             var state = EvaluateState(stateCounts, changeGroup.Key < minUpReachedMs ? Math.Max(1, stateCounts.Sum()) : minUp);
-            history ??= new ServicePast { SinceMs = changeGroup.Key };
+            history ??= new ComponentHistory { SinceMs = changeGroup.Key };
             history.RecordState(state, changeGroup.Key, isExcluded: stateCounts[(int)UptimeCategory.Off] == stateCounts.Sum());
         }
 
@@ -84,18 +85,18 @@ internal static class ComponentUptimeCalculator
     }
 
     /// <summary>Creates the history of a component that has no monitoring data.</summary>
-    public static ServicePast CreateUnknownHistory(long nowMs) =>
-        new() { SinceMs = nowMs, Spells = { new ServiceSpell { State = ServiceState.Unknown, FromMs = nowMs } } };
+    public static ComponentHistory CreateUnknownHistory(long nowMs) =>
+        new() { SinceMs = nowMs, Periods = { new ComponentPeriod { State = ComponentState.Unknown, FromMs = nowMs } } };
 
-    public static ServiceState GetCurrentState(this ServicePast history) =>
-        history.Spells is [.., { ToMs: 0 } last] ? last.State : ServiceState.Works;
+    public static ComponentState GetCurrentState(this ComponentHistory history) =>
+        history.Periods is [.., { ToMs: 0 } last] ? last.State : ComponentState.Operational;
 
     /// <summary>
     /// Records a transition to <paramref name="state"/> at <paramref name="timeMs"/>. Does nothing if the state is unchanged.
     /// </summary>
-    public static void RecordState(this ServicePast history, ServiceState state, long timeMs, bool isExcluded = false)
+    public static void RecordState(this ComponentHistory history, ComponentState state, long timeMs, bool isExcluded = false)
     {
-        if (history.Spells is [.., { ToMs: 0 } last])
+        if (history.Periods is [.., { ToMs: 0 } last])
         {
             if (last.State == state && last.IsExcluded == isExcluded)
             {
@@ -105,21 +106,21 @@ internal static class ComponentUptimeCalculator
             last.ToMs = timeMs;
         }
 
-        if (state != ServiceState.Works)
+        if (state != ComponentState.Operational)
         {
-            history.Spells.Add(new ServiceSpell { State = state, FromMs = timeMs, IsExcluded = isExcluded });
+            history.Periods.Add(new ComponentPeriod { State = state, FromMs = timeMs, IsExcluded = isExcluded });
         }
     }
 
     /// <summary>Returns the overlap between the period and the time range in milliseconds, or 0 if they do not overlap.</summary>
-    public static long GetOverlapMs(this ServiceSpell period, long fromMs, long toMs) =>
+    public static long GetOverlapMs(this ComponentPeriod period, long fromMs, long toMs) =>
         Math.Max(0, Math.Min(period.ToMs == 0 ? toMs : period.ToMs, toMs) - Math.Max(period.FromMs, fromMs));
 
     /// <summary>Returns the history as input for <see cref="AvailabilityCalculator"/>. A degraded component counts as up.</summary>
-    public static IEnumerable<StateInterval> ToIntervals(this ServicePast history, long nowMs)
+    public static IEnumerable<StateInterval> ToIntervals(this ComponentHistory history, long nowMs)
     {
         var timeMs = history.SinceMs;
-        foreach (var period in history.Spells)
+        foreach (var period in history.Periods)
         {
             if (period.FromMs > timeMs)
             {
@@ -129,9 +130,9 @@ internal static class ComponentUptimeCalculator
             var state = period.State switch
             {
                 _ when period.IsExcluded => AvailabilityState.AvailabilityLeft,
-                ServiceState.Down => AvailabilityState.AvailabilityDown,
-                ServiceState.Maintenance => AvailabilityState.AvailabilityExpectedOff,
-                ServiceState.Unknown => AvailabilityState.AvailabilityUnknown,
+                ComponentState.Down => AvailabilityState.AvailabilityDown,
+                ComponentState.Maintenance => AvailabilityState.AvailabilityExpectedOff,
+                ComponentState.Unknown => AvailabilityState.AvailabilityUnknown,
                 _ => AvailabilityState.AvailabilityUp,
             };
             timeMs = period.ToMs == 0 ? nowMs : period.ToMs;
@@ -145,15 +146,15 @@ internal static class ComponentUptimeCalculator
     }
 
     /// <param name="stateCounts">The number of nodes in each <see cref="UptimeCategory"/>.</param>
-    private static ServiceState EvaluateState(int[] stateCounts, int minUp)
+    private static ComponentState EvaluateState(int[] stateCounts, int minUp)
     {
         var up = stateCounts[(int)UptimeCategory.Available];
         var inMaintenance = stateCounts[(int)UptimeCategory.Maintenance];
         var unknown = stateCounts[(int)UptimeCategory.Unobserved];
-        return up >= minUp ? ServiceState.Works
-            : up + inMaintenance >= minUp ? ServiceState.Maintenance
-            : up + inMaintenance + unknown >= minUp || unknown == stateCounts.Sum() ? ServiceState.Unknown
-            : up > 0 ? ServiceState.Limited
-            : ServiceState.Down;
+        return up >= minUp ? ComponentState.Operational
+            : up + inMaintenance >= minUp ? ComponentState.Maintenance
+            : up + inMaintenance + unknown >= minUp || unknown == stateCounts.Sum() ? ComponentState.Unknown
+            : up > 0 ? ComponentState.Degraded
+            : ComponentState.Down;
     }
 }

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <summary>Formats a report as CSV.</summary>
 /// <param name="useDecimalComma">See <see cref="CsvWriter"/>.</param>
-internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bool useDecimalComma = false)
+internal sealed class ReportCsvWriter(ReportResponse report, TimeZoneInfo zone, bool useDecimalComma = false)
 {
     public const string NodesTableName = "nodes";
     public const string OutagesTableName = "outages";
@@ -32,14 +32,14 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
             "name", "kind", "availability %", "up min", "down min", "maintenance min", "switched off min", "not watched min", "outages",
             "longest outage min", "alerts", "received GB", "sent GB", "quota GB", "counted GB", "not observed %",
         ];
-        foreach (var (subject, kind) in report.Nodes.Select(n => (n, "node")).Concat(report.Services.Select(s => (s, "service"))))
+        foreach (var (subject, kind) in report.Nodes.Select(n => (n, "node")).Concat(report.Checks.Select(s => (s, "service"))))
         {
             var availability = ReportFormatter.GetAvailability(subject);
             yield return
             [
                 subject.Name, kind, Round(availability.Value * 100, 4), ToMinutes(subject.UpMs),
                 ToMinutes(subject.DownMs),
-                ToMinutes(subject.MaintenanceMs), ToMinutes(subject.OffMs), ToMinutes(subject.UnwatchedMs), subject.Outages,
+                ToMinutes(subject.MaintenanceMs), ToMinutes(subject.OffMs), ToMinutes(subject.UnobservedMs), subject.Outages,
                 ToMinutes(subject.LongestMs),
                 subject.Alerts, ToGigabytes(subject.ReceivedBytes), ToGigabytes(subject.SentBytes),
                 subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.QuotaBytes),
@@ -56,9 +56,9 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
         {
             yield return
             [
-                outage.Name, outage.Service ? "service" : "node", ReportFormatter.FormatTime(outage.FromMs, zone),
+                outage.Name, outage.IsCheck ? "service" : "node", ReportFormatter.FormatTime(outage.FromMs, zone),
                 ReportFormatter.FormatTime(outage.ToMs, zone),
-                ToMinutes(outage.ToMs - outage.FromMs), outage.Lasts ? "yes" : "no", outage.Reason,
+                ToMinutes(outage.ToMs - outage.FromMs), outage.IsOngoing ? "yes" : "no", outage.Reason,
             ];
         }
 

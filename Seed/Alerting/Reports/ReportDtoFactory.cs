@@ -2,23 +2,23 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 
 internal static class ReportDtoFactory
 {
-    public static ReportDto Create(ReportAnswer report, TimeZoneInfo zone) => new(
+    public static ReportDto Create(ReportResponse report, TimeZoneInfo zone) => new(
         report.Period,
         zone.Id,
         Json.ToTimestamp(report.FromMs),
         Json.ToTimestamp(report.ToMs),
-        report.Lasts,
+        report.IsOngoing,
         report.Nodes.Select(node => CreateSubject(node, hasTraffic: true)),
-        report.Services.Select(check => CreateSubject(check, hasTraffic: false)),
+        report.Checks.Select(check => CreateSubject(check, hasTraffic: false)),
         report.Outages.Select(o => new ReportOutageDto(
-            o.Name, o.Service ? "check" : "node", Json.ToTimestamp(o.FromMs), Json.ToTimestamp(o.ToMs), o.Lasts, o.Reason)),
+            o.Name, o.IsCheck ? "check" : "node", Json.ToTimestamp(o.FromMs), Json.ToTimestamp(o.ToMs), o.IsOngoing, o.Reason)),
         report.OutagesLeftOut,
-        report.Rules.Select(r => new ReportRuleDto(r.Rule, ((Severity)r.Severity).Word(), r.Alerts, r.Nodes, ToSeconds(r.LongestMs))),
+        report.Rules.Select(r => new ReportRuleDto(r.Rule, ((Severity)r.Severity).ToName(), r.Alerts, r.Nodes, ToSeconds(r.LongestMs))),
         report.Disks.Select(d => new ReportDiskDto(
             d.Node, d.Mountpoint, Json.FiniteOrNull(d.Used), Json.FiniteOrNull(d.Before), Json.ToTimestamp(d.FullMs))),
         new ReportSections(report, maxRows: 0).GetNotes(zone));
 
-    private static ReportSubjectDto CreateSubject(ReportedThing subject, bool hasTraffic)
+    private static ReportSubjectDto CreateSubject(ReportedSubject subject, bool hasTraffic)
     {
         var availability = ReportFormatter.GetAvailability(subject);
         var hasQuota = subject.QuotaBytes > 0;
@@ -30,7 +30,7 @@ internal static class ReportDtoFactory
             ToSeconds(subject.DownMs),
             ToSeconds(subject.MaintenanceMs),
             ToSeconds(subject.OffMs),
-            ToSeconds(subject.UnwatchedMs),
+            ToSeconds(subject.UnobservedMs),
             subject.Outages,
             ToSeconds(subject.LongestMs),
             subject.Alerts,

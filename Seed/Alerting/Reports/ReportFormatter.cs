@@ -6,8 +6,8 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 internal static class ReportFormatter
 {
     /// <summary>Returns the availability over the combined time of the subjects.</summary>
-    public static AvailabilityRatio GetAvailability(params IReadOnlyList<ReportedThing> subjects) =>
-        new UptimeTotals(subjects.Sum(t => t.UpMs), subjects.Sum(t => t.DownMs), subjects.Sum(t => t.UnwatchedMs)).Ratio;
+    public static AvailabilityRatio GetAvailability(params IReadOnlyList<ReportedSubject> subjects) =>
+        new UptimeTotals(subjects.Sum(t => t.UpMs), subjects.Sum(t => t.DownMs), subjects.Sum(t => t.UnobservedMs)).Ratio;
 
     /// <summary>
     /// Formats a duration to the nearest minute, for example <c>3 h 12 min</c>. Durations under one minute are shown in seconds.
@@ -29,7 +29,7 @@ internal static class ReportFormatter
     }
 
     /// <summary>Formats the report period, for example <c>2026-11-01 00:00 to 2026-12-01 00:00, Europe/Berlin</c>.</summary>
-    public static string FormatRange(ReportAnswer report, TimeZoneInfo zone) =>
+    public static string FormatRange(ReportResponse report, TimeZoneInfo zone) =>
         $"{FormatTime(report.FromMs, zone)} to {FormatTime(report.ToMs, zone)}, {zone.Id}";
 
     public static string FormatTime(long unixMs, TimeZoneInfo zone) =>
@@ -54,14 +54,14 @@ internal static class ReportFormatter
     public static string FormatCount(int count, string singularNoun) =>
         $"{(count == 0 ? "no" : count.ToString("N0", CultureInfo.InvariantCulture))} {singularNoun}{(count == 1 ? "" : "s")}";
 
-    public static string FormatTotals(IReadOnlyList<ReportedThing> subjects, string singularNoun) =>
+    public static string FormatTotals(IReadOnlyList<ReportedSubject> subjects, string singularNoun) =>
         $"{FormatCount(subjects.Count, singularNoun)}, {FormatCount(subjects.Sum(t => t.Outages), "outage")}, "
             + $"{FormatCount(subjects.Sum(t => t.Alerts), $"{singularNoun} alert")}";
 
     private static DateTimeOffset ToLocalTime(long unixMs, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), zone);
 
-    public static string FormatOmittedOutages(ReportAnswer report) => string.Create(
+    public static string FormatOmittedOutages(ReportResponse report) => string.Create(
         CultureInfo.InvariantCulture,
         $"Showing the {report.Outages.Count:N0} longest outages ({report.OutagesLeftOut:N0} omitted). Totals include all outages.");
 }

@@ -38,7 +38,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
                 Enqueue(new Job(query, IsEmail: false, Sender));
             }
         });
-        Receive<ServicesQuery>(query => _reader.ReadAsync(query).PipeTo(
+        Receive<ComponentsQuery>(query => _reader.ReadAsync(query).PipeTo(
             Sender, Self, failure: e => ReadFailure.ToRefusal("failed to read component history", e)));
         Receive<GenerateReport>(request => Enqueue(new Job(request.Query, IsEmail: true, Sender)));
         Receive<Job>(Enqueue);
@@ -89,7 +89,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         {
             result.Job.ReplyTo.Tell(result.Response);
         }
-        else if (result.Response is ReportAnswer report)
+        else if (result.Response is ReportResponse report)
         {
             var rendered = ReportRenderer.RenderEmail(report, _clock.LocalTimeZone, result.Job.Query.DecimalComma);
             result.Job.ReplyTo.Tell(new ReportGenerated(result.Job.Query, rendered));

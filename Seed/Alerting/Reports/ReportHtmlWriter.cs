@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 /// support nothing else. Charts are drawn with colored cells, without scripts or images. All text is HTML-encoded.
 /// </summary>
 /// <param name="maxRows">The maximum number of rows per table.</param>
-internal sealed class ReportHtmlWriter(ReportAnswer report, ReportPeriod period, int maxRows)
+internal sealed class ReportHtmlWriter(ReportResponse report, ReportPeriod period, int maxRows)
     : ReportHtmlWriterBase(report, period, maxRows)
 {
     private const string GoodColor = "#2f9e5b";
@@ -39,7 +39,7 @@ internal sealed class ReportHtmlWriter(ReportAnswer report, ReportPeriod period,
         return Html.Append("</div></body></html>\n").ToString();
     }
 
-    protected override void AppendSummary(string singularNoun, IReadOnlyList<ReportedThing> subjects)
+    protected override void AppendSummary(string singularNoun, IReadOnlyList<ReportedSubject> subjects)
     {
         Html.Append(
             $"""

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <summary>Renders the report sections shared by the email and web page formats.</summary>
 /// <param name="maxRows">The maximum number of rows per table.</param>
-internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod period, int maxRows)
+internal abstract class ReportHtmlWriterBase(ReportResponse report, ReportPeriod period, int maxRows)
 {
     private readonly ReportSections _sections = new(report, maxRows);
 
@@ -18,7 +18,7 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
 
     protected StringBuilder Html { get; } = new();
 
-    protected ReportAnswer Report { get; } = report;
+    protected ReportResponse Report { get; } = report;
 
     protected ReportPeriod Period { get; } = period;
 
@@ -39,7 +39,7 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
     protected string DescribeDay(int index, AvailabilityRatio ratio) =>
         $"{Period.Start.AddDays(index).ToString("d MMM", CultureInfo.InvariantCulture)}: {ratio.Format()}";
 
-    protected string RenderAvailability(IReadOnlyList<ReportedThing> subjects)
+    protected string RenderAvailability(IReadOnlyList<ReportedSubject> subjects)
     {
         var ratio = ReportFormatter.GetAvailability(subjects);
         var percent = Quantity.Availability(ratio.Value, new char[Quantity.BufferSize]).ToString();
@@ -48,7 +48,7 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
 
     protected void AppendSections()
     {
-        foreach (var (noun, subjects) in new[] { ("node", Report.Nodes), ("check", Report.Services) }.Where(s => s.Item2.Count > 0))
+        foreach (var (noun, subjects) in new[] { ("node", Report.Nodes), ("check", Report.Checks) }.Where(s => s.Item2.Count > 0))
         {
             AppendSummary(noun, subjects);
         }
@@ -66,11 +66,13 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
             "No outages.");
         AppendSection("Longest outages", _sections.Outages, ["Name", "Duration", "Started"], o =>
             [
-                Encode(o.Name), FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? Report.Lasts ? ", ongoing" : ", ongoing at period end" : ""),
+                Encode(o.Name),
+                FormatDuration(o.ToMs - o.FromMs) + (o.IsOngoing ? Report.IsOngoing ? ", ongoing" : ", ongoing at period end" : ""),
                 $"{ReportFormatter.FormatShortTime(o.FromMs, Zone)}<br>{RenderSecondaryText(o.Reason)}",
             ]);
         AppendSection("Alerts", _sections.Rules, ["Rule", "Severity", "Alerts", "Affected", "Longest"], r =>
-            [Encode(r.Rule), ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"{r.Nodes:N0}", FormatDuration(r.LongestMs)], "No alerts.");
+            [Encode(r.Rule), ((Severity)r.Severity).ToName(), $"{r.Alerts:N0}", $"{r.Nodes:N0}", FormatDuration(r.LongestMs)],
+                "No alerts.");
         AppendSection("Disk forecast", _sections.Disks, ["Node", "Disk", "Used", "Projected full"], d =>
             [Encode(d.Node), Encode(d.Mountpoint), RenderUsage(d.Used), ReportFormatter.FormatDiskFullDate(d, Zone)],
             "No disks are projected to fill up within a year.");
@@ -89,7 +91,7 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
         }
     }
 
-    protected abstract void AppendSummary(string singularNoun, IReadOnlyList<ReportedThing> subjects);
+    protected abstract void AppendSummary(string singularNoun, IReadOnlyList<ReportedSubject> subjects);
 
     protected abstract void AppendNote(string text);
 

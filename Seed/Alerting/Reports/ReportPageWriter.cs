@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <summary>Renders a report as a printable page with the style sheet and theme of the web UI.</summary>
 /// <param name="maxRows">The maximum number of rows per table.</param>
-internal sealed class ReportPageWriter(ReportAnswer report, ReportPeriod period, int maxRows)
+internal sealed class ReportPageWriter(ReportResponse report, ReportPeriod period, int maxRows)
     : ReportHtmlWriterBase(report, period, maxRows)
 {
     public string Render(string navigationHtml)
@@ -32,7 +32,7 @@ internal sealed class ReportPageWriter(ReportAnswer report, ReportPeriod period,
         return Html.Append("</main>\n</body>\n</html>\n").ToString();
     }
 
-    protected override void AppendSummary(string singularNoun, IReadOnlyList<ReportedThing> subjects)
+    protected override void AppendSummary(string singularNoun, IReadOnlyList<ReportedSubject> subjects)
     {
         var days = ReportSections.GetDailyAvailability(subjects);
         var lastDay = Period.Start.AddDays(Math.Max(0, days.Count - 1));

@@ -21,7 +21,7 @@ internal sealed class ReportReader(ReportSources sources)
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(20);
 
     /// <exception cref="QueryRefusedException">The period has not started or the data is unavailable.</exception>
-    public async Task<ReportAnswer> ReadAsync(ReportPeriod period, ImmutableArray<TrafficQuota> quotas, ScopeMatcher scope)
+    public async Task<ReportResponse> ReadAsync(ReportPeriod period, ImmutableArray<TrafficQuota> quotas, ScopeMatcher scope)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var fromMs = period.FromMs;
@@ -38,7 +38,7 @@ internal sealed class ReportReader(ReportSources sources)
         var nodeIds = nodes.Timelines.Select(t => t.Id).ToHashSet(StringComparer.Ordinal);
         checks = new StateTimelines(
             [.. checks.Timelines.Where(t => scope.ContainsCheck(t.Id) && !nodeIds.Contains(DeviceNode.GetId(t.Id)))]);
-        var alerts = await AskAsync<AlertsAnswer>(
+        var alerts = await AskAsync<AlertsResponse>(
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
         var activeNodes = nodes.Timelines.Where(l => l.Spans.Count > 0).ToList();
         var usage = await sources.History.ReadManyAsync(
@@ -46,21 +46,21 @@ internal sealed class ReportReader(ReportSources sources)
             .ConfigureAwait(false);
 
         var dayBoundaries = GetDayBoundaries(period, toMs);
-        var report = new ReportAnswer
+        var report = new ReportResponse
         {
             Period = period.Id,
             Zone = period.Zone.Id,
             FromMs = fromMs,
             ToMs = toMs,
-            Lasts = toMs < period.ToMs,
+            IsOngoing = toMs < period.ToMs,
             NodesWithoutHistory = activeNodes.Count - usage.Count,
         };
         var outages = new List<ReportedOutage>();
         report.Nodes.Add(CreateSubjects(nodes.Timelines, dayBoundaries, outages, isCheck: false));
-        report.Services.Add(CreateSubjects(checks.Timelines, dayBoundaries, outages, isCheck: true));
+        report.Checks.Add(CreateSubjects(checks.Timelines, dayBoundaries, outages, isCheck: true));
         foreach (var outage in outages)
         {
-            outage.Lasts = outage.ToMs == toMs;
+            outage.IsOngoing = outage.ToMs == toMs;
         }
 
         report.Outages.Add(outages.OrderByDescending(o => o.ToMs - o.FromMs).ThenBy(o => o.FromMs).Take(MaxOutages));
@@ -72,7 +72,7 @@ internal sealed class ReportReader(ReportSources sources)
 
     /// <summary>Returns the full uptime history of the status page components.</summary>
     /// <exception cref="QueryRefusedException">The history is unavailable.</exception>
-    public async Task<ServicesPast> ReadAsync(ServicesQuery query)
+    public async Task<ComponentHistories> ReadAsync(ComponentsQuery query)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(0, nowMs, UseHistoricalIdentity: true)).ConfigureAwait(false);
@@ -85,7 +85,7 @@ internal sealed class ReportReader(ReportSources sources)
         await AskAsync<StateTimelines>(sources.Checks, query).ConfigureAwait(false));
 
     /// <summary>Summarizes each timeline, and adds its outages to <paramref name="outages"/>.</summary>
-    public static IEnumerable<ReportedThing> CreateSubjects(
+    public static IEnumerable<ReportedSubject> CreateSubjects(
         IReadOnlyList<StateTimeline> timelines, List<long> dayBoundaries, List<ReportedOutage> outages, bool isCheck)
     {
         foreach (var timeline in timelines.Where(l => l.Spans.Count > 0).OrderBy(l => l.Name, NaturalOrder.Comparer))
@@ -96,15 +96,15 @@ internal sealed class ReportReader(ReportSources sources)
                 .ToList();
             var subjectOutages = AvailabilityCalculator.GetOutages(timeline.Spans);
             outages.AddRange(subjectOutages.Select(
-                o => new ReportedOutage { Name = timeline.Name, FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason, Service = isCheck }));
-            yield return new ReportedThing
+                o => new ReportedOutage { Name = timeline.Name, FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason, IsCheck = isCheck }));
+            yield return new ReportedSubject
             {
                 Name = timeline.Name,
                 UpMs = totals.AvailableMs,
                 DownMs = totals.UnavailableMs,
                 MaintenanceMs = totals.MaintenanceMs,
                 OffMs = totals.OffMs,
-                UnwatchedMs = totals.UnobservedMs,
+                UnobservedMs = totals.UnobservedMs,
                 Outages = subjectOutages.Count,
                 LongestMs = subjectOutages.Select(o => o.ToMs - o.FromMs).DefaultIfEmpty().Max(),
                 Days = { days.Select(day => (float)day.Availability) },
@@ -133,7 +133,7 @@ internal sealed class ReportReader(ReportSources sources)
     }
 
     private static void AddUsage(
-        ReportAnswer report,
+        ReportResponse report,
         List<StateTimeline> timelines,
         IReadOnlyDictionary<string, NodeUsage> usage,
         ImmutableArray<TrafficQuota> quotas)
@@ -164,7 +164,7 @@ internal sealed class ReportReader(ReportSources sources)
     }
 
     private static void AddAlerts(
-        ReportAnswer report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes, ScopeMatcher scope)
+        ReportResponse report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes, ScopeMatcher scope)
     {
         if (alerts.Count >= Alerts.State.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs
             && oldestFiredMs > report.FromMs)
@@ -193,7 +193,7 @@ internal sealed class ReportReader(ReportSources sources)
             node.Alerts = alertCounts.GetValueOrDefault(nodeIdByName[node.Name]);
         }
 
-        foreach (var check in report.Services)
+        foreach (var check in report.Checks)
         {
             check.Alerts = alertCounts.GetValueOrDefault(CheckSubjectPrefix + check.Name);
         }

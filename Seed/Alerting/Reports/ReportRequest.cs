@@ -40,7 +40,7 @@ internal sealed class ReportRequest
         }
     }
 
-    public ReportOutput Render(ReportAnswer report) => new()
+    public ReportOutput Render(ReportResponse report) => new()
     {
         Html = _request.Html ? ReportRenderer.RenderHtml(report, _period.Zone) : "",
         Json = _request.Json ? Json.Serialize(ReportDtoFactory.Create(report, _period.Zone)) : "",
@@ -49,7 +49,7 @@ internal sealed class ReportRequest
             : new ReportTextWriter(report, _period, int.MaxValue, _request.Width > 0 ? _request.Width : null).Write(),
     };
 
-    public Notification CreateEmail(ReportAnswer report, DateTimeOffset now)
+    public Notification CreateEmail(ReportResponse report, DateTimeOffset now)
     {
         var rendered = ReportRenderer.RenderEmail(report, _period.Zone, _decimalComma);
         var key = $"report-{_period.Id}-{now.ToUnixTimeMilliseconds():x}/{_request.Receiver}";

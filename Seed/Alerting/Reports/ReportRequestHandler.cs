@@ -20,7 +20,7 @@ internal sealed class ReportRequestHandler(Func<ReportQuery, Task<IMessage>> rea
 
         ReportRequest.ValidateReceiver(receiver);
         var response = await readReport(request.Query).ConfigureAwait(false);
-        if (response is not ReportAnswer report)
+        if (response is not ReportResponse report)
         {
             return response;
         }

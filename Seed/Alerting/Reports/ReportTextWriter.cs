@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Alerting.Reports;
 
 /// <summary>Formats a report as plain text for terminals and mail clients that do not render HTML.</summary>
 /// <param name="width">The number of columns of the terminal, or null for mail and pipes.</param>
-internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period, int maxRows, int? width = null)
+internal sealed class ReportTextWriter(ReportResponse report, ReportPeriod period, int maxRows, int? width = null)
 {
     private const int MaxCellLength = 60;
 
@@ -22,7 +22,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         AppendSentence(ReportFormatter.FormatRange(report, Zone));
         _builder.Append('\n');
         AppendSummary("node", report.Nodes);
-        AppendSummary("check", report.Services);
+        AppendSummary("check", report.Checks);
         foreach (var note in _sections.GetNotes(Zone))
         {
             AppendSentence(note);
@@ -38,11 +38,11 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
             [
                 o.Name,
                 ReportFormatter.FormatShortTime(o.FromMs, Zone),
-                ReportFormatter.FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? ", ongoing" : ""),
+                ReportFormatter.FormatDuration(o.ToMs - o.FromMs) + (o.IsOngoing ? ", ongoing" : ""),
                 o.Reason,
             ]);
         AppendTable("Alerts", _sections.Rules, [Value("RULE"), Value("SEVERITY"), Value("ALERTS"), Value("LONGEST", 1)], r =>
-            [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", Describe("longest", ReportFormatter.FormatDuration(r.LongestMs))]);
+            [r.Rule, ((Severity)r.Severity).ToName(), $"{r.Alerts:N0}", Describe("longest", ReportFormatter.FormatDuration(r.LongestMs))]);
         AppendTable("Disk forecast", _sections.Disks, [Value("NODE"), Value("MOUNT"), Value("USED"), Value("FULL")], d =>
             [
                 d.Node, d.Mountpoint, $"{d.Used:0%}",
@@ -72,7 +72,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
     /// <summary>Without headings, a value needs a word that says what it is.</summary>
     private string Describe(string label, string value) => HasHeadings ? value : $"{label} {value}";
 
-    private void AppendSummary(string singularNoun, IReadOnlyList<ReportedThing> subjects)
+    private void AppendSummary(string singularNoun, IReadOnlyList<ReportedSubject> subjects)
     {
         if (subjects.Count > 0)
         {

@@ -52,7 +52,7 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
         }
 
         // Endpoints with the same name usually expose the same metrics, so they share their queries.
-        var groups = applications.Where(line => !line.InTrouble && line.Application.State != ApplicationState.ApplicationStale)
+        var groups = applications.Where(line => !line.HasProblem && line.Application.State != ApplicationState.ApplicationStale)
             .GroupBy(line => (line.Board, Endpoint: line.Board == EndpointBoard.Name ? line.Name : "")).ToList();
         var endpoints = groups.Where(g => g.Key.Endpoint.Length > 0).OrderBy(g => g.Key.Endpoint, StringComparer.Ordinal);
         await Task.WhenAll(groups.Where(g => g.Key.Endpoint.Length == 0).Concat(endpoints.Take(MaxEndpointNames)).Select(async group =>

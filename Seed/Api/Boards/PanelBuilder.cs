@@ -29,7 +29,7 @@ internal static partial class PanelBuilder
 
         if (panel is { Type: not BoardFormat.Line, Reducer: BoardFormat.Sum } && range.StepMs > PanelReducer.MinSumStepMs)
         {
-            data.Warnings.Add($"the total omits up to the last {Durations.Say(range.StepMs)}");
+            data.Warnings.Add($"the total omits up to the last {Durations.Format(range.StepMs)}");
         }
 
         var items = CreateItems(panel, results.Take(panel.Queries.Length), range);
@@ -40,7 +40,7 @@ internal static partial class PanelBuilder
             if (ended.Count > 0)
             {
                 var lastMs = range.StartMs + (range.StepMs * ended.Min(item => Array.FindLastIndex(item.Values, double.IsFinite)));
-                var age = Durations.Say(Math.Max(0, instant.EndMs - lastMs));
+                var age = Durations.Format(Math.Max(0, instant.EndMs - lastMs));
                 data.Warnings.Add($"shows the last known value of a series that ended {age} earlier");
             }
 

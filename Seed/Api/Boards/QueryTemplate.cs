@@ -37,7 +37,7 @@ internal sealed partial class QueryTemplate
         void AddDuration(string name, long durationMs)
         {
             var seconds = Math.Max(1, durationMs / 1000);
-            _values[name] = ($"{seconds}s", Durations.Say(durationMs));
+            _values[name] = ($"{seconds}s", Durations.Format(durationMs));
             _values[$"{name}_s"] = ($"{seconds}", $"{seconds}");
             _values[$"{name}_ms"] = ($"{seconds * 1000}", $"{seconds * 1000}");
         }

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 
-/// <summary>The scope rules for requests about alerts and silences.</summary>
+/// <summary>The scope rules for requests about alerts and mutes.</summary>
 /// <remarks>
 /// Commands are validated before they are forwarded, because the leader may run an older version that does not support scopes.
 /// </remarks>
@@ -13,21 +13,21 @@ internal static class AlertScopeRules
         context.SendAsync<AlertsFrame>(new AlertsPull(pull) { Scope = context.Resolved }, context.Responses.Filter);
 
     public static Task<IMessage> ApplyAsync(AlertsQuery query, ScopeContext context) =>
-        context.SendAsync<AlertsAnswer>(new AlertsQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
+        context.SendAsync<AlertsResponse>(new AlertsQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
 
     /// <summary>Acknowledges a visible alert, or the visible alerts of a group.</summary>
     public static async Task<IMessage> ApplyAsync(AckAlert ack, ScopeContext context)
     {
         var query = new AlertsQuery { ToMs = long.MaxValue, FromMs = long.MaxValue, Limit = int.MaxValue, Scope = context.Resolved };
         var response = await context.SendAsync(query).ConfigureAwait(false);
-        if (response is not AlertsAnswer { Alerts: var openAlerts })
+        if (response is not AlertsResponse { Alerts: var openAlerts })
         {
             return response;
         }
 
         var target = AcknowledgmentTarget.Parse(ack.Id);
         var members = openAlerts.Where(a => a.GroupIds.Contains(target.GroupId));
-        var group = target.Select(members, a => ack.Undo || a.Told.Count > 0);
+        var group = target.Select(members, a => ack.Undo || a.Notified.Count > 0);
         if (group.Count == 0)
         {
             return await WithAlertAsync(ack.Id, context, () => AcknowledgeAsync(ack.Id)).ConfigureAwait(false);
@@ -40,28 +40,28 @@ internal static class AlertScopeRules
             [] => new QueryRefused { Text = $"{ack.Id} is not acknowledged" },
             [var single] => single,
             _ => results.FirstOrDefault(r => r is QueryRefused)
-                ?? new OperatorDone { Text = $"{(ack.Undo ? "Unacknowledged" : "Acknowledged")} {results.Length} alerts" },
+                ?? new CommandSucceeded { Text = $"{(ack.Undo ? "Unacknowledged" : "Acknowledged")} {results.Length} alerts" },
         };
 
         // Redact the response because it includes the alert text.
-        Task<IMessage> AcknowledgeAsync(string id) => context.SendAsync<OperatorDone>(
-            new AckAlert(ack) { Id = id }, done => new OperatorDone(done) { Text = ReasonRedactor.Redact(done.Text, context.Matcher) });
+        Task<IMessage> AcknowledgeAsync(string id) => context.SendAsync<CommandSucceeded>(
+            new AckAlert(ack) { Id = id }, done => new CommandSucceeded(done) { Text = ReasonRedactor.Redact(done.Text, context.Matcher) });
     }
 
-    /// <summary>Allows silencing by alert ID only, because matchers could also match future alerts outside the scope.</summary>
-    public static Task<IMessage> ApplyAsync(SetSilence silence, ScopeContext context) =>
-        silence is { AlertId.Length: > 0, Rule: "", Node: "", Labels.Count: 0 }
-            ? WithAlertAsync(silence.AlertId, context, () => context.SendAsync(silence))
+    /// <summary>Allows muting by alert ID only, because matchers could also match future alerts outside the scope.</summary>
+    public static Task<IMessage> ApplyAsync(SetMute mute, ScopeContext context) =>
+        mute is { AlertId.Length: > 0, Rule: "", Node: "", Labels.Count: 0 }
+            ? WithAlertAsync(mute.AlertId, context, () => context.SendAsync(mute))
             : ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, "a user or token with a scope can mute alerts only by alert ID");
 
-    public static async Task<IMessage> ApplyAsync(EndSilence end, ScopeContext context) =>
+    public static async Task<IMessage> ApplyAsync(EndMute end, ScopeContext context) =>
         await context.SendAsync(new AlertsPull { Scope = context.Resolved }).ConfigureAwait(false) switch
         {
-            AlertsFrame frame when frame.Silences.FirstOrDefault(s => s.Id == end.Id || s.AlertId == end.Id) is { } silence
-                && end.Id.Length > 0 => await context.SendAsync(new EndSilence(end) { Id = silence.Id, Scope = context.Resolved })
+            AlertsFrame frame when frame.Mutes.FirstOrDefault(s => s.Id == end.Id || s.AlertId == end.Id) is { } mute
+                && end.Id.Length > 0 => await context.SendAsync(new EndMute(end) { Id = mute.Id, Scope = context.Resolved })
                     .ConfigureAwait(false),
             AlertsFrame frame when end.Id.Length > 0 && frame.Alerts.Any(alert => alert.Id == end.Id) =>
-                await context.SendAsync(new EndSilence(end) { Scope = context.Resolved }).ConfigureAwait(false),
+                await context.SendAsync(new EndMute(end) { Scope = context.Resolved }).ConfigureAwait(false),
             AlertsFrame => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"mute \"{end.Id}\" not found" },
             var error => error,
         };
@@ -70,9 +70,9 @@ internal static class AlertScopeRules
     public static async Task<IMessage> WithAlertAsync(string id, ScopeContext context, Func<Task<IMessage>> handler) =>
         await context.SendAsync(new AlertsQuery { Id = id, Scope = context.Resolved }).ConfigureAwait(false) switch
         {
-            AlertsAnswer answer when answer.Alerts.Any(a => a.Id == id || a.MergedIds.Contains(id)) =>
+            AlertsResponse answer when answer.Alerts.Any(a => a.Id == id || a.MergedIds.Contains(id)) =>
                 await handler().ConfigureAwait(false),
-            AlertsAnswer => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"alert \"{id}\" not found" },
+            AlertsResponse => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"alert \"{id}\" not found" },
             var error => error,
         };
 }

@@ -16,7 +16,7 @@ internal static class AuditScopeRules
         }
 
         var response = await context.SendAsync(new AlertsQuery { ToMs = long.MaxValue, Limit = int.MaxValue }).ConfigureAwait(false);
-        if (response is not AlertsAnswer alerts)
+        if (response is not AlertsResponse alerts)
         {
             return response;
         }

@@ -21,9 +21,9 @@ internal static class CheckNameRules
         return response switch
         {
             // The resolved scope still includes a check that the caller has just deleted.
-            EventsAnswer { Services: [.., var last] } =>
+            EventsResponse { Checks: [.., var last] } =>
                 context.Matcher.ContainsCheck(name) || context.Scope.ContainsCheck(name, last.Labels) ? null : CreateNameError(),
-            EventsAnswer => null,
+            EventsResponse => null,
             _ => response,
         };
     }
@@ -49,7 +49,7 @@ internal static class CheckNameRules
         bool IsNodeInScope(HoconObject check) => context.Scope.ContainsNode(name, new ConfigBlock(check, name).GetDictionary("labels"));
     }
 
-    private static bool IsDevice(HoconObject? body) => body?.Find([CheckKind.Snmp.Word()]) is HoconScalar { IsNull: false };
+    private static bool IsDevice(HoconObject? body) => body?.Find([CheckKind.Snmp.ToName()]) is HoconScalar { IsNull: false };
 
     private static QueryRefused CreateNameError() => CreateError(ControlPlane.Auth.Scope.NameInUseError);
 

@@ -57,7 +57,7 @@ internal static class CheckNodeRules
         return hidden.Count == 0 ? text : ConfigJson.Serialize(new HoconObject([.. body.Fields, .. hidden], body.Origin));
     }
 
-    private static bool IsPush(HoconObject body) => body.Find([CheckKind.Push.Word()]) is HoconScalar { IsNull: false };
+    private static bool IsPush(HoconObject body) => body.Find([CheckKind.Push.ToName()]) is HoconScalar { IsNull: false };
 
     /// <summary>Returns whether a check that can run on hidden nodes would still send the same request from the same nodes.</summary>
     private static bool KeepsRequest(HoconObject body, HoconObject? current, ScopeContext context) =>

@@ -75,7 +75,7 @@ internal static class ConfigScopeRules
         {
             var current = item is null ? null : HoconReader.Read(item.Body, item.Name);
             var body = CheckNodeRules.RestoreHidden(request.Body, HoconReader.Read(request.Body, request.Name), current, context);
-            return context.SendAsync<CheckTried>(new TestCheckDraft(request) { Body = body }, context.Responses.Filter);
+            return context.SendAsync<CheckTestResult>(new TestCheckDraft(request) { Body = body }, context.Responses.Filter);
         }
     }
 

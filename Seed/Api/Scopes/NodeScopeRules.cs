@@ -58,7 +58,7 @@ internal static class NodeScopeRules
         context.SendAsync(new WorkloadsQuery(query) { Scope = context.Resolved });
 
     public static Task<IMessage> ApplyAsync(ReportQuery query, ScopeContext context) =>
-        context.SendAsync<ReportAnswer>(new ReportQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
+        context.SendAsync<ReportResponse>(new ReportQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
 
     public static Task<IMessage> ApplyAsync(EventsQuery query, ScopeContext context)
     {
@@ -69,7 +69,7 @@ internal static class NodeScopeRules
             : context.WithNodeAsync(query.Node, id => QueryAsync(new ResolvedScope { Nodes = { [id] = context.Resolved.Nodes[id] } }));
 
         Task<IMessage> QueryAsync(ResolvedScope scope) =>
-            context.SendAsync<EventsAnswer>(new EventsQuery(query) { Node = "", Scope = scope }, context.Responses.Filter);
+            context.SendAsync<EventsResponse>(new EventsQuery(query) { Node = "", Scope = scope }, context.Responses.Filter);
     }
 
     /// <summary>Always returns a full frame, because a delta does not report checks that enter or leave the scope.</summary>
@@ -82,8 +82,8 @@ internal static class NodeScopeRules
         return response is ChecksFrame frame ? context.Responses.Filter(frame) : response;
     }
 
-    public static Task<IMessage> ApplyAsync(TryCheck request, ScopeContext context) => context.Matcher.ContainsCheck(request.Check)
-        ? context.SendAsync<CheckTried>(request, context.Responses.Filter)
+    public static Task<IMessage> ApplyAsync(TestCheck request, ScopeContext context) => context.Matcher.ContainsCheck(request.Check)
+        ? context.SendAsync<CheckTestResult>(request, context.Responses.Filter)
         : RejectUnknownCheckAsync(request.Check);
 
     public static Task<IMessage> ApplyAsync(PushUrlQuery query, ScopeContext context) =>
@@ -142,10 +142,10 @@ internal static class NodeScopeRules
     public static Task<IMessage> ApplyAsync(ActionsQuery query, ScopeContext context) =>
         context.WithNodeAsync(query.Node, id => context.SendAsync(new ActionsQuery(query) { Node = id }));
 
-    public static Task<IMessage> ApplyAsync(DoAction action, ScopeContext context) => context.WithNodeAsync(action.Node, id =>
+    public static Task<IMessage> ApplyAsync(RunAction action, ScopeContext context) => context.WithNodeAsync(action.Node, id =>
         action.Alert.Length == 0
-            ? context.SendAsync(new DoAction(action) { Node = id })
-            : AlertScopeRules.WithAlertAsync(action.Alert, context, () => context.SendAsync(new DoAction(action) { Node = id })));
+            ? context.SendAsync(new RunAction(action) { Node = id })
+            : AlertScopeRules.WithAlertAsync(action.Alert, context, () => context.SendAsync(new RunAction(action) { Node = id })));
 
     public static Task<IMessage> ApplyAsync(RolloutRequest request, ScopeContext context) =>
         context.SendAsync(new RolloutRequest(request) { Scope = context.Resolved });

@@ -60,11 +60,11 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         IEnumerable<T> SelectVisible<T>(IReadOnlyList<T> values) => visible.Where(i => i < values.Count).Select(i => values[i]);
     }
 
-    public EventsAnswer Filter(EventsAnswer events) => new()
+    public EventsResponse Filter(EventsResponse events) => new()
     {
         Transitions = { events.Transitions.Where(t => scope.ContainsNode(t.NodeId)).Select(Filter) },
         Maintenance = { events.Maintenance.Where(m => scope.ContainsNode(m.NodeId)) },
-        Services = { events.Services.Where(t => scope.ContainsCheck(t.NodeId)).Select(Filter) },
+        Checks = { events.Checks.Where(t => scope.ContainsCheck(t.NodeId)).Select(Filter) },
         Corrections =
         {
             events.Corrections
@@ -82,16 +82,16 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Full = frame.Full,
         TimeMs = frame.TimeMs,
         Alerts = { frame.Alerts.Where(scope.ContainsAlert).Select(Filter) },
-        Silences = { frame.Silences },
+        Mutes = { frame.Mutes },
         Omitted = { frame.Omitted },
         OmittedFiringByNode = { frame.OmittedFiringByNode },
         Counts = frame.Counts,
     };
 
-    public AlertsAnswer Filter(AlertsAnswer answer) => new()
+    public AlertsResponse Filter(AlertsResponse answer) => new()
     {
         Alerts = { answer.Alerts.Where(scope.ContainsAlert).Select(Filter) },
-        Deeds = { answer.Deeds },
+        OperatorEvents = { answer.OperatorEvents },
         Omitted = answer.Omitted,
         OmittedRenames = answer.OmittedRenames,
     };
@@ -101,10 +101,11 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         SeedIncarnation = frame.SeedIncarnation,
         Full = frame.Full,
         TimeMs = frame.TimeMs,
-        Services = { frame.Services.Where(s => scope.ContainsCheck(s.Name)).Select(Filter) },
+        Checks = { frame.Checks.Where(s => scope.ContainsCheck(s.Name)).Select(Filter) },
     };
 
-    public CheckTried Filter(CheckTried result) => new() { Places = { result.Places.Where(p => scope.ContainsNode(p.NodeId)) } };
+    public CheckTestResult Filter(CheckTestResult result) =>
+        new() { Locations = { result.Locations.Where(p => scope.ContainsNode(p.NodeId)) } };
 
     public MeshFrame Filter(MeshFrame frame) => new()
     {
@@ -113,7 +114,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
     };
 
     /// <summary>Redacts the outage reasons of a report that was generated for the scope.</summary>
-    public ReportAnswer Filter(ReportAnswer report)
+    public ReportResponse Filter(ReportResponse report)
     {
         var copy = report.Clone();
         foreach (var outage in copy.Outages)
@@ -162,12 +163,12 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
     {
         NodeId = node.NodeId,
         Identity = node.Identity,
-        Standing = Filter(node.Standing),
-        Vitals = node.Vitals,
+        Status = Filter(node.Status),
+        Summary = node.Summary,
         CpuTrail = node.CpuTrail,
     };
 
-    private NodeStanding? Filter(NodeStanding? status) => status is null ? null : new(status) { Reason = Redact(status.Reason) };
+    private NodeStatus? Filter(NodeStatus? status) => status is null ? null : new(status) { Reason = Redact(status.Reason) };
 
     private OutageSpan Filter(OutageSpan outage) => new() { FromMs = outage.FromMs, ToMs = outage.ToMs, Reason = Redact(outage.Reason) };
 
@@ -189,17 +190,17 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
     private AlertInfo Filter(AlertInfo alert) =>
         new(alert) { Text = Redact(alert.Text), FiredText = Redact(alert.FiredText), Ended = Redact(alert.Ended), TextParts = null };
 
-    private ServiceInfo Filter(ServiceInfo check) => new()
+    private CheckInfo Filter(CheckInfo check) => new()
     {
         Name = check.Name,
         Kind = check.Kind,
         Target = check.Target,
-        Standing = check.ReasonParts.Count > 0
-            ? new NodeStanding(check.Standing) { Reason = CheckReason.Format(check.ReasonParts, scope) }
-            : Filter(check.Standing),
-        Places = { check.Places.Where(p => scope.ContainsNode(p.NodeId)) },
+        Status = check.ReasonParts.Count > 0
+            ? new NodeStatus(check.Status) { Reason = CheckReason.Format(check.ReasonParts, scope) }
+            : Filter(check.Status),
+        Locations = { check.Locations.Where(p => scope.ContainsNode(p.NodeId)) },
         IntervalMs = check.IntervalMs,
-        Agree = check.Agree,
+        Quorum = check.Quorum,
         SlowerThanMs = check.SlowerThanMs,
         TlsInsecure = check.TlsInsecure,
         Labels = { check.Labels },
@@ -208,7 +209,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Group = check.Group,
         Push = check.Push,
         HasWarning = check.HasWarning,
-        Machine = scope.ContainsNodeName(check.Machine) ? check.Machine : "",
+        HostNode = scope.ContainsNodeName(check.HostNode) ? check.HostNode : "",
         Transitions = { check.Transitions.Select(Filter) },
         Outages = { check.Outages.Select(Filter) },
     };

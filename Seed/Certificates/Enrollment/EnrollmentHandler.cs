@@ -33,7 +33,7 @@ internal sealed class EnrollmentHandler(
     // Clients abort on clock skew. Send the system time until a host has joined, so that the first host can confirm a clock correction.
     public byte[] Greeting => CreateGreeting(authority.Certificate, hasJoinedPeers() ? time : time.SystemClock);
 
-    public static byte[] CreateGreeting(X509Certificate2 authority, TimeProvider time) => new EnrolmentGreeting
+    public static byte[] CreateGreeting(X509Certificate2 authority, TimeProvider time) => new EnrollmentGreeting
     {
         Version = 1,
         Authority = ByteString.CopyFrom(CaIdentity.GetOriginal(authority)),
@@ -47,7 +47,7 @@ internal sealed class EnrollmentHandler(
         return response.ToByteArray();
     }
 
-    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)
+    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateRenewalRequest request)
     {
         bool IsRevoked(EnrollmentRegistry registry) =>
             registry.IsRevoked(peer.Serial) || (request.Serial.Length > 0 && registry.IsRevoked(request.Serial));
@@ -103,12 +103,12 @@ internal sealed class EnrollmentHandler(
         }
     }
 
-    private async Task<EnrolmentAnswer> ProcessRequestAsync(ReadOnlyMemory<byte> bytes, IPAddress remoteAddress)
+    private async Task<EnrollmentResponse> ProcessRequestAsync(ReadOnlyMemory<byte> bytes, IPAddress remoteAddress)
     {
-        EnrolmentRequest request;
+        EnrollmentRequest request;
         try
         {
-            request = EnrolmentRequest.Parser.ParseFrom(bytes.Span);
+            request = EnrollmentRequest.Parser.ParseFrom(bytes.Span);
         }
         catch (InvalidProtocolBufferException)
         {
@@ -124,7 +124,7 @@ internal sealed class EnrollmentHandler(
             var isPreviousUnexpired = request.PreviousExpiresMs > time.GetUtcNow().ToUnixTimeMilliseconds();
             if (isPreviousUnexpired && !registry.IsRevoked(request.PreviousSerial))
             {
-                return new EnrolmentAnswer { Refusal = "this node has already joined", AlreadyJoined = true };
+                return new EnrollmentResponse { Refusal = "this node has already joined", AlreadyJoined = true };
             }
 
             // Known tokens are never throttled, because hosts behind NAT share an address.
@@ -141,7 +141,7 @@ internal sealed class EnrollmentHandler(
             }
 
             var response = ValidateRequest(request) is { } error
-                ? new EnrolmentAnswer { Refusal = error }
+                ? new EnrollmentResponse { Refusal = error }
                 : await RedeemAsync(registry, request, hash, remoteAddress).ConfigureAwait(false);
             rejections.Record(request, registry.FindToken(hash), response, remoteAddress);
             if (response.Transient)
@@ -155,18 +155,18 @@ internal sealed class EnrollmentHandler(
         catch (AskTimeoutException e)
         {
             log($"Peer {name} at {remoteAddress} cannot join yet: {e.Message}");
-            return new EnrolmentAnswer { Refusal = "the seed is starting or busy; try again in a few seconds", Transient = true };
+            return new EnrollmentResponse { Refusal = "the seed is starting or busy; try again in a few seconds", Transient = true };
         }
         catch (UserError e)
         {
             // This is a server-side failure. Log the details instead of returning them to the client.
             log($"Peer {name} at {remoteAddress} failed to join: {e.Message}");
-            return new EnrolmentAnswer { Refusal = "the seed failed to record the enrollment; see the seed log" };
+            return new EnrollmentResponse { Refusal = "the seed failed to record the enrollment; see the seed log" };
         }
     }
 
     /// <summary>Validates the request without checking the token. Returns an error message, or null if the request is valid.</summary>
-    private string? ValidateRequest(EnrolmentRequest request)
+    private string? ValidateRequest(EnrollmentRequest request)
     {
         var now = time.GetUtcNow();
         var clientTime = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(request.ClockMs, 0, 4_000_000_000_000));
@@ -206,8 +206,8 @@ internal sealed class EnrollmentHandler(
         }
     }
 
-    private async Task<EnrolmentAnswer> RedeemAsync(
-        EnrollmentRegistry snapshot, EnrolmentRequest request, byte[] hash, IPAddress remoteAddress)
+    private async Task<EnrollmentResponse> RedeemAsync(
+        EnrollmentRegistry snapshot, EnrollmentRequest request, byte[] hash, IPAddress remoteAddress)
     {
         var now = time.GetUtcNow();
 
@@ -215,18 +215,18 @@ internal sealed class EnrollmentHandler(
         var (_, preview) = snapshot.Redeem(hash, request.Name, now, GetNodeId(request));
         if (preview.ErrorMessage is not null)
         {
-            return new EnrolmentAnswer { Refusal = preview.ErrorMessage };
+            return new EnrollmentResponse { Refusal = preview.ErrorMessage };
         }
 
         var token = preview.Token!;
         if (GetTokenRefusal(token.Id) is { } refusal)
         {
-            return new EnrolmentAnswer { Refusal = refusal, Transient = true };
+            return new EnrollmentResponse { Refusal = refusal, Transient = true };
         }
 
         if (!IsRoleAllowed(token.Role, request.Role))
         {
-            return new EnrolmentAnswer
+            return new EnrollmentResponse
             {
                 Refusal = $"token {token.Id} is only valid for the {token.Role} role; "
                     + "use the join command printed by `clustermonitor join-token create`",
@@ -254,12 +254,13 @@ internal sealed class EnrollmentHandler(
             var (updated, result) = registry.Redeem(hash, request.Name, now, GetNodeId(request));
             if (result.ErrorMessage is not null)
             {
-                return (registry, new EnrolmentAnswer { Refusal = result.ErrorMessage });
+                return (registry, new EnrollmentResponse { Refusal = result.ErrorMessage });
             }
 
             if (FindPredecessor(registry, request) != predecessor)
             {
-                return (registry, new EnrolmentAnswer { Refusal = $"another host named {request.Name} has just joined", Transient = true });
+                var refusal = $"another host named {request.Name} has just joined";
+                return (registry, new EnrollmentResponse { Refusal = refusal, Transient = true });
             }
 
             if (predecessor is not null)
@@ -271,7 +272,7 @@ internal sealed class EnrollmentHandler(
             using var certificate = authority.Issue(
                 request.CertificateRequest.ToByteArray(), request.Name, token.Role, CertificateAuthority.LeafLifetime, nodeId, claims);
             issued = CreateEntry(certificate, token.Id);
-            return (updated.AddCertificate(issued), new EnrolmentAnswer
+            return (updated.AddCertificate(issued), new EnrollmentResponse
             {
                 Certificate = ByteString.CopyFrom(certificate.RawData),
                 Role = token.Role,
@@ -294,7 +295,7 @@ internal sealed class EnrollmentHandler(
         return response;
     }
 
-    private async Task<EnrolmentAnswer?> CheckFleetJoinAsync(EnrolmentRequest request, string nodeId, CertificateEntry? predecessor)
+    private async Task<EnrollmentResponse?> CheckFleetJoinAsync(EnrollmentRequest request, string nodeId, CertificateEntry? predecessor)
     {
         var matches = await Task.WhenAll(nodes.FindAsync(predecessor?.NodeId ?? request.Name), nodes.FindAsync(nodeId))
             .ConfigureAwait(false);
@@ -310,7 +311,7 @@ internal sealed class EnrollmentHandler(
             predecessor, matches[0], request.NodeId, time.GetElapsedTime(_startTimestamp), time.GetUtcNow());
     }
 
-    private EnrolmentAnswer? Throttle(IPAddress remoteAddress)
+    private EnrollmentResponse? Throttle(IPAddress remoteAddress)
     {
         if (!_attemptLimiter.IsAllowed(remoteAddress))
         {
@@ -321,10 +322,10 @@ internal sealed class EnrollmentHandler(
         return null;
     }
 
-    private static bool IsSameHost(CertificateEntry predecessor, EnrolmentRequest request) =>
+    private static bool IsSameHost(CertificateEntry predecessor, EnrollmentRequest request) =>
         predecessor.NodeId == request.NodeId && (predecessor.Serial == request.PreviousSerial || predecessor.Revoked is not null);
 
-    private static CertificateEntry? FindPredecessor(EnrollmentRegistry registry, EnrolmentRequest request) =>
+    private static CertificateEntry? FindPredecessor(EnrollmentRegistry registry, EnrollmentRequest request) =>
         request.Role == PeerRoles.Agent
             ? registry.FindPredecessor(registry.NodeNames.GetValueOrDefault(request.NodeId, request.Name))
             : null;
@@ -332,15 +333,15 @@ internal sealed class EnrollmentHandler(
     private static bool IsRoleAllowed(string tokenRole, string requestedRole) =>
         tokenRole == requestedRole || (tokenRole is PeerRoles.Operator or PeerRoles.Admin && requestedRole == PeerRoles.Dashboard);
 
-    private static string GetNodeId(EnrolmentRequest request) => request.Role == PeerRoles.Agent ? request.NodeId : "";
+    private static string GetNodeId(EnrollmentRequest request) => request.Role == PeerRoles.Agent ? request.NodeId : "";
 
     private CertificateEntry CreateEntry(X509Certificate2 certificate, string source) =>
         CertificateEntry.Recover(PeerIdentity.FromCertificate(certificate, null)) with { Token = source, Issued = time.GetUtcNow() };
 
-    private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
+    private EnrollmentResponse Reject(string name, IPAddress remoteAddress, string reason)
     {
         auditor.RecordRejection(name, remoteAddress, reason);
         onRejected(name, $"join request from {remoteAddress}", reason);
-        return new EnrolmentAnswer { Refusal = reason };
+        return new EnrollmentResponse { Refusal = reason };
     }
 }

@@ -17,10 +17,10 @@ internal sealed class EnrollmentRedirector(
     {
         var reason = $"this seed does not issue certificates; join through {issuingSeed.Name} at {issuingSeed.Address} with the same token";
         onRejected("", $"join request from {remoteAddress}", reason);
-        return Task.FromResult(new EnrolmentAnswer { Refusal = reason, IssuerAddress = issuingSeed.Address.ToString() }.ToByteArray());
+        return Task.FromResult(new EnrollmentResponse { Refusal = reason, IssuerAddress = issuingSeed.Address.ToString() }.ToByteArray());
     }
 
-    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)
+    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateRenewalRequest request)
     {
         if (request.Role.Length > 0)
         {
@@ -29,7 +29,7 @@ internal sealed class EnrollmentRedirector(
         }
 
         return await issuingSeed
-            .RequestCertificateAsync(new CertificateWanted
+            .RequestCertificateAsync(new CertificateRenewalRequest
             {
                 CertificateRequest = request.CertificateRequest,
                 Role = peer.Role,

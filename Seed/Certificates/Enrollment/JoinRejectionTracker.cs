@@ -16,7 +16,7 @@ internal sealed class JoinRejectionTracker(EnrollmentStore store, TimeProvider t
     public IReadOnlyList<SeedProblem> GetProblems() => _rejections.GetProblems(NowMs);
 
     /// <param name="token">Null if the token is unknown. Anyone can send such a request, so it must not raise an alert.</param>
-    public void Record(EnrolmentRequest request, TokenEntry? token, EnrolmentAnswer response, IPAddress address)
+    public void Record(EnrollmentRequest request, TokenEntry? token, EnrollmentResponse response, IPAddress address)
     {
         if (token is null || response.Transient || !HandshakeValidator.IsValidNodeId(request.NodeId) || !NodeName.IsValid(request.Name))
         {
@@ -35,7 +35,7 @@ internal sealed class JoinRejectionTracker(EnrollmentStore store, TimeProvider t
 
     /// <summary>Returns a rejection if the host is not a rebuild of the node that has its name; otherwise, null.</summary>
     /// <exception cref="UserError">The conflict cannot be recorded.</exception>
-    public async Task<EnrolmentAnswer?> CheckNameConflictAsync(EnrolmentRequest request, CertificateEntry holder, NodeDetail? node)
+    public async Task<EnrollmentResponse?> CheckNameConflictAsync(EnrollmentRequest request, CertificateEntry holder, NodeDetail? node)
     {
         if (request.PreviousSerial == holder.Serial)
         {
@@ -45,7 +45,7 @@ internal sealed class JoinRejectionTracker(EnrollmentStore store, TimeProvider t
         var conflict = new NameConflict(holder.NodeId, request.NodeId);
         if (!store.Read().NameConflicts.Contains(conflict))
         {
-            if (node?.Node.Standing.State != AvailabilityState.AvailabilityUp)
+            if (node?.Node.Status.State != AvailabilityState.AvailabilityUp)
             {
                 return null;
             }
@@ -59,7 +59,7 @@ internal sealed class JoinRejectionTracker(EnrollmentStore store, TimeProvider t
             await store.UpdateAsync(registry => (registry.AddNameConflict(conflict), true)).ConfigureAwait(false);
         }
 
-        return new EnrolmentAnswer
+        return new EnrollmentResponse
         {
             Refusal = $"name conflict with another host named {holder.Name}; specify a different name with --name or, "
                 + $"to replace that host, run `clustermonitor cert revoke {holder.Name}`",

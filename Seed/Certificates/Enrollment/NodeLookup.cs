@@ -10,7 +10,7 @@ internal sealed class NodeLookup(ICanTell router)
     public async Task<NodeDetail?> FindAsync(string nameOrId) =>
         await router.Ask<object>(new NodeQuery { Node = nameOrId }, Timeout).ConfigureAwait(false) switch
         {
-            NodeDetail { Node.Standing.RetiredMs: > 0 } => null,
+            NodeDetail { Node.Status.RetiredMs: > 0 } => null,
             NodeDetail node => node,
             QueryRefused { Reason: QueryRefusal.UnknownNode } => null,
             var response => throw new AskTimeoutException($"the state of node {nameOrId} is unavailable: {response}"),

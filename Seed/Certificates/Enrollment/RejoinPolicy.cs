@@ -15,8 +15,8 @@ internal static class RejoinPolicy
     private static readonly TimeSpan ConnectGracePeriod = TimeSpan.FromSeconds(30);
 
     /// <summary>Prevents an agent from undoing a revocation with a token that it already has.</summary>
-    public static EnrolmentAnswer? CheckPreviousCertificate(
-        EnrollmentRegistry registry, TokenEntry token, EnrolmentRequest request, DateTimeOffset now)
+    public static EnrollmentResponse? CheckPreviousCertificate(
+        EnrollmentRegistry registry, TokenEntry token, EnrollmentRequest request, DateTimeOffset now)
     {
         if (request.PreviousSerial.Length == 0)
         {
@@ -27,33 +27,33 @@ internal static class RejoinPolicy
         var previous = registry.Certificates.GetValueOrDefault(request.PreviousSerial);
         if (previous?.Revoked is { } revoked && (token.Fleet is not null || !IsCreatedAfter(token, revoked, now)))
         {
-            return new EnrolmentAnswer { Refusal = $"{FormatRevocation(request.Name, revoked, now)}; {Remedy}" };
+            return new EnrollmentResponse { Refusal = $"{FormatRevocation(request.Name, revoked, now)}; {Remedy}" };
         }
 
         // The registry no longer records whether this certificate was revoked.
         if (previous is null && token.Fleet is not null && !registry.Retired.Contains(request.PreviousSerial))
         {
-            return new EnrolmentAnswer { Refusal = $"the certificate of {request.Name} expired too long ago; {Remedy}" };
+            return new EnrollmentResponse { Refusal = $"the certificate of {request.Name} expired too long ago; {Remedy}" };
         }
 
         return null;
     }
 
     /// <summary>Prevents a fleet token from taking over an agent on a seed host, whose certificate is not bound to a node.</summary>
-    public static EnrolmentAnswer? CheckOwnership(EnrollmentRegistry registry, NodeDetail? node) =>
+    public static EnrollmentResponse? CheckOwnership(EnrollmentRegistry registry, NodeDetail? node) =>
         node is null || registry.Certificates.Values.Any(c => c.NodeId == node.Node.NodeId)
             ? null
-            : new EnrolmentAnswer
+            : new EnrollmentResponse
             {
                 Refusal = $"node {node.Node.Identity.Name} did not join with a fleet token; specify a different name with --name",
             };
 
     /// <param name="node">The node that <paramref name="holder"/> is bound to, or null if it has never connected.</param>
     /// <param name="requestNodeId">The joining host's node ID. It matches the holder if the previous response was lost.</param>
-    public static EnrolmentAnswer? CheckDisconnected(
+    public static EnrollmentResponse? CheckDisconnected(
         CertificateEntry holder, NodeDetail? node, string requestNodeId, TimeSpan seedUptime, DateTimeOffset now)
     {
-        if (node?.Node.Standing.State is AvailabilityJoining or AvailabilityUp or AvailabilitySuspect)
+        if (node?.Node.Status.State is AvailabilityJoining or AvailabilityUp or AvailabilitySuspect)
         {
             return Defer("is connected");
         }
@@ -63,7 +63,7 @@ internal static class RejoinPolicy
             return null;
         }
 
-        if (node?.Node.Standing.State == AvailabilityUnknown || seedUptime < (node is null ? RecoveryGracePeriod : StartupGracePeriod))
+        if (node?.Node.Status.State == AvailabilityUnknown || seedUptime < (node is null ? RecoveryGracePeriod : StartupGracePeriod))
         {
             return Defer("may still connect, because the seed has just started");
         }
@@ -71,7 +71,7 @@ internal static class RejoinPolicy
         var hasConnected = node?.Evidence?.LastHeartbeatMs > holder.Issued.ToUnixTimeMilliseconds();
         return !hasConnected && (now - holder.Issued).Duration() < ConnectGracePeriod ? Defer("has just joined") : null;
 
-        EnrolmentAnswer Defer(string state) => new()
+        EnrollmentResponse Defer(string state) => new()
         {
             Refusal = $"another host named {holder.Name} {state}; a fleet token can replace only a disconnected node",
             Transient = true,

@@ -48,7 +48,7 @@ internal sealed class AgentBuild : IDisposable
     /// <summary>Without a terminal, <c>bootstrap.sh</c> ignores changes of the part in parentheses.</summary>
     public string DescribeProgress()
     {
-        var elapsed = Durations.Say((long)_time.GetElapsedTime(_startTimestamp).TotalMilliseconds);
+        var elapsed = Durations.Format((long)_time.GetElapsedTime(_startTimestamp).TotalMilliseconds);
         return $"The seed is building the agent, which takes a minute or two: {_stage} ({elapsed})";
     }
 

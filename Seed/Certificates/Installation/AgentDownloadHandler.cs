@@ -116,7 +116,7 @@ internal sealed class AgentDownloadHandler(
         {
             // The lookup also matches names, which a client could guess.
             var node = await nodes.FindAsync(nodeId).ConfigureAwait(false);
-            return node is { Node.Standing.State: AvailabilityState.AvailabilityUp } && node.Node.NodeId == nodeId
+            return node is { Node.Status.State: AvailabilityState.AvailabilityUp } && node.Node.NodeId == nodeId
                 ? new DownloadResponse(HttpStatusCode.OK, $"up {node.Node.Identity?.Name}\n")
                 : new DownloadResponse(HttpStatusCode.ServiceUnavailable, "Waiting for the first sample\n");
         }

@@ -12,17 +12,17 @@ internal sealed class AlertMessageChunker(int maxFrameBytes)
     public IReadOnlyList<IMessage> Split(IMessage message)
     {
         var maxBytes = maxFrameBytes - EnvelopeBytes;
-        if (message is not AlertsSaid || message.CalculateSize() <= maxBytes)
+        if (message is not AlertsUpdate || message.CalculateSize() <= maxBytes)
         {
             return [message];
         }
 
         var chunks = message.ToByteArray().Chunk(maxBytes).Select(bytes => UnsafeByteOperations.UnsafeWrap(bytes)).ToList();
-        return [.. chunks.Select((chunk, index) => new AlertsSaid { Chunk = chunk, ChunkIndex = index, ChunkCount = chunks.Count })];
+        return [.. chunks.Select((chunk, index) => new AlertsUpdate { Chunk = chunk, ChunkIndex = index, ChunkCount = chunks.Count })];
     }
 
     /// <summary>Returns the complete message, or null if chunks are missing.</summary>
-    public AlertsSaid? Reassemble(string peer, AlertsSaid message)
+    public AlertsUpdate? Reassemble(string peer, AlertsUpdate message)
     {
         // Two actors send these messages, so a complete one can arrive between the chunks of another.
         if (message.ChunkCount == 0)
@@ -56,6 +56,6 @@ internal sealed class AlertMessageChunker(int maxFrameBytes)
         }
 
         stream.Position = 0;
-        return AlertsSaid.Parser.ParseFrom(stream);
+        return AlertsUpdate.Parser.ParseFrom(stream);
     }
 }

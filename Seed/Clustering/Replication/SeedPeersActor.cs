@@ -71,10 +71,10 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             }
         });
         Receive<ChecksHashReported>(read => _checksHash = read.Hash);
-        ForwardFromPeers<NodesSeen>(dependencies.Replicated?.Membership);
-        ForwardFromPeers<OperatorsSaid>(dependencies.Replicated?.Membership);
-        ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
-        Receive<AlertsSaid>(chunk =>
+        ForwardFromPeers<NodeObservationsUpdate>(dependencies.Replicated?.Membership);
+        ForwardFromPeers<OperatorCommandsUpdate>(dependencies.Replicated?.Membership);
+        ForwardFromPeers<CertificatesUpdate>(dependencies.Trust);
+        Receive<AlertsUpdate>(chunk =>
         {
             // Include peers that timed out. The leader does not resend its events, because it is unaware of the timeout.
             if (_peerNamesByAddress.TryGetValue(Sender.Path.Address, out var peer) && !_removedSeeds.Contains(peer)
@@ -146,7 +146,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     {
         foreach (var batch in _dependencies.RecentDeliveries?.Chunk(DeliveriesPerMessage) ?? [])
         {
-            peer.Tell(new AlertsSaid { Steps = { batch.Select(delivery => new AlertStep { Delivered = delivery }) } }, Self);
+            peer.Tell(new AlertsUpdate { Events = { batch.Select(delivery => new ReplicatedAlertEvent { Delivered = delivery }) } }, Self);
         }
     }
 
@@ -404,14 +404,14 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, LeaderElection.HeartbeatInterval);
         }
 
-        var seedList = new SeedsKnown();
+        var seedList = new KnownSeeds();
         seedList.Others.Add(OtherSeeds.Where(s => s.Name.Length > 0).Select(GetLatestEndpoint));
         seedList.Gone.Add(_removedSeeds);
         _dependencies.Replicated?.Nodes.Tell(seedList, Self);
         _dependencies.Replicated?.QueryRouter.Tell(seedList, Self);
     }
 
-    private static SeedPlace GetLatestEndpoint(KnownSeed seed) => new() { Name = seed.Name, Address = seed.Addresses[^1].ToString() };
+    private static SeedEndpoint GetLatestEndpoint(KnownSeed seed) => new() { Name = seed.Name, Address = seed.Addresses[^1].ToString() };
 
     private sealed record Peer(string Name, IActorRef Actor, ulong Incarnation, long StartedAtMs, long LastSeenTimestamp)
     {

@@ -39,5 +39,5 @@ internal sealed record SeedPeersDependencies(
     public bool WasJournalFailing { get; init; }
 
     /// <summary>Gets a live view of the latest deliveries by this seed, or null if the seeds share a database.</summary>
-    public IReadOnlyCollection<PageTaken>? RecentDeliveries { get; init; }
+    public IReadOnlyCollection<NotificationCompleted>? RecentDeliveries { get; init; }
 }

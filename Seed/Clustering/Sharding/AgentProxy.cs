@@ -19,7 +19,7 @@ internal sealed class AgentProxy : ReceiveActor
 
     private IActorRef? _agent;
     private NodeHello? _hello;
-    private SeedsKnown? _seeds;
+    private KnownSeeds? _seeds;
     private bool _isAccepted;
 
     /// <summary>The seed to which the agent should be redirected, or null if no redirect is pending.</summary>
@@ -73,20 +73,20 @@ internal sealed class AgentProxy : ReceiveActor
             _isAccepted = true;
             SendSeedList();
         });
-        Receive<SeedsKnown>(seeds =>
+        Receive<KnownSeeds>(seeds =>
         {
             _seeds = seeds;
             SendSeedList();
         });
         ReceiveAny(message =>
         {
-            if (message is LiveSample or BlockOffered or BlocksAbandoned or SchemaAnnounced or ChecksSeen or HostEventsResponse
-                or ProcessesSeen or WorkloadsSeen or JobTaken or ActionAnswered)
+            if (message is LiveSample or BlockOffered or BlocksAbandoned or SchemaAnnounced or CheckResults or HostEventsResponse
+                or ProcessesResponse or WorkloadsResponse or JobRunResponse or AgentActionResponse)
             {
                 region.Tell(new ShardingEnvelope(nodeId, message), Self);
                 if (_redirectAddress is { } target && _seeds is not null && redirectLimiter.TryAcquire(target))
                 {
-                    _agent?.Tell(new SeedsKnown(_seeds) { MoveTo = $"{target.Host}:{target.Port}" }, Self);
+                    _agent?.Tell(new KnownSeeds(_seeds) { MoveTo = $"{target.Host}:{target.Port}" }, Self);
                     _redirectAddress = null;
                 }
             }

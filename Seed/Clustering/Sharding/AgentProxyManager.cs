@@ -101,16 +101,16 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         Context.Watch(region);
         Receive<Terminated>(_ => CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance));
         Receive<ReportTick>(_ => SendReport());
-        Receive<SingletonHere>(HandleSingletonStatus);
-        Receive<AgentNews>(agentEvent =>
+        Receive<SingletonStatus>(HandleSingletonStatus);
+        Receive<AgentUpdate>(agentEvent =>
         {
             if (!downMember(Address.Parse(agentEvent.Address)))
             {
-                singleton.Tell(new AgentNews { Address = agentEvent.Address, Status = (int)MemberStatus.Removed }, Self);
+                singleton.Tell(new AgentUpdate { Address = agentEvent.Address, Status = (int)MemberStatus.Removed }, Self);
             }
         });
         Receive<PeerRejected>(refused => singleton.Tell(
-            new RefusedPeer { Name = refused.Name, Who = refused.Peer, Reason = refused.Reason }, Self));
+            new RefusedPeer { Name = refused.Name, User = refused.Peer, Reason = refused.Reason }, Self));
         Receive<ReadinessQuery>(_ => Sender.Tell(health.GetReadiness(), Self));
         Receive<HistorySizeReport>(historySize => _historySize = historySize);
         Receive<GetConnectedNodeCount>(_ => Sender.Tell(_agents.Values.Count(a => a.DisconnectedTimestamp is null), Self));
@@ -131,7 +131,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
             // reconnect to another seed.
             if (_agents.Values.FirstOrDefault(a => a.Name == localNodeName) is { } localAgent)
             {
-                ForwardEvent(localAgent.Address, new AgentNews { Unlinked = "seed shut down", Left = true });
+                ForwardEvent(localAgent.Address, new AgentUpdate { Unlinked = "seed shut down", Left = true });
             }
 
             Timers.CancelAll();
@@ -157,14 +157,14 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 
     private void RegisterEventHandlers()
     {
-        Receive<MemberStatusChanged>(n => ForwardEvent(n.Address, new AgentNews { Status = (int)n.Status }));
-        Receive<ReachabilityChanged>(n => ForwardEvent(n.Address, new AgentNews { Reachable = n.IsReachable }));
+        Receive<MemberStatusChanged>(n => ForwardEvent(n.Address, new AgentUpdate { Status = (int)n.Status }));
+        Receive<ReachabilityChanged>(n => ForwardEvent(n.Address, new AgentUpdate { Reachable = n.IsReachable }));
         Receive<LinkStateChanged>(n =>
         {
             if (!n.WillReconnect)
             {
                 ForwardEvent(
-                    n.Address, n.IsOpen ? new AgentNews { Linked = true } : new AgentNews { Unlinked = n.Detail, Left = n.IsGraceful });
+                    n.Address, n.IsOpen ? new AgentUpdate { Linked = true } : new AgentUpdate { Unlinked = n.Detail, Left = n.IsGraceful });
             }
 
             if (!n.IsOpen && _nodeIdsByAddress.TryGetValue(n.Address, out var id))
@@ -210,7 +210,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         }
     }
 
-    private void ForwardEvent(Address address, AgentNews agentEvent)
+    private void ForwardEvent(Address address, AgentUpdate agentEvent)
     {
         agentEvent.Address = address.ToString();
         _singleton.Tell(agentEvent, Self);
@@ -219,7 +219,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     private void SendReport()
     {
         var load = _linkActivity.Load;
-        var report = new SeedSight
+        var report = new SeedReport
         {
             BacklogMs = load.DelayMs,
             DelaysConnections = load.DelaysConnections,
@@ -263,7 +263,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         _singleton.Tell(report, Self);
     }
 
-    private void HandleSingletonStatus(SingletonHere status)
+    private void HandleSingletonStatus(SingletonStatus status)
     {
         _health.RecordSingletonStatus(status);
         if (status.Incarnation == _singletonIncarnation)

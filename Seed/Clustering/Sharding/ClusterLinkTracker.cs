@@ -149,7 +149,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string
     }
 
     /// <summary>Records the periodic report of a seed, which lists its silent agents.</summary>
-    public void RecordReport(IActorRef reporter, SeedSight report)
+    public void RecordReport(IActorRef reporter, SeedReport report)
     {
         DetectReportGaps();
         var seed = reporter.Path.Address;

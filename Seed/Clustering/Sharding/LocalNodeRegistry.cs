@@ -40,7 +40,7 @@ internal sealed class LocalNodeRegistry : ReceiveActor
         Receive<CompactionCompleted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
         Receive<NodeHistoryFailed>(failed => _nodes.GetValueOrDefault(failed.NodeId)?.Forward(failed));
         Receive<GetHistoryContext>(request => ForwardToNode(request.NodeId, request, NodeMovedResponse));
-        Receive<InstantWanted>(request => history.ReadAtAsync([.. request.NodeIds.Where(_nodes.ContainsKey)], request.TimeMs).PipeTo(
+        Receive<InstantRequest>(request => history.ReadAtAsync([.. request.NodeIds.Where(_nodes.ContainsKey)], request.TimeMs).PipeTo(
             Sender, Self, ToResponse, e => ReadFailure.ToRefusal("cannot read fleet history", e)));
     }
 
@@ -72,12 +72,12 @@ internal sealed class LocalNodeRegistry : ReceiveActor
         }
     }
 
-    private static InstantSeen ToResponse(IReadOnlyDictionary<string, HistoricalNodeSummary> nodes) => new()
+    private static InstantResponse ToResponse(IReadOnlyDictionary<string, HistoricalNodeSummary> nodes) => new()
     {
         Nodes =
         {
             from node in nodes
-            select new FleetNode { NodeId = node.Key, Vitals = node.Value.Vitals, CpuTrail = ByteString.CopyFrom(node.Value.CpuHistory) },
+            select new FleetNode { NodeId = node.Key, Summary = node.Value.Summary, CpuTrail = ByteString.CopyFrom(node.Value.CpuHistory) },
         },
     };
 

@@ -11,7 +11,7 @@ internal static class NodeMessageMapper
 {
     private const int MinDeflatedDescriptors = 16;
 
-    public static NodeNews ToProto(BackfillStored backfill) => new()
+    public static NodeUpdate ToProto(BackfillStored backfill) => new()
     {
         Backfill = new SampledPeriods
         {
@@ -24,38 +24,39 @@ internal static class NodeMessageMapper
         new(nodeId, [.. periods.FromMs.Zip(periods.ToMs, (fromMs, toMs) => new SampledPeriod(fromMs, toMs))]);
 
     /// <summary>Converts an agent request. The request ID is omitted because the node actor assigns a new one.</summary>
-    public static NodeOrder ToProto(AgentRequest agentRequest) => agentRequest.CreateMessage(0) switch
+    public static NodeCommand ToProto(AgentRequest agentRequest) => agentRequest.CreateMessage(0) switch
     {
-        ProcessesWanted request => new NodeOrder { Processes = request },
-        HostEventsRequest request => new NodeOrder { HostEvents = request },
-        WorkloadsWanted request => new NodeOrder { Workloads = request },
-        JobReported jobReport => new NodeOrder { Job = jobReport },
-        ActionAsked action => new NodeOrder { Action = action },
+        ProcessesRequest request => new NodeCommand { Processes = request },
+        HostEventsRequest request => new NodeCommand { HostEvents = request },
+        WorkloadsRequest request => new NodeCommand { Workloads = request },
+        JobRunRequest jobReport => new NodeCommand { Job = jobReport },
+        AgentActionRequest action => new NodeCommand { Action = action },
         var other => throw new ArgumentException($"unsupported request type {other.GetType().Name}", nameof(agentRequest)),
     };
 
-    public static AgentRequest FromProto(string nodeId, NodeOrder order) => order.OrderCase switch
+    public static AgentRequest FromProto(string nodeId, NodeCommand order) => order.CommandCase switch
     {
-        NodeOrder.OrderOneofCase.Processes => new AgentRequest(nodeId, requestId => new ProcessesWanted { Ask = requestId }),
-        NodeOrder.OrderOneofCase.HostEvents => AgentRequest.ForHostEvents(nodeId, order.HostEvents.FromMs, order.HostEvents.ToMs),
-        NodeOrder.OrderOneofCase.Workloads =>
-            new AgentRequest(nodeId, requestId => new WorkloadsWanted { Ask = requestId, Kind = order.Workloads.Kind })
+        NodeCommand.CommandOneofCase.Processes => new AgentRequest(nodeId, requestId => new ProcessesRequest { RequestId = requestId }),
+        NodeCommand.CommandOneofCase.HostEvents => AgentRequest.ForHostEvents(nodeId, order.HostEvents.FromMs, order.HostEvents.ToMs),
+        NodeCommand.CommandOneofCase.Workloads =>
+            new AgentRequest(nodeId, requestId => new WorkloadsRequest { RequestId = requestId, Kind = order.Workloads.Kind })
             {
                 IsSupported = AgentRequest.SupportsWorkloads,
             },
-        NodeOrder.OrderOneofCase.Action => new AgentRequest(nodeId, requestId => new ActionAsked(order.Action) { Ask = requestId })
+        NodeCommand.CommandOneofCase.Action =>
+            new AgentRequest(nodeId, requestId => new AgentActionRequest(order.Action) { RequestId = requestId })
         {
             IsSupported = AgentRequest.SupportsActions,
         },
         _ => new AgentRequest(
-            nodeId, requestId => new JobReported { Ask = requestId, Run = order.Job.Run })
+            nodeId, requestId => new JobRunRequest { RequestId = requestId, Run = order.Job.Run })
         { IsSupported = AgentRequest.SupportsWorkloads },
     };
 
     /// <param name="response">The node actor's response to <see cref="GetHistoryContext"/>.</param>
-    public static HistoryPlaces ToProto(HistoryNeeded request, object response)
+    public static HistoryIndexResponse ToProto(HistoryIndexRequest request, object response)
     {
-        var locations = new HistoryPlaces { Ask = request.Ask };
+        var locations = new HistoryIndexResponse { RequestId = request.RequestId };
         if (response is not HistoryContext context)
         {
             locations.Refusal = (response as QueryRefused)?.Text ?? response.GetType().Name;
@@ -95,7 +96,7 @@ internal static class NodeMessageMapper
     }
 
     /// <param name="schemas">The schemas that were listed in the request.</param>
-    public static HistoryContext FromProto(string nodeId, HistoryPlaces locations, SchemaLog schemas)
+    public static HistoryContext FromProto(string nodeId, HistoryIndexResponse locations, SchemaLog schemas)
     {
         foreach (var schema in locations.Schemas.Select(CompressedSchema.Inflate))
         {

@@ -30,7 +30,7 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
     private readonly int _maxBatchBytes;
     private readonly Func<bool> _supportsSchemaDeltas;
     private readonly Dictionary<string, NodeSampleReceived> _heldSamples = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, ChecksSeen> _heldLatencies = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CheckResults> _heldLatencies = new(StringComparer.Ordinal);
     private SampleStreamWriter _writer;
     private long _sentBytes;
     private long _probedBytes;
@@ -49,8 +49,8 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
         _writer = new SampleStreamWriter((ulong)random.NextInt64(1L << 62, long.MaxValue));
         Receive<NodeSampleReceived>(Hold, _ => IsWindowFull);
         Receive<NodeSampleReceived>(Send);
-        Receive<ChecksSeen>(latencies => _heldLatencies[latencies.NodeId] = latencies, _ => IsWindowFull);
-        Receive<ChecksSeen>(Send);
+        Receive<CheckResults>(latencies => _heldLatencies[latencies.NodeId] = latencies, _ => IsWindowFull);
+        Receive<CheckResults>(Send);
         Receive<FlushTick>(_ => Flush());
         Receive<ProbeTick>(_ => SendProbe());
         Receive<StreamLost>(lost =>
@@ -76,7 +76,7 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
         FlushOrSchedule();
     }
 
-    private void Send(ChecksSeen latencies)
+    private void Send(CheckResults latencies)
     {
         _writer.Add(latencies);
         FlushOrSchedule();

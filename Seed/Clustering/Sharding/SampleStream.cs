@@ -56,7 +56,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
                 Schema = useSchemaDeltas && entry.Last is { } last
                     ? SchemaDelta.Create(last.Schema, sampled.Schema).ToProto()
                     : sampled.Schema.ToProto(),
-                Vitals = sampled.SummaryMetrics,
+                Summary = sampled.SummaryMetrics,
             };
         }
 
@@ -64,7 +64,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
         EstimatedBytes += (step.Start?.CalculateSize() ?? 0) + step.Values.Length + 100;
     }
 
-    public void Add(ChecksSeen latencies)
+    public void Add(CheckResults latencies)
     {
         _batch.Distances.Add(latencies);
         EstimatedBytes += latencies.CalculateSize() + 10;
@@ -121,10 +121,10 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
         var schema = previous?.Schema ?? schemas.GetOrAdd(SchemaDelta.Resolve(step.Start!.Schema, _ => _slots[step.Slot].Schema)!);
         var values = SampleDifferences.Read(step.Values.Span, previous is null ? [] : previous.Sample.Values, schema.Descriptors.Length);
         var sample = new Sample(step.TimeMs + (previous?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
-        var vitals = step.Start?.Vitals ?? NodeSummaryReader.ForSchema(schema).Read(sample, previous!.Sample);
-        vitals.TakenToSeedMs = step.LateMs;
+        var summary = step.Start?.Summary ?? NodeSummaryReader.ForSchema(schema).Read(sample, previous!.Sample);
+        summary.LatencyMs = step.LateMs;
         var sampled = new NodeSampleReceived(
-            previous?.NodeId ?? step.Start!.NodeId, previous?.Incarnation ?? step.Start!.Incarnation, schema, sample, vitals)
+            previous?.NodeId ?? step.Start!.NodeId, previous?.Incarnation ?? step.Start!.Incarnation, schema, sample, summary)
         {
             ReceivedAtMs = sample.TimeMs + step.LateMs,
             ClockSkewMs = step.SkewMs,

@@ -23,7 +23,7 @@ internal sealed class SeedCoordinator : ReceiveActor
     private readonly SeedCoordinatorDependencies _dependencies;
     private readonly string _name;
     private readonly SeedRosterStore _seeds;
-    private SeedsKnown _knownSeeds = new();
+    private KnownSeeds _knownSeeds = new();
     private HistorySizeReport _historySize = new(0, 0);
     private bool _isJournalFailing;
 
@@ -41,11 +41,11 @@ internal sealed class SeedCoordinator : ReceiveActor
             _linkEvidence.RecordLink(hello.NodeId, Address.Parse(hello.Address), Sender.Path.Address);
             _dependencies.Nodes.Tell(hello, Sender);
         });
-        Receive<SeedSight>(report =>
+        Receive<SeedReport>(report =>
         {
             _linkEvidence.RecordReport(Sender, report);
             Sender.Tell(
-                new SingletonHere
+                new SingletonStatus
                 {
                     Incarnation = identity.Incarnation,
                     Loading = _dependencies.Health.GetProblem() is not null,
@@ -55,7 +55,7 @@ internal sealed class SeedCoordinator : ReceiveActor
             PublishSeedList();
             PublishSeedReports();
         });
-        Receive<AgentNews>(agentEvent =>
+        Receive<AgentUpdate>(agentEvent =>
         {
             var membershipEvent = ToMembershipEvent(agentEvent);
             var isConclusive = membershipEvent switch
@@ -77,13 +77,13 @@ internal sealed class SeedCoordinator : ReceiveActor
         var roster = _seeds.Current;
         var inUse = roster.Seeds.Select(s => s.Addresses[^1]);
         var revoked = roster.Removed
-            .SelectMany(s => s.Addresses.Except(inUse).Select(a => new SeedPlace { Name = s.Name, Address = a.ToString() }))
+            .SelectMany(s => s.Addresses.Except(inUse).Select(a => new SeedEndpoint { Name = s.Name, Address = a.ToString() }))
             .ToList();
         var addresses = _linkEvidence.SeedAddresses.Except(revoked.Select(r => r.Address)).ToList();
-        var knownSeeds = new SeedsKnown
+        var knownSeeds = new KnownSeeds
         {
             Together = addresses.Count > 1,
-            Others = { addresses.Select(p => new SeedPlace { Name = _name, Address = p }) },
+            Others = { addresses.Select(p => new SeedEndpoint { Name = _name, Address = p }) },
             Revoked = { revoked },
 
             // Agents may still list a standby seed that was used before the database migration. The group name is excluded because it
@@ -108,14 +108,14 @@ internal sealed class SeedCoordinator : ReceiveActor
         }
     }
 
-    private static object ToMembershipEvent(AgentNews agentEvent)
+    private static object ToMembershipEvent(AgentUpdate agentEvent)
     {
         var address = Address.Parse(agentEvent.Address);
-        return agentEvent.NewsCase switch
+        return agentEvent.UpdateCase switch
         {
-            AgentNews.NewsOneofCase.Status => new MemberStatusChanged(address, (MemberStatus)agentEvent.Status, IsSeed: false),
-            AgentNews.NewsOneofCase.Reachable => new ReachabilityChanged(address, agentEvent.Reachable),
-            AgentNews.NewsOneofCase.Linked => new LinkStateChanged(address, IsOpen: true, "") { IsAgent = true },
+            AgentUpdate.UpdateOneofCase.Status => new MemberStatusChanged(address, (MemberStatus)agentEvent.Status, IsSeed: false),
+            AgentUpdate.UpdateOneofCase.Reachable => new ReachabilityChanged(address, agentEvent.Reachable),
+            AgentUpdate.UpdateOneofCase.Linked => new LinkStateChanged(address, IsOpen: true, "") { IsAgent = true },
             _ => new LinkStateChanged(address, IsOpen: false, agentEvent.Unlinked, agentEvent.Left),
         };
     }

@@ -33,14 +33,14 @@ internal sealed class SeedHealthTracker(TimeProvider clock)
 
     public bool IsDatabaseFailing => IsDatabaseDown || SingletonStatus is { JournalFailing: true };
 
-    private SingletonHere? SingletonStatus =>
+    private SingletonStatus? SingletonStatus =>
         _lastReply is { } last && clock.GetElapsedTime(last.Timestamp) < SingletonTimeout ? last.Status : null;
 
     /// <summary>Returns the response to a <see cref="ReadinessQuery"/>.</summary>
     public object GetReadiness() =>
         IsEvaluatingAlerts || IsDatabaseFailing ? new JournalWritabilityChanged(IsReady) : new SeedNotReady("no seed is evaluating alerts");
 
-    public void RecordSingletonStatus(SingletonHere status) => _lastReply = new SingletonReply(status, clock.GetTimestamp());
+    public void RecordSingletonStatus(SingletonStatus status) => _lastReply = new SingletonReply(status, clock.GetTimestamp());
 
-    private sealed record SingletonReply(SingletonHere Status, long Timestamp);
+    private sealed record SingletonReply(SingletonStatus Status, long Timestamp);
 }

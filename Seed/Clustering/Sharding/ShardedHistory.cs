@@ -10,7 +10,7 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(15);
 
-    public IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
+    public IAsyncEnumerable<HistoryResponse> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
         inner.ReadAsync(query, cancellationToken);
 
     public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
@@ -25,7 +25,7 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
         IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
     {
         var clusterState = Cluster.Get(system).State;
-        var request = new InstantWanted { TimeMs = timeMs, NodeIds = { nodeIds } };
+        var request = new InstantRequest { TimeMs = timeMs, NodeIds = { nodeIds } };
         var queries = clusterState.Members.Except(clusterState.Unreachable)
             .Where(seed => seed.Status is MemberStatus.Up or MemberStatus.Leaving)
             .Select(
@@ -33,9 +33,9 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
         var results = new Dictionary<string, HistoricalNodeSummary>(StringComparer.Ordinal);
         foreach (var response in await Task.WhenAll(queries).ConfigureAwait(false))
         {
-            foreach (var node in (response as InstantSeen ?? throw new QueryRefusedException((QueryRefused)response)).Nodes)
+            foreach (var node in (response as InstantResponse ?? throw new QueryRefusedException((QueryRefused)response)).Nodes)
             {
-                results[node.NodeId] = new HistoricalNodeSummary(node.Vitals, node.CpuTrail.ToByteArray());
+                results[node.NodeId] = new HistoricalNodeSummary(node.Summary, node.CpuTrail.ToByteArray());
             }
         }
 

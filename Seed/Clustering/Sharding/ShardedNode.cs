@@ -41,7 +41,7 @@ internal sealed class ShardedNode : ReceiveActor
             "node"));
         dependencies.LocalRegistry.Tell(new NodeStarted(nodeId, _aggregate), Self);
         RegisterAggregateHandlers();
-        Receive<NodeOrder>(HandleCommand);
+        Receive<NodeCommand>(HandleCommand);
         Receive<Terminated>(_ => Context.Parent.Tell(new Passivate(PoisonPill.Instance)));
         ReceiveAny(_aggregate.Forward);
     }
@@ -61,68 +61,68 @@ internal sealed class ShardedNode : ReceiveActor
         Receive<NodeSampleReceived>(_dependencies.SampleSender.Forward);
 
         // Every node measures latency continuously. Without batching, these results would dominate the traffic between seeds.
-        Receive<ChecksSeen>(
+        Receive<CheckResults>(
             checkResults =>
                 (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _nodeProxy)?.Tell(checkResults, Self),
             _ => Sender.Equals(_aggregate));
         Receive<NodeHistoryRecovered>(_ =>
         {
             _isHistoryReadable = true;
-            _nodeProxy?.Tell(new NodeNews { Readable = true }, Self);
+            _nodeProxy?.Tell(new NodeUpdate { Readable = true }, Self);
         });
-        Receive<NodeStorageReady>(ready => _nodeProxy?.Tell(new NodeNews { Ready = ready.HasWritten }, Self));
+        Receive<NodeStorageReady>(ready => _nodeProxy?.Tell(new NodeUpdate { Ready = ready.HasWritten }, Self));
         Receive<NodeStorageFailed>(failed => _nodeProxy?.Tell(
-            new NodeNews { Trouble = new NodeTrouble { Writing = failed.IsWriteFailure, Why = failed.Reason } }, Self));
-        Receive<NodeHistoryFailed>(failed => _nodeProxy?.Tell(new NodeNews { HistoryError = failed.Reason }, Self));
+            new NodeUpdate { JournalError = new NodeJournalError { Writing = failed.IsWriteFailure, Reason = failed.Reason } }, Self));
+        Receive<NodeHistoryFailed>(failed => _nodeProxy?.Tell(new NodeUpdate { HistoryError = failed.Reason }, Self));
         Receive<BackfillStored>(backfill => _nodeProxy?.Tell(NodeMessageMapper.ToProto(backfill), Self));
         Receive<AgentHandshakeCompleted>(handshake => _nodeProxy?.Tell(
-            new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(handshake.Agent) }, Self));
+            new NodeUpdate { Greeted = Akka.Serialization.Serialization.SerializedActorPath(handshake.Agent) }, Self));
     }
 
-    private void HandleCommand(NodeOrder command)
+    private void HandleCommand(NodeCommand command)
     {
         var id = Self.Path.Name;
-        switch (command.OrderCase)
+        switch (command.CommandCase)
         {
-            case NodeOrder.OrderOneofCase.Named:
+            case NodeCommand.CommandOneofCase.Named:
                 RegisterWithProxy(Sender);
                 _aggregate.Tell(new SetNodeName(command.Named));
                 break;
-            case NodeOrder.OrderOneofCase.Admitted:
+            case NodeCommand.CommandOneofCase.Admitted:
                 var proxy = ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(command.Admitted.Proxy);
                 _aggregate.Tell(new AgentAdmitted(command.Admitted.Hello, proxy)
                 {
                     JoinDelay = TimeSpan.FromMilliseconds(command.Admitted.JoinAfterMs),
                 });
                 break;
-            case NodeOrder.OrderOneofCase.Device:
+            case NodeCommand.CommandOneofCase.Device:
                 _aggregate.Tell(command.Device);
                 break;
-            case NodeOrder.OrderOneofCase.Gone:
+            case NodeCommand.CommandOneofCase.Gone:
                 _aggregate.Tell(new AgentTerminated(id, command.Gone));
                 break;
-            case NodeOrder.OrderOneofCase.CutOff:
+            case NodeCommand.CommandOneofCase.CutOff:
                 _aggregate.Tell(new AgentDisconnected(id, command.CutOff));
                 break;
-            case NodeOrder.OrderOneofCase.Writable:
+            case NodeCommand.CommandOneofCase.Writable:
                 _aggregate.Tell(new JournalWritabilityChanged(command.Writable));
                 break;
-            case NodeOrder.OrderOneofCase.Removed:
+            case NodeCommand.CommandOneofCase.Removed:
                 _aggregate.Tell(new NodeRemoved(id));
                 _dependencies.LocalRegistry.Tell(new NodeRemoved(id));
                 break;
-            case NodeOrder.OrderOneofCase.Stop:
+            case NodeCommand.CommandOneofCase.Stop:
                 _aggregate.Tell(new StopNode(id));
                 break;
-            case NodeOrder.OrderOneofCase.Values:
+            case NodeCommand.CommandOneofCase.Values:
                 _aggregate.Forward(new AggregateQuery(id));
                 break;
-            case NodeOrder.OrderOneofCase.HostEvents:
-            case NodeOrder.OrderOneofCase.Processes or NodeOrder.OrderOneofCase.Workloads or NodeOrder.OrderOneofCase.Job
-                or NodeOrder.OrderOneofCase.Action:
+            case NodeCommand.CommandOneofCase.HostEvents:
+            case NodeCommand.CommandOneofCase.Processes or NodeCommand.CommandOneofCase.Workloads or NodeCommand.CommandOneofCase.Job
+                or NodeCommand.CommandOneofCase.Action:
                 _aggregate.Forward(NodeMessageMapper.FromProto(id, command));
                 break;
-            case NodeOrder.OrderOneofCase.History:
+            case NodeCommand.CommandOneofCase.History:
                 HandleHistoryRequest(command.History);
                 break;
         }
@@ -132,22 +132,22 @@ internal sealed class ShardedNode : ReceiveActor
     private void RegisterWithProxy(IActorRef registry)
     {
         _nodeProxy = registry;
-        registry.Tell(new NodeNews { Here = true }, Self);
+        registry.Tell(new NodeUpdate { Here = true }, Self);
         if (_isHistoryReadable)
         {
-            registry.Tell(new NodeNews { Readable = true }, Self);
+            registry.Tell(new NodeUpdate { Readable = true }, Self);
         }
     }
 
-    private void HandleHistoryRequest(HistoryNeeded request)
+    private void HandleHistoryRequest(HistoryIndexRequest request)
     {
         // The aggregate responds only after journal recovery, which can be slow.
         _aggregate.Ask<object>(new GetHistoryContext(Self.Path.Name, request.FromMs, request.ToMs), TimeSpan.FromSeconds(5)).PipeTo(
             Sender,
             Self,
-            response => new NodeNews { History = NodeMessageMapper.ToProto(request, response) },
+            response => new NodeUpdate { History = NodeMessageMapper.ToProto(request, response) },
             e =>
-                new NodeNews
+                new NodeUpdate
                 {
                     History = NodeMessageMapper.ToProto(
                     request, new QueryRefused { Text = "history request failed: " + e.Message })

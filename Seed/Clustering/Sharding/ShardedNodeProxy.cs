@@ -29,7 +29,7 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
     private SchemaLog _schemas;
 
     /// <summary>The commands buffered until the node actor responds to the handshake, or null after it has responded.</summary>
-    private List<NodeOrder>? _bufferedCommands = [];
+    private List<NodeCommand>? _bufferedCommands = [];
     private long _lastRequestId;
 
     public ShardedNodeProxy(string nodeId, IActorRef region, SampleConsumers consumers, SchemaPool schemaPool)
@@ -41,8 +41,8 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
         RegisterCommandHandlers();
         Receive<HistoryQuery>(query => _region.Forward(new ShardingEnvelope(nodeId, query)));
         Receive<GetHistoryContext>(RequestHistory);
-        Receive<NodeNews>(HandleNodeEvent);
-        Receive<ChecksSeen>(checkResults => _consumers.Checks.Tell(checkResults, Self));
+        Receive<NodeUpdate>(HandleNodeEvent);
+        Receive<CheckResults>(checkResults => _consumers.Checks.Tell(checkResults, Self));
         Receive<Terminated>(_ => Context.Stop(Self));
         Receive<HandshakeTimeout>(
             timeout => SendHandshake(timeout.Name, timeout.Delay < MaxRetryDelay ? 2 * timeout.Delay : timeout.Delay));
@@ -57,7 +57,7 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
     private void RegisterCommandHandlers()
     {
         Receive<SetNodeName>(named => SendHandshake(named.Name, InitialRetryDelay));
-        Receive<AgentAdmitted>(admitted => SendOrBuffer(new NodeOrder
+        Receive<AgentAdmitted>(admitted => SendOrBuffer(new NodeCommand
         {
             Admitted = new ProxiedAgent
             {
@@ -66,29 +66,29 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
                 JoinAfterMs = (int)admitted.JoinDelay.TotalMilliseconds,
             },
         }));
-        Receive<DeviceValues>(values => SendOrBuffer(new NodeOrder { Device = values }));
-        Receive<AgentTerminated>(gone => SendOrBuffer(new NodeOrder { Gone = gone.Incarnation }));
-        Receive<AgentDisconnected>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
-        Receive<JournalWritabilityChanged>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));
-        Receive<NodeRemoved>(_ => SendOrBuffer(new NodeOrder { Removed = true }));
+        Receive<DeviceValues>(values => SendOrBuffer(new NodeCommand { Device = values }));
+        Receive<AgentTerminated>(gone => SendOrBuffer(new NodeCommand { Gone = gone.Incarnation }));
+        Receive<AgentDisconnected>(cutOff => SendOrBuffer(new NodeCommand { CutOff = cutOff.Incarnation }));
+        Receive<JournalWritabilityChanged>(writable => SendOrBuffer(new NodeCommand { Writable = writable.IsWritable }));
+        Receive<NodeRemoved>(_ => SendOrBuffer(new NodeCommand { Removed = true }));
         Receive<StopNode>(_ =>
         {
             // An older seed ignores the command, so the proxy cannot wait for the node actor to stop.
-            Send(new NodeOrder { Stop = true });
+            Send(new NodeCommand { Stop = true });
             Context.Stop(Self);
         });
-        Receive<AggregateQuery>(_ => _region.Forward(new ShardingEnvelope(_nodeId, new NodeOrder { Values = true })));
+        Receive<AggregateQuery>(_ => _region.Forward(new ShardingEnvelope(_nodeId, new NodeCommand { Values = true })));
         Receive<AgentRequest>(request => _region.Forward(new ShardingEnvelope(_nodeId, NodeMessageMapper.ToProto(request))));
     }
 
     /// <summary>Sends the node name, which the node actor acknowledges, and schedules a retry.</summary>
     private void SendHandshake(string name, TimeSpan retryDelay)
     {
-        Send(new NodeOrder { Named = name });
+        Send(new NodeCommand { Named = name });
         Timers.StartSingleTimer(nameof(HandshakeTimeout), new HandshakeTimeout(name, retryDelay), retryDelay);
     }
 
-    private void SendOrBuffer(NodeOrder command)
+    private void SendOrBuffer(NodeCommand command)
     {
         if (_bufferedCommands is null)
         {
@@ -97,17 +97,17 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
         }
 
         // Keep only the latest command of each type so that the buffer stays bounded while the node actor is unavailable.
-        _bufferedCommands.RemoveAll(buffered => buffered.OrderCase == command.OrderCase);
+        _bufferedCommands.RemoveAll(buffered => buffered.CommandCase == command.CommandCase);
         _bufferedCommands.Add(command);
     }
 
-    private void Send(NodeOrder command) => _region.Tell(new ShardingEnvelope(_nodeId, command), Self);
+    private void Send(NodeCommand command) => _region.Tell(new ShardingEnvelope(_nodeId, command), Self);
 
-    private void HandleNodeEvent(NodeNews nodeEvent)
+    private void HandleNodeEvent(NodeUpdate nodeEvent)
     {
-        switch (nodeEvent.NewsCase)
+        switch (nodeEvent.UpdateCase)
         {
-            case NodeNews.NewsOneofCase.Here:
+            case NodeUpdate.UpdateOneofCase.Here:
                 Timers.Cancel(nameof(HandshakeTimeout));
                 Context.Watch(Sender);
                 foreach (var buffered in _bufferedCommands ?? [])
@@ -117,26 +117,26 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
 
                 _bufferedCommands = null;
                 break;
-            case NodeNews.NewsOneofCase.Readable:
+            case NodeUpdate.UpdateOneofCase.Readable:
                 _consumers.Fleet.Tell(new NodeHistoryRecovered(_nodeId), Self);
                 break;
-            case NodeNews.NewsOneofCase.Ready:
+            case NodeUpdate.UpdateOneofCase.Ready:
                 Context.Parent.Tell(new NodeStorageReady(_nodeId, nodeEvent.Ready));
                 break;
-            case NodeNews.NewsOneofCase.Trouble:
-                Context.Parent.Tell(new NodeStorageFailed(_nodeId, nodeEvent.Trouble.Writing, nodeEvent.Trouble.Why));
+            case NodeUpdate.UpdateOneofCase.JournalError:
+                Context.Parent.Tell(new NodeStorageFailed(_nodeId, nodeEvent.JournalError.Writing, nodeEvent.JournalError.Reason));
                 break;
-            case NodeNews.NewsOneofCase.HistoryError:
+            case NodeUpdate.UpdateOneofCase.HistoryError:
                 Context.Parent.Tell(new NodeHistoryFailed(_nodeId, nodeEvent.HistoryError));
                 break;
-            case NodeNews.NewsOneofCase.Greeted:
+            case NodeUpdate.UpdateOneofCase.Greeted:
                 Context.Parent.Tell(
                     new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(nodeEvent.Greeted)));
                 break;
-            case NodeNews.NewsOneofCase.Backfill:
+            case NodeUpdate.UpdateOneofCase.Backfill:
                 Context.Parent.Tell(NodeMessageMapper.FromProto(_nodeId, nodeEvent.Backfill));
                 break;
-            case NodeNews.NewsOneofCase.History:
+            case NodeUpdate.UpdateOneofCase.History:
                 CompleteHistoryRequest(nodeEvent.History);
                 break;
         }
@@ -151,14 +151,15 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
         }
 
         _pendingRequests[++_lastRequestId] = (Sender, _schemas);
-        var request = new HistoryNeeded { Ask = _lastRequestId, FromMs = query.FromMs, ToMs = query.ToMs, SupportsSchemaDeltas = true };
+        var request =
+            new HistoryIndexRequest { RequestId = _lastRequestId, FromMs = query.FromMs, ToMs = query.ToMs, SupportsSchemaDeltas = true };
         request.Schemas.Add(_schemas.Hashes);
-        Send(new NodeOrder { History = request });
+        Send(new NodeCommand { History = request });
     }
 
-    private void CompleteHistoryRequest(HistoryPlaces locations)
+    private void CompleteHistoryRequest(HistoryIndexResponse locations)
     {
-        if (!_pendingRequests.Remove(locations.Ask, out var request))
+        if (!_pendingRequests.Remove(locations.RequestId, out var request))
         {
             return;
         }

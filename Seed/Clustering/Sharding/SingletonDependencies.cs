@@ -15,7 +15,7 @@ internal sealed record SingletonDependencies(IActorContext Supervisor, IActorRef
     {
         if (LinkTracker.GetProxyManager(agent) is { } seed)
         {
-            seed.Tell(new AgentNews { Address = agent.ToString(), Status = (int)MemberStatus.Down }, ActorRefs.NoSender);
+            seed.Tell(new AgentUpdate { Address = agent.ToString(), Status = (int)MemberStatus.Down }, ActorRefs.NoSender);
         }
         else
         {

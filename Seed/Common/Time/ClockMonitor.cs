@@ -232,8 +232,8 @@ internal sealed class ClockMonitor : TimeProvider
             var lead = now - _trusted;
             if (lead < -MaxSkew)
             {
-                return $"the system clock jumped back by {Durations.Say(-ToMs(_pendingJump))}, and the seed is ignoring the jump; correct "
-                    + "the clock or, if it is correct, stop the seed and delete seed/clock.json in the data directory";
+                return $"the system clock jumped back by {Durations.Format(-ToMs(_pendingJump))}, and the seed is ignoring the jump; "
+                    + "correct the clock or, if it is correct, stop the seed and delete seed/clock.json in the data directory";
             }
 
             if (lead - _downtime > MaxSkew && (!IsLastingForwardJump || lead > JumpTimeout))

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 /// <summary>Records the features of a Grafana dashboard that a board cannot represent, and where they were used.</summary>
 internal sealed class GrafanaDroppedFeatures
 {
-    private const int MaxListedPlaces = 5;
+    private const int MaxListedLocations = 5;
 
     private readonly OrderedDictionary<string, List<string>> _dropped = [];
 
@@ -26,8 +26,8 @@ internal sealed class GrafanaDroppedFeatures
     }
 
     public IEnumerable<string> GetNotes() =>
-        _dropped.Select(item => $"dropped {item.Key}: {FormatPlaces(item.Value)}; {GrafanaHints.Get(item.Key)}");
+        _dropped.Select(item => $"dropped {item.Key}: {FormatLocations(item.Value)}; {GrafanaHints.Get(item.Key)}");
 
-    private static string FormatPlaces(List<string> places) => string.Join(", ", places.Distinct().Take(MaxListedPlaces))
-        + (places.Distinct().Count() - MaxListedPlaces is > 0 and var rest ? $" and {rest} more" : "");
+    private static string FormatLocations(List<string> places) => string.Join(", ", places.Distinct().Take(MaxListedLocations))
+        + (places.Distinct().Count() - MaxListedLocations is > 0 and var rest ? $" and {rest} more" : "");
 }

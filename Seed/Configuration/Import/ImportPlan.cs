@@ -175,7 +175,7 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         var valid = planned.FindAll(entry => !entry.IsSkipped);
         WarnAboutObsoleteChecks();
         var (_, warnings) = service.PutAll(
-            [.. valid.Select(entry => (entry.Report.Kind, CreateBatchEntry(entry)))], request.DryRun, request.Who, caller);
+            [.. valid.Select(entry => (entry.Report.Kind, CreateBatchEntry(entry)))], request.DryRun, request.User, caller);
         foreach (var entry in planned.Where(entry => entry.IsSkipped))
         {
             entry.Report.Notes.Clear();

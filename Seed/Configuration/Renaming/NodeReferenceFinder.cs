@@ -28,9 +28,9 @@ internal sealed class NodeReferenceFinder(FleetRow before, FleetRow after, NodeR
         return Describe($"{kind}/{item.Name}{location}", matches);
     }
 
-    public IEnumerable<string> FindIn(SilenceInfo silence) => Describe(
-        $"silence {silence.Id}",
-        new[] { silence.Node, silence.Labels.GetValueOrDefault("node", "") }
+    public IEnumerable<string> FindIn(MuteInfo mute) => Describe(
+        $"silence {mute.Id}",
+        new[] { mute.Node, mute.Labels.GetValueOrDefault("node", "") }
             .Where(pattern => !pattern.Equals(before.Name, StringComparison.OrdinalIgnoreCase))
             .Select(pattern => (NamePattern.MatchesHost(pattern, before.Name), NamePattern.MatchesHost(pattern, after.Name))));
 

@@ -37,7 +37,7 @@ internal sealed class RenameNodeHandler(
 
         var fleet = await NodeSelection.ReadAsync(router).ConfigureAwait(false);
         await ValidateAsync(node, request.Name, fleet).ConfigureAwait(false);
-        var rename = new NodeRename(node.Identity.Name, request.Name, time.GetUtcNow().ToUnixTimeMilliseconds(), request.Who);
+        var rename = new NodeRename(node.Identity.Name, request.Name, time.GetUtcNow().ToUnixTimeMilliseconds(), request.User);
         var updater = new NodeReferenceUpdater(
             rename,
             fleet.Rows.Where(row => row.Id != node.NodeId),
@@ -46,10 +46,10 @@ internal sealed class RenameNodeHandler(
         var warnings = await FindReferencesAsync(node, rename.To, updater, kinds).ConfigureAwait(false);
         if (request.DryRun)
         {
-            return new OperatorDone { Text = $"Would rename {rename.From} to {rename.To}", Warnings = { warnings } };
+            return new CommandSucceeded { Text = $"Would rename {rename.From} to {rename.To}", Warnings = { warnings } };
         }
 
-        store.Update(request.Who, snapshot =>
+        store.Update(request.User, snapshot =>
         {
             EnsureNoPendingRename(AssignedNames.From(snapshot), node.NodeId, rename, fleet);
             return updater.GetChanges(snapshot, node.NodeId, kinds.Union([Invitation.Kind]));
@@ -68,7 +68,7 @@ internal sealed class RenameNodeHandler(
         }
 
         // The audit entry has the start time of the request, at which the node had its old name.
-        return new OperatorDone { Text = $"Renamed {rename.From} to {rename.To}", Node = rename.From, Warnings = { warnings } };
+        return new CommandSucceeded { Text = $"Renamed {rename.From} to {rename.To}", Node = rename.From, Warnings = { warnings } };
     }
 
     private static bool IsSameName(string? first, string second) => second.Equals(first, StringComparison.OrdinalIgnoreCase);
@@ -101,7 +101,7 @@ internal sealed class RenameNodeHandler(
         var seedNames = (await AskAsync<SeedList>(seeds, new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(seed => seed.Name);
         var reason = node switch
         {
-            { Standing.RetiredMs: > 0 } => "it is retired",
+            { Status.RetiredMs: > 0 } => "it is retired",
             { Identity.IsDevice: true } => "it is a device, which has the name of its check",
             _ when seedNames.Contains(oldName) => "it is the host of a seed, and has the name of that seed",
             _ when oldName == name => "it already has this name",
@@ -136,7 +136,7 @@ internal sealed class RenameNodeHandler(
             where item.Source != ConfigItemSource.Default
             from warning in finder.FindIn(kind, item)
             select warning;
-        List<string> warnings = [.. entryWarnings, .. alerts.Silences.SelectMany(finder.FindIn)];
+        List<string> warnings = [.. entryWarnings, .. alerts.Mutes.SelectMany(finder.FindIn)];
         return warnings.Count > MaxWarnings
             ? [.. warnings.Take(MaxWarnings), $"{warnings.Count - MaxWarnings} more entries are affected"]
             : warnings;

@@ -31,7 +31,7 @@ internal sealed class JournalAuditImporter(
             ToMs = long.MaxValue,
             Limit = includeCommands ? 0 : 1,
         };
-        if (await queryJournal(query).ConfigureAwait(false) is not AlertsAnswer journal)
+        if (await queryJournal(query).ConfigureAwait(false) is not AlertsResponse journal)
         {
             return;
         }
@@ -48,22 +48,23 @@ internal sealed class JournalAuditImporter(
         }
     }
 
-    private void ImportCommands(AlertsAnswer journal)
+    private void ImportCommands(AlertsResponse journal)
     {
         var alerts = journal.Alerts.ToLookup(alert => alert.Id, StringComparer.Ordinal);
-        List<AuditEntry> entries = [.. journal.Deeds
-            .Where(entry => entry.Word.TimeMs < _startMs && !IsRuleAction(entry) && !entry.IsRename)
+        List<AuditEntry> entries = [.. journal.OperatorEvents
+            .Where(entry => entry.Attribution.TimeMs < _startMs && !IsRuleAction(entry) && !entry.IsRename)
             .Select(entry => JournalAuditMapper.MapCommand(entry, alerts[entry.AlertId].FirstOrDefault()))
             .Where(entry => !IsRecordedByPipeline(entry))];
         store.Import(SourceName, entries, new AuditPosition { Sequence = _startMs });
     }
 
-    private void ImportActions(AlertsAnswer journal)
+    private void ImportActions(AlertsResponse journal)
     {
         List<AuditEntry> entries =
         [
-            .. journal.Deeds.Where(IsRuleAction).Select(entry => JournalAuditMapper.MapCommand(entry, alert: null)),
-            .. journal.Deeds.Where(entry => entry.Action is { EndedMs: > 0 }).Select(entry => JournalAuditMapper.MapResult(entry.Action)),
+            .. journal.OperatorEvents.Where(IsRuleAction).Select(entry => JournalAuditMapper.MapCommand(entry, alert: null)),
+            .. journal.OperatorEvents.Where(entry => entry.Action is { EndedMs: > 0 })
+            .Select(entry => JournalAuditMapper.MapResult(entry.Action)),
         ];
         if (entries.FindAll(entry => !_importedIds.Contains(entry.Id)) is { Count: > 0 } added)
         {
@@ -73,8 +74,8 @@ internal sealed class JournalAuditImporter(
         _importedIds = [.. entries.Select(entry => entry.Id)];
     }
 
-    private bool IsRuleAction(AlertDeed entry) =>
-        entry.Action is not null && entry.Word.Who.StartsWith(ruleUserPrefix, StringComparison.Ordinal);
+    private bool IsRuleAction(OperatorEvent entry) =>
+        entry.Action is not null && entry.Attribution.User.StartsWith(ruleUserPrefix, StringComparison.Ordinal);
 
     /// <summary>Detects a command that was audited before the first import, for example by a seed that was upgraded earlier.</summary>
     private bool IsRecordedByPipeline(AuditEntry entry)

@@ -11,18 +11,19 @@ internal static class JournalAuditMapper
     /// <summary>The credential of imported entries. The journal does not record how a user was authenticated.</summary>
     public const string Credential = "journal";
 
-    /// <summary>Maps an acknowledgment, a silence or the start of an action.</summary>
+    /// <summary>Maps an acknowledgment, a mute or the start of an action.</summary>
     /// <param name="alert">The alert that the entry refers to, or null if it is unknown.</param>
-    public static AuditEntry MapCommand(AlertDeed entry, AlertInfo? alert)
+    public static AuditEntry MapCommand(OperatorEvent entry, AlertInfo? alert)
     {
-        var word = entry.Word;
+        var attribution = entry.Attribution;
         if (entry.Action is { } action)
         {
-            return CreateEntry(DescribeAction("action.start", action, word.Why), word.Who, word.TimeMs, $"start {action.Id}");
+            return CreateEntry(
+                DescribeAction("action.start", action, attribution.Reason), attribution.User, attribution.TimeMs, $"start {action.Id}");
         }
 
         // Infer the type from the text, because the journal has no type field. The wording varies by release.
-        var name = entry.What.Split(' ') switch
+        var name = entry.Description.Split(' ') switch
         {
             ["acknowledged", ..] => "alert.acknowledge",
             ["silenced" or "muted", ..] => "silence.create",
@@ -30,13 +31,14 @@ internal static class JournalAuditMapper
             _ => "alert.unacknowledge",
         };
         var (node, check) = alert is null ? ("", "") : AlertTargets.GetNames(alert);
-        var detail = word.Why.Length > 0 ? $"{entry.What}: {word.Why}" : entry.What;
+        var detail = attribution.Reason.Length > 0 ? $"{entry.Description}: {attribution.Reason}" : entry.Description;
         var auditEvent = new AuditEvent(name, entry.AlertId, detail) { Node = node, Check = check };
-        return CreateEntry(auditEvent, word.Who, word.TimeMs, $"{name} {word.TimeMs} {word.Who} {entry.AlertId} {word.Why}");
+        return CreateEntry(auditEvent, attribution.User, attribution.TimeMs,
+            $"{name} {attribution.TimeMs} {attribution.User} {entry.AlertId} {attribution.Reason}");
     }
 
     /// <summary>Maps the result of an action that has ended.</summary>
-    public static AuditEntry MapResult(MachineAction action)
+    public static AuditEntry MapResult(ActionRecord action)
     {
         var auditEvent = action.ExitCode == 0
             ? DescribeAction("action.complete", action, action.Outcome)
@@ -45,10 +47,10 @@ internal static class JournalAuditMapper
                 Outcome = AuditOutcome.Failed,
                 Error = action.Outcome,
             };
-        return CreateEntry(auditEvent, action.Word.Who, action.EndedMs, $"result {action.Id}");
+        return CreateEntry(auditEvent, action.Attribution.User, action.EndedMs, $"result {action.Id}");
     }
 
-    private static AuditEvent DescribeAction(string name, MachineAction action, string detail) =>
+    private static AuditEvent DescribeAction(string name, ActionRecord action, string detail) =>
         new(name, $"{action.Verb} {action.Target}", detail) { Node = action.Node };
 
     private static AuditEntry CreateEntry(AuditEvent auditEvent, string user, long timeMs, string key)

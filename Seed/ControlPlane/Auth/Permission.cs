@@ -14,7 +14,7 @@ internal enum Permission
 
     ReportJobs = 4,
 
-    /// <summary>Acknowledge and silence alerts, and manage maintenance and incidents.</summary>
+    /// <summary>Acknowledge and mute alerts, and manage maintenance and incidents.</summary>
     Operate = 8,
 
     /// <summary>Run actions and read logs on nodes.</summary>

@@ -33,8 +33,8 @@ internal sealed class RetentionUpdater(ConfigStore store, SeedProblemRegistry pr
     {
         var change = retention.PeriodMs >= SettingDefinition.MaxDuration.TotalMilliseconds
             ? "is now"
-            : $"was shortened from {Durations.Say(retention.PeriodMs)} to";
-        return $"{definition.Name} {change} {Durations.Say(retention.PendingMs)}; "
+            : $"was shortened from {Durations.Format(retention.PeriodMs)} to";
+        return $"{definition.Name} {change} {Durations.Format(retention.PendingMs)}; "
             + $"older data will be deleted after {TimestampFormat.Format(retention.PendingSinceMs + (long)delay.TotalMilliseconds)} UTC, "
             + "unless you revert the change";
     }

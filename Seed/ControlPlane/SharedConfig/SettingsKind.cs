@@ -58,8 +58,8 @@ internal sealed class SettingsKind(
         return new PreparedChange([change, .. name == TwoFactorPolicy.Name ? getBlockedSessionDeletions(snapshot) : []])
         {
             Warnings = [.. shortened.Select(d =>
-                $"{d.Name} is now shorter; data older than {Durations.Say((long)after.GetDuration(d).TotalMilliseconds)} will be deleted "
-                    + "after the grace period (a day by default)")],
+                $"{d.Name} is now shorter; data older than {Durations.Format((long)after.GetDuration(d).TotalMilliseconds)} "
+                    + "will be deleted after the grace period (a day by default)")],
         };
     }
 

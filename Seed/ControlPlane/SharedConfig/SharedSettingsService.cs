@@ -125,5 +125,5 @@ internal sealed class SharedSettingsService(
 
     private static string FormatRetention(SharedSettings settings) => string.Join(", ", SettingDefinition.All
         .Where(d => d.Block == SettingDefinition.KeepRaw.Block)
-        .Select(d => $"{d.Key} {Durations.Say((long)settings.GetDuration(d).TotalMilliseconds)}"));
+        .Select(d => $"{d.Key} {Durations.Format((long)settings.GetDuration(d).TotalMilliseconds)}"));
 }

@@ -27,7 +27,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     private readonly ActionTicketStore _tickets;
 
     /// <summary>The actions that are in progress or have recently completed.</summary>
-    private readonly ConcurrentDictionary<ulong, MachineAction> _trackedActions = [];
+    private readonly ConcurrentDictionary<ulong, ActionRecord> _trackedActions = [];
 
     private readonly CancellationTokenSource _stoppingCts = new();
 
@@ -35,7 +35,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     {
         _dependencies = dependencies;
         _tickets = new ActionTicketStore(dependencies.Clock);
-        Receive<MachineAction>(started =>
+        Receive<ActionRecord>(started =>
         {
             if (_trackedActions.TryAdd(started.Id, started))
             {
@@ -46,12 +46,12 @@ internal sealed class ActionCoordinator : ReceiveActor
         {
             // The action may already be tracked, because the in-memory state is updated before the journal write completes.
             _trackedActions[remediation.Action.Id] = remediation.Action;
-            _ = ExecuteAsync(remediation.Action, new DoAction
+            _ = ExecuteAsync(remediation.Action, new RunAction
             {
                 Ticket = remediation.Action.Id,
                 Verb = remediation.Action.Verb,
                 Target = remediation.Action.Target,
-                Who = remediation.Action.Word.Who,
+                User = remediation.Action.Attribution.User,
                 Alert = remediation.Action.Alert,
             });
         });
@@ -63,10 +63,10 @@ internal sealed class ActionCoordinator : ReceiveActor
         ReceiveRequest<RolloutRequest>(rollouts.HandleAsync);
         ReceiveRequest<ActionsQuery>(ListAsync);
         ReceiveRequest<DiskUsageQuery>(GetDiskUsageAsync);
-        ReceiveRequest<DoAction>(BeginAsync);
+        ReceiveRequest<RunAction>(BeginAsync);
         ReceiveRequest<ActionNext>(GetNextOutputAsync);
         ReceiveRequest<ActionStop>(
-            stop => WithNodeAsync(stop.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Stop = stop })));
+            stop => WithNodeAsync(stop.Node, node => SendToAgentAsync(node.NodeId, new AgentActionRequest { Stop = stop })));
     }
 
     private long NowMs => _dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -92,9 +92,9 @@ internal sealed class ActionCoordinator : ReceiveActor
 
     private Task<IMessage> ListAsync(ActionsQuery query) => WithNodeAsync(query.Node, async node =>
     {
-        var response = await SendToAgentAsync(node.NodeId, new ActionAsked { List = query }).ConfigureAwait(false);
-        var allowed = response as ActionsAllowed ?? new ActionsAllowed { Problem = ((QueryRefused)response).Text };
-        return new ActionsAllowed(allowed) { Ticket = _tickets.Issue() };
+        var response = await SendToAgentAsync(node.NodeId, new AgentActionRequest { List = query }).ConfigureAwait(false);
+        var allowed = response as AllowedActions ?? new AllowedActions { Problem = ((QueryRefused)response).Text };
+        return new AllowedActions(allowed) { Ticket = _tickets.Issue() };
     });
 
     private Task<IMessage> GetDiskUsageAsync(DiskUsageQuery query) => WithNodeAsync(query.Node, async node =>
@@ -104,7 +104,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         return response is DiskUsage usage ? new DiskUsage(usage) { Node = node.Identity?.Name ?? node.NodeId } : response;
     });
 
-    private async Task<IMessage> BeginAsync(DoAction action)
+    private async Task<IMessage> BeginAsync(RunAction action)
     {
         if (!_tickets.TryRedeem(action.Ticket))
         {
@@ -127,10 +127,10 @@ internal sealed class ActionCoordinator : ReceiveActor
                 return await DispatchAsync(node.NodeId, action).ConfigureAwait(false);
             }
 
-            var auditEntry = new MachineAction
+            var auditEntry = new ActionRecord
             {
                 Id = action.Ticket,
-                Word = new AlertWord { Who = action.Who, Why = action.Why, TimeMs = NowMs },
+                Attribution = new Attribution { User = action.User, Reason = action.Reason, TimeMs = NowMs },
                 NodeId = node.NodeId,
                 Node = node.Identity?.Name ?? node.NodeId,
                 Verb = action.Verb,
@@ -149,7 +149,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     }
 
     /// <summary>Runs an action that has already been audited and records its result on completion.</summary>
-    private async Task<IMessage> ExecuteAsync(MachineAction auditEntry, DoAction action)
+    private async Task<IMessage> ExecuteAsync(ActionRecord auditEntry, RunAction action)
     {
         var response = await DispatchAsync(auditEntry.NodeId, action).ConfigureAwait(false);
         switch (response)
@@ -170,16 +170,16 @@ internal sealed class ActionCoordinator : ReceiveActor
     }
 
     /// <summary>Sends an action to the agent. A ticket is requested first, so that the agent can reject stale requests.</summary>
-    private async Task<IMessage> DispatchAsync(string nodeId, DoAction action)
+    private async Task<IMessage> DispatchAsync(string nodeId, RunAction action)
     {
-        var response = await SendToAgentAsync(nodeId, new ActionAsked { List = new ActionsQuery() }).ConfigureAwait(false);
-        if (response is not ActionsAllowed { Ticket: var ticket })
+        var response = await SendToAgentAsync(nodeId, new AgentActionRequest { List = new ActionsQuery() }).ConfigureAwait(false);
+        if (response is not AllowedActions { Ticket: var ticket })
         {
             return response;
         }
 
         var begin = new ActionBegin { Ticket = ticket, Action = action };
-        response = await SendToAgentAsync(nodeId, new ActionAsked { Begin = begin }).ConfigureAwait(false);
+        response = await SendToAgentAsync(nodeId, new AgentActionRequest { Begin = begin }).ConfigureAwait(false);
         return response is QueryRefused { Reason: QueryRefusal.NoAgent }
             ? new ActionOutput { Id = action.Ticket } // The action may have started before the agent disconnected.
             : response;
@@ -187,7 +187,7 @@ internal sealed class ActionCoordinator : ReceiveActor
 
     private async Task<IMessage> GetNextOutputAsync(ActionNext next)
     {
-        var response = await WithNodeAsync(next.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Next = next }))
+        var response = await WithNodeAsync(next.Node, node => SendToAgentAsync(node.NodeId, new AgentActionRequest { Next = next }))
             .ConfigureAwait(false);
         if (response is not QueryRefused || !_trackedActions.TryGetValue(next.Id, out var action))
         {
@@ -209,13 +209,13 @@ internal sealed class ActionCoordinator : ReceiveActor
     }
 
     /// <summary>Polls the agent for the result, retrying across connection failures.</summary>
-    private async Task WaitForCompletionAsync(MachineAction action)
+    private async Task WaitForCompletionAsync(ActionRecord action)
     {
         var lastResponseTimestamp = _dependencies.Clock.GetTimestamp();
         while (!_stoppingCts.IsCancellationRequested)
         {
             var next = new ActionNext { Id = action.Id, After = -1 };
-            var response = await SendToAgentAsync(action.NodeId, new ActionAsked { Next = next }).ConfigureAwait(false);
+            var response = await SendToAgentAsync(action.NodeId, new AgentActionRequest { Next = next }).ConfigureAwait(false);
             var elapsed = _dependencies.Clock.GetElapsedTime(lastResponseTimestamp);
             switch (response)
             {
@@ -237,9 +237,9 @@ internal sealed class ActionCoordinator : ReceiveActor
         }
     }
 
-    private async Task CompleteAsync(MachineAction action, ActionEnd result)
+    private async Task CompleteAsync(ActionRecord action, ActionEnd result)
     {
-        var ended = new MachineAction(action)
+        var ended = new ActionRecord(action)
         {
             EndedMs = NowMs,
             ExitCode = result.ExitCode,
@@ -251,7 +251,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         await WriteAuditEntryAsync(ended).ConfigureAwait(false);
     }
 
-    private async Task<IMessage> WriteAuditEntryAsync(MachineAction action)
+    private async Task<IMessage> WriteAuditEntryAsync(ActionRecord action)
     {
         try
         {
@@ -263,15 +263,15 @@ internal sealed class ActionCoordinator : ReceiveActor
         }
     }
 
-    private Task<IMessage> SendToAgentAsync(string nodeId, ActionAsked message) =>
+    private Task<IMessage> SendToAgentAsync(string nodeId, AgentActionRequest message) =>
         SendToAgentAsync(_dependencies.Nodes, nodeId, message, RequestTimeout);
 
-    public static async Task<IMessage> SendToAgentAsync(ICanTell nodes, string nodeId, ActionAsked message, TimeSpan timeout)
+    public static async Task<IMessage> SendToAgentAsync(ICanTell nodes, string nodeId, AgentActionRequest message, TimeSpan timeout)
     {
         try
         {
             var request = new AgentRequest(
-                nodeId, requestId => new ActionAsked(message) { Ask = requestId })
+                nodeId, requestId => new AgentActionRequest(message) { RequestId = requestId })
             { IsSupported = AgentRequest.SupportsActions };
             return await nodes.Ask<IMessage>(request, timeout).ConfigureAwait(false);
         }

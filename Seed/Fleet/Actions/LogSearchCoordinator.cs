@@ -61,8 +61,8 @@ internal sealed class LogSearchCoordinator(ICanTell nodes, ICanTell fleet, TimeP
                 FreeTextTruncator.Truncate(ControlCharEscaper.Escape(pattern)));
         }
 
-        var who = search.Who[..Math.Min(search.Who.Length, MaxUserLength)];
-        var agentSearch = new LogSearch(search) { Scope = null, Owner = "", Who = who };
+        var user = search.User[..Math.Min(search.User.Length, MaxUserLength)];
+        var agentSearch = new LogSearch(search) { Scope = null, Owner = "", User = user };
         agentSearch.Nodes.Clear();
         var searches = names.Keys.ToDictionary(id => id, CreateNodeSearch);
         var results = await SearchNodesAsync(searches, names, builder).ConfigureAwait(false);
@@ -161,7 +161,7 @@ internal sealed class LogSearchCoordinator(ICanTell nodes, ICanTell fleet, TimeP
             Interlocked.Add(ref searchedCount, response.SearchedNodes > 0 ? 1 : 0);
             if (response.SearchedNodes > 0
                 && await fleet.Ask<object>(new FleetNodeQuery(id), NodeLogSearch.SearchTimeout, cancellationToken).ConfigureAwait(false)
-                    is FleetNode { Standing.ClockSkewMs: > MaxClockSkewMs or < -MaxClockSkewMs })
+                    is FleetNode { Status.ClockSkewMs: > MaxClockSkewMs or < -MaxClockSkewMs })
             {
                 builder.Warn(LogWarningKinds.Incomplete, "clock skew exceeds one minute, so matches may be outside the time range", name);
             }

@@ -14,7 +14,7 @@ internal sealed record RolloutDependencies(
 /// <summary>Runs the action of a rollout on one node, and verifies that the node and the target are still up afterward.</summary>
 /// <param name="command">The action, with the ID of the node.</param>
 /// <param name="wait">How long the node may take to come back.</param>
-internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, RolloutDependencies dependencies)
+internal sealed partial class NodeActionRun(RunAction command, TimeSpan wait, RolloutDependencies dependencies)
 {
     /// <summary>A reboot or a crash begins only after the action has returned, so the node must keep reporting for this long.</summary>
     private const long SettleMs = 5_000;
@@ -112,7 +112,7 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
         };
     }
 
-    private static bool IsUp(FleetNode? node) => node is { Standing.State: AvailabilityState.AvailabilityUp, Identity: not null };
+    private static bool IsUp(FleetNode? node) => node is { Status.State: AvailabilityState.AvailabilityUp, Identity: not null };
 
     /// <summary>Identifies the agent process. An agent that stops with undelivered samples keeps its incarnation.</summary>
     private static (ulong? Incarnation, long? StartedMs) GetProcess(FleetNode? node) =>
@@ -152,10 +152,10 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
 
     /// <summary>Returns the state of the target, or null if the node does not list it.</summary>
     private async Task<string?> GetStateAsync() =>
-        (await dependencies.Send(new ActionsQuery { Node = command.Node }).ConfigureAwait(false) as ActionsAllowed)
+        (await dependencies.Send(new ActionsQuery { Node = command.Node }).ConfigureAwait(false) as AllowedActions)
             ?.Actions.FirstOrDefault(action => ActionSession.Matches(command, action))?.State;
 
-    private string FormatTimeout() => $"the node did not come back within {Durations.Say((long)wait.TotalMilliseconds)}";
+    private string FormatTimeout() => $"the node did not come back within {Durations.Format((long)wait.TotalMilliseconds)}";
 
     /// <summary>Waits until one agent process has sent samples for <see cref="SettleMs"/>. Returns null on a timeout.</summary>
     private async Task<FleetNode?> WaitUntilStableAsync(CancellationToken cancellationToken)
@@ -165,15 +165,15 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
         while (dependencies.Clock.GetElapsedTime(start) < wait + TimeSpan.FromMilliseconds(SettleMs))
         {
             var node = await dependencies.FindNode(command.Node).ConfigureAwait(false);
-            if (!IsUp(node) || node!.Vitals is not { TimeMs: > 0 })
+            if (!IsUp(node) || node!.Summary is not { TimeMs: > 0 })
             {
                 first = null;
             }
-            else if (first is null || GetProcess(first) != GetProcess(node) || node.Vitals.TimeMs < first.Vitals.TimeMs)
+            else if (first is null || GetProcess(first) != GetProcess(node) || node.Summary.TimeMs < first.Summary.TimeMs)
             {
                 first = node.Clone();
             }
-            else if (node.Vitals.TimeMs - first.Vitals.TimeMs >= SettleMs)
+            else if (node.Summary.TimeMs - first.Summary.TimeMs >= SettleMs)
             {
                 return node;
             }

@@ -27,7 +27,7 @@ internal sealed class NodeLogSearch(ICanTell nodes, string nodeId, LogSearch sea
     {
         if (_cursor.Length > 0)
         {
-            var request = new ActionAsked { LogPoll = new LogPoll { Cursor = _cursor } };
+            var request = new AgentActionRequest { LogPoll = new LogPoll { Cursor = _cursor } };
             return HandleResponse(await ActionCoordinator.SendToAgentAsync(nodes, nodeId, request, PollTimeout).ConfigureAwait(false));
         }
 
@@ -55,7 +55,7 @@ internal sealed class NodeLogSearch(ICanTell nodes, string nodeId, LogSearch sea
     private Task<IMessage> SendSearchAsync()
     {
         _lastSearchTimestamp = time.GetTimestamp();
-        return ActionCoordinator.SendToAgentAsync(nodes, nodeId, new ActionAsked { LogSearch = search }, SearchTimeout);
+        return ActionCoordinator.SendToAgentAsync(nodes, nodeId, new AgentActionRequest { LogSearch = search }, SearchTimeout);
     }
 
     private LogResults HandleResponse(IMessage response)

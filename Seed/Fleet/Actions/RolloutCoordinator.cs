@@ -45,7 +45,7 @@ internal sealed class RolloutCoordinator(Func<Task<IMessage>> getFleet, RolloutD
                     rollout.Start(request, stopping);
                     break;
                 case RolloutOperation.Stop:
-                    rollout.Stop($"{request.Who} stopped it");
+                    rollout.Stop($"{request.User} stopped it");
                     break;
                 default:
                     rollout.OnPolled();
@@ -63,7 +63,7 @@ internal sealed class RolloutCoordinator(Func<Task<IMessage>> getFleet, RolloutD
 
     private static bool IsInScope(string nodeId, RolloutRequest request) => request.Scope?.Nodes.ContainsKey(nodeId) ?? true;
 
-    private static RolloutNode Describe(string name, ActionsAllowed allowed, DoAction command)
+    private static RolloutNode Describe(string name, AllowedActions allowed, RunAction command)
     {
         var action = allowed.Actions.FirstOrDefault(action => ActionSession.Matches(command, action));
         var problem = allowed.Actions.Count == 0 && allowed.Problem.Length > 0
@@ -99,12 +99,12 @@ internal sealed class RolloutCoordinator(Func<Task<IMessage>> getFleet, RolloutD
             throw new UserError($"the selection has {rows.Count:N0} nodes (max {MaxNodes:N0}); split it by name or label");
         }
 
-        var allowed = new ActionsAllowed[rows.Count];
+        var allowed = new AllowedActions[rows.Count];
         await Parallel.ForAsync(0, rows.Count, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentQueries }, async (i, _) =>
             allowed[i] = rows[i].State != AvailabilityState.AvailabilityUp
-                ? new ActionsAllowed { Problem = $"the node is {rows[i].State.Word()}" }
-                : await dependencies.Send(new ActionsQuery { Node = rows[i].Id }).ConfigureAwait(false) as ActionsAllowed
-                    ?? new ActionsAllowed { Problem = "the agent did not respond" }).ConfigureAwait(false);
+                ? new AllowedActions { Problem = $"the node is {rows[i].State.ToName()}" }
+                : await dependencies.Send(new ActionsQuery { Node = rows[i].Id }).ConfigureAwait(false) as AllowedActions
+                    ?? new AllowedActions { Problem = "the agent did not respond" }).ConfigureAwait(false);
         if (request.Verb.Length == 0)
         {
             var counts = allowed.SelectMany(node => node.Actions).Where(action => Verbs.Contains(action.Verb))
@@ -126,7 +126,7 @@ internal sealed class RolloutCoordinator(Func<Task<IMessage>> getFleet, RolloutD
                 };
         }
 
-        var command = new DoAction { Verb = request.Verb, Target = request.Target };
+        var command = new RunAction { Verb = request.Verb, Target = request.Target };
         var id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         var nodes = rows.Select((row, i) => (row.Id, Describe(row.Name, allowed[i], command))).ToList();
         return (_rollouts[id] = new RolloutRun(id, request, nodes, dependencies)).ToProto();

@@ -116,7 +116,7 @@ internal sealed class RolloutRun(
             }
 
             IdleTimestamp = dependencies.Clock.GetTimestamp();
-            dependencies.Audit(request.Who, new AuditEvent("rollout.complete", $"{plan.Verb} {plan.Target}", Summarize())
+            dependencies.Audit(request.User, new AuditEvent("rollout.complete", $"{plan.Verb} {plan.Target}", Summarize())
             {
                 Outcome = _state == Succeeded ? AuditOutcome.Succeeded : AuditOutcome.Failed,
             });
@@ -147,16 +147,16 @@ internal sealed class RolloutRun(
 
     private async Task RunOnNodeAsync(int index, RolloutRequest request, CancellationToken cancellationToken)
     {
-        var audit = new AuditEvent("action.start", $"{plan.Verb} {plan.Target}", request.Why) { Node = _nodes[index].Name };
-        dependencies.Audit(request.Who, audit);
+        var audit = new AuditEvent("action.start", $"{plan.Verb} {plan.Target}", request.Reason) { Node = _nodes[index].Name };
+        dependencies.Audit(request.User, audit);
         SetState(index, new RolloutNode { State = Running });
-        var command = new DoAction
+        var command = new RunAction
         {
             Node = nodes[index].Id,
             Verb = plan.Verb,
             Target = plan.Target,
-            Who = request.Who,
-            Why = request.Why,
+            User = request.User,
+            Reason = request.Reason,
         };
         var isVerifying = false;
         RolloutNode result;
@@ -180,7 +180,7 @@ internal sealed class RolloutRun(
         // The result of the action itself is recorded when the agent reports it.
         if (result.State == Failed && isVerifying)
         {
-            dependencies.Audit(request.Who, audit with { Action = "action.verify", Outcome = AuditOutcome.Failed, Error = result.Text });
+            dependencies.Audit(request.User, audit with { Action = "action.verify", Outcome = AuditOutcome.Failed, Error = result.Text });
         }
 
         void OnVerifying()

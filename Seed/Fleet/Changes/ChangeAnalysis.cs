@@ -165,12 +165,12 @@ internal sealed class ChangeAnalysis
 
         if (Window.BaselineMs < ReliableBaselineMs)
         {
-            yield return $"Short history: usual ranges are based on only {Durations.Say(Window.BaselineMs)}.";
+            yield return $"Short history: usual ranges are based on only {Durations.Format(Window.BaselineMs)}.";
         }
 
         if (_atMs - Window.History.EndMs >= 60_000)
         {
-            yield return $"No samples are stored for the last {Durations.Say(_atMs - Window.History.EndMs)} of this period.";
+            yield return $"No samples are stored for the last {Durations.Format(_atMs - Window.History.EndMs)} of this period.";
         }
 
         if (_processes is null)

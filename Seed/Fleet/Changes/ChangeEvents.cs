@@ -30,15 +30,15 @@ internal static class ChangeEvents
     }
 
     /// <summary>Omits the outcome of each action, which can contain command output and must not reach a notification.</summary>
-    public static IEnumerable<ChangeEvent> FromActions(AlertsAnswer answer) =>
-        from action in answer.Deeds.Select(entry => entry.Action)
+    public static IEnumerable<ChangeEvent> FromActions(AlertsResponse answer) =>
+        from action in answer.OperatorEvents.Select(entry => entry.Action)
         where action is { Verb: not "log" }
         select new ChangeEvent
         {
-            TimeMs = action.Word.TimeMs,
+            TimeMs = action.Attribution.TimeMs,
             Kind = ChangeEventKind.Action,
             Subject = action.Target,
-            Text = $"action by {action.Word.Who}: {ActionVerbs.ToName(action.Verb)} {action.Target}{FormatResult(action)}",
+            Text = $"action by {action.Attribution.User}: {ActionVerbs.ToName(action.Verb)} {action.Target}{FormatResult(action)}",
         };
 
     /// <summary>Returns the events in the inclusive range, newest first. Repeated events are combined.</summary>
@@ -75,9 +75,9 @@ internal static class ChangeEvents
     public static bool IsRecovery(ChangeEvent e) =>
         IsStart(e) || (e.Kind == ChangeEventKind.State && e.Text == FormatState(AvailabilityState.AvailabilityUp));
 
-    private static string FormatState(AvailabilityState state) => $"node state changed to {state.Word()}";
+    private static string FormatState(AvailabilityState state) => $"node state changed to {state.ToName()}";
 
-    private static string FormatResult(MachineAction action) => action.ExitCode == 0 ? ""
+    private static string FormatResult(ActionRecord action) => action.ExitCode == 0 ? ""
         : action.Rejected ? " (rejected)"
         : ActionResults.GetKind(action.EndKind, action.Outcome) == ActionEndKind.Lost ? $" ({ActionResults.UnknownText})"
         : " (failed)";

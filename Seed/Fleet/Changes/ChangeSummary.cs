@@ -31,7 +31,7 @@ internal static class ChangeSummary
         // The times of events are accurate only to a minute.
         string Describe(ChangeEvent e) =>
             includeAges && (changes.ToMs - e.TimeMs) / 60_000 is > 0 and var minutes
-                ? $"{e.Text} ({Durations.Say(minutes * 60_000)} earlier)"
+                ? $"{e.Text} ({Durations.Format(minutes * 60_000)} earlier)"
                 : e.Text;
     }
 

@@ -55,9 +55,9 @@ internal sealed class ChangesReader(
             metric.OtherNodes = comparison;
         }
 
-        if (Math.Abs(node.Standing?.ClockSkewMs ?? 0) is > MaxClockSkewMs and var skewMs)
+        if (Math.Abs(node.Status?.ClockSkewMs ?? 0) is > MaxClockSkewMs and var skewMs)
         {
-            changes.Notes.Add($"The node and seed clocks differ by {Durations.Say(skewMs)}, so metrics and events are shifted in time.");
+            changes.Notes.Add($"The node and seed clocks differ by {Durations.Format(skewMs)}, so metrics and events are shifted in time.");
         }
 
         return changes;
@@ -193,7 +193,7 @@ internal sealed class ChangesReader(
         };
         try
         {
-            return await alerts.Ask<object>(request, SourceTimeout).ConfigureAwait(false) is AlertsAnswer answer
+            return await alerts.Ask<object>(request, SourceTimeout).ConfigureAwait(false) is AlertsResponse answer
                 ? DiskFindings.FindStored(answer.Alerts.Where(alert => alert.FiredMs >= fromMs), query.AlertSeries)
                 : [];
         }
@@ -218,12 +218,12 @@ internal sealed class ChangesReader(
 
     private Task<HostEvents>[] RequestEvents(string nodeId, ResolvedScope? scope, long fromMs, long atMs) =>
     [
-        RequestAsync<EventsAnswer>(
+        RequestAsync<EventsResponse>(
             membership,
             new EventsQuery { Node = nodeId, FromMs = fromMs, ToMs = atMs + 1 },
             "State changes",
             answer => new HostEvents { Events = { ChangeEvents.FromTransitions(answer.Transitions) } }),
-        RequestAsync<AlertsAnswer>(
+        RequestAsync<AlertsResponse>(
             alerts,
             new AlertsQuery { Node = nodeId, FromMs = fromMs, ToMs = atMs + 1, Limit = 1, Scope = scope },
             "Actions",

@@ -51,7 +51,7 @@ internal static class DiskFindings
         var lines = Summarize(usage, alertSeries);
         if (lines.Count > 0 && changes.ToMs - startedMs > DiskUsageReader.MaxRecentAgeMs)
         {
-            lines.Add($"{usage.Path} was scanned {Durations.Say(changes.ToMs - startedMs)} earlier");
+            lines.Add($"{usage.Path} was scanned {Durations.Format(changes.ToMs - startedMs)} earlier");
         }
 
         AddTo(changes, lines, alertSeries);

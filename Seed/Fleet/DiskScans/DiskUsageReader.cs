@@ -19,7 +19,7 @@ internal static class DiskUsageReader
     /// <returns><see cref="DiskUsage"/> or <see cref="QueryRefused"/>.</returns>
     public static async Task<IMessage> RequestAsync(ICanTell nodes, string nodeId, DiskUsageQuery query, TimeSpan timeout)
     {
-        var request = new ActionAsked { DiskUsage = query };
+        var request = new AgentActionRequest { DiskUsage = query };
         var response = await ActionCoordinator.SendToAgentAsync(nodes, nodeId, request, timeout).ConfigureAwait(false);
         return response switch
         {

@@ -86,7 +86,7 @@ internal static class AvailabilityEvaluator
     /// </summary>
     private static string GetCurrentReason(NodeObservations node, ClockReading now) =>
         node.EvaluatedState is AvailabilityUnreachable or AvailabilityDown && node.LastContactMonotonicMs != NodeObservations.UnsetTimestamp
-            ? $"no heartbeat for {Durations.Say(now.MonotonicMs - node.LastContactMonotonicMs)}"
+            ? $"no heartbeat for {Durations.Format(now.MonotonicMs - node.LastContactMonotonicMs)}"
             : node.EvaluatedReason;
 
     /// <summary>
@@ -150,20 +150,20 @@ internal static class AvailabilityEvaluator
 
     private static string GetUnreachableReason(NodeObservations node, ClockReading now, long inactiveMs) =>
         node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
-            ? $"agent disconnected for {Durations.Say(now.MonotonicMs - node.DisconnectedMonotonicMs)}: {node.LinkCloseReason}"
+            ? $"agent disconnected for {Durations.Format(now.MonotonicMs - node.DisconnectedMonotonicMs)}: {node.LinkCloseReason}"
             : GetSuspectReason(node, inactiveMs);
 
     private static string GetSuspectReason(NodeObservations node, long inactiveMs) =>
         node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
             ? node.LinkCloseReason
-            : $"no heartbeat for {Durations.Say(inactiveMs)}";
+            : $"no heartbeat for {Durations.Format(inactiveMs)}";
 
     private static string GetUpReason(NodeObservations node, ClockReading now) => node.EvaluatedState switch
     {
         _ when node.RebootReason is { } reason => reason,
         _ when node.HasRestarted => "agent restarted",
         AvailabilitySuspect or AvailabilityUnreachable =>
-            $"recovered after {Durations.Say(now.MonotonicMs - node.SuspectSinceMonotonicMs)}",
+            $"recovered after {Durations.Format(now.MonotonicMs - node.SuspectSinceMonotonicMs)}",
         AvailabilityDown or AvailabilityUnknown => "reporting resumed",
         _ => "reporting",
     };

@@ -28,7 +28,7 @@ internal sealed class AvailabilityHistory
     /// <summary>A transition takes about 250 bytes, so the histories of all nodes or all checks get an eighth of the heap.</summary>
     private const int HeapBytesPerTransition = 2048;
 
-    /// <summary>The availability windows, in the same order as the fields of <see cref="NodeStanding"/>.</summary>
+    /// <summary>The availability windows, in the same order as the fields of <see cref="NodeStatus"/>.</summary>
     public static readonly long[] WindowsMs = [3_600_000, 24L * 3_600_000, 7L * 24 * 3_600_000, 30L * 24 * 3_600_000];
 
     public const int DefaultEventLimit = 10_000;
@@ -58,7 +58,7 @@ internal sealed class AvailabilityHistory
     public MaintenanceSet? GetMaintenanceAt(long nowMs) =>
         MaintenanceWindows is [.., var last] && nowMs >= last.FromMs && nowMs < last.ToMs ? last : null;
 
-    /// <summary>Returns <see cref="NodeStanding.MaintenanceOverriddenMs"/>.</summary>
+    /// <summary>Returns <see cref="NodeStatus.MaintenanceOverriddenMs"/>.</summary>
     public long GetMaintenanceOverriddenMs(long nowMs) =>
         MaintenanceWindows is [.., var last] && last.ToMs <= nowMs && !MaintenanceDue.IsScheduled(last) ? last.FromMs : 0;
 
@@ -263,9 +263,9 @@ internal sealed class AvailabilityHistory
         AvailabilityCalculator.GetTotals(GetReportIntervals(firstSeenMs, nowMs - windowMs, nowMs));
 
     /// <summary>Returns a status that has only the availability fields.</summary>
-    public NodeStanding GetAvailability(long firstSeenMs, long nowMs)
+    public NodeStatus GetAvailability(long firstSeenMs, long nowMs)
     {
-        var status = new NodeStanding();
+        var status = new NodeStatus();
         (status.Availability1H, status.Unobserved1H) = GetTotals(WindowsMs[0], nowMs, firstSeenMs).Ratio;
         (status.Availability24H, status.Unobserved24H) = GetTotals(WindowsMs[1], nowMs, firstSeenMs).Ratio;
         (status.Availability7D, status.Unobserved7D) = GetTotals(WindowsMs[2], nowMs, firstSeenMs).Ratio;

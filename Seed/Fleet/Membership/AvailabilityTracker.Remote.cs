@@ -4,9 +4,9 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 // wins.
 internal sealed partial class AvailabilityTracker
 {
-    private readonly SortedDictionary<string, Dictionary<string, (NodeSight Observation, ulong Incarnation)>> _peerObservations = new(
+    private readonly SortedDictionary<string, Dictionary<string, (ObservedState Observation, ulong Incarnation)>> _peerObservations = new(
         StringComparer.Ordinal);
-    private readonly Dictionary<string, NodeSight> _publishedObservations = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ObservedState> _publishedObservations = new(StringComparer.Ordinal);
 
     /// <summary>The period before <see cref="Start"/> in which this seed did not run, in Unix milliseconds.</summary>
     private (long FromMs, long ToMs) _offlinePeriod;
@@ -15,10 +15,10 @@ internal sealed partial class AvailabilityTracker
     /// Applies the observations of a peer seed. Nodes that are known only to that seed are registered locally if they are alive, or if they
     /// joined while this seed was offline.
     /// </summary>
-    public MembershipEffects ApplyPeerObservations(string seed, NodesSeen report, ClockReading now)
+    public MembershipEffects ApplyPeerObservations(string seed, NodeObservationsUpdate report, ClockReading now)
     {
         var effects = BeginUpdate(now);
-        if (!_peerObservations.TryGetValue(seed, out var observations) || report.All)
+        if (!_peerObservations.TryGetValue(seed, out var observations) || report.Full)
         {
             var droppedNodeIds = observations?.Keys.Except(report.Nodes.Select(n => n.Hello.NodeId)).ToList() ?? [];
             _peerObservations[seed] = observations = new(StringComparer.Ordinal);
@@ -31,13 +31,13 @@ internal sealed partial class AvailabilityTracker
         foreach (var node in report.Nodes.Where(n => n.Hello is { NodeId.Length: > 0 }))
         {
             var hello = WithAssignedName(node.Hello);
-            observations[hello.NodeId] = (node.Sight, hello.Incarnation);
-            if (node.Sight == NodeSight.Alive && state.Find(hello.NodeId) is null
+            observations[hello.NodeId] = (node.State, hello.Incarnation);
+            if (node.State == ObservedState.Alive && state.Find(hello.NodeId) is null
                 && AdmissionPolicy.Evaluate(hello, null, CreateRegistration(state.FindByName(hello.Name), null, now)) is null)
             {
                 RegisterNode(hello, null, null, now, effects);
             }
-            else if (node.Sight != NodeSight.Alive && HasJoinedWhileOffline(node, hello.Name))
+            else if (node.State != ObservedState.Alive && HasJoinedWhileOffline(node, hello.Name))
             {
                 // The node must not disappear in a failover, which would resolve its alerts.
                 RaiseEvent(CreateRegisteredEvent(hello, node.Pool, now), effects);
@@ -48,7 +48,7 @@ internal sealed partial class AvailabilityTracker
             }
 
             UpdateFromPeers(hello.NodeId, hello.Incarnation, now, effects);
-            if (node.Sight != NodeSight.Alive && state.Find(hello.NodeId) is null)
+            if (node.State != ObservedState.Alive && state.Find(hello.NodeId) is null)
             {
                 observations.Remove(hello.NodeId);
             }
@@ -75,7 +75,7 @@ internal sealed partial class AvailabilityTracker
     /// <summary>Applies operator commands that were issued on a peer seed.</summary>
     /// <param name="commands">The maintenance windows and node removals.</param>
     /// <param name="removedIds">The IDs of the nodes that were removed.</param>
-    public MembershipEffects ApplyPeerCommands(OperatorsSaid commands, ClockReading now, out IReadOnlyList<string> removedIds)
+    public MembershipEffects ApplyPeerCommands(OperatorCommandsUpdate commands, ClockReading now, out IReadOnlyList<string> removedIds)
     {
         var effects = BeginUpdate(now);
         foreach (var maintenance in commands.Maintenance.Where(m => m.FromMs - now.WallMs <= ClockMonitor.MaxSkew.TotalMilliseconds))
@@ -106,19 +106,19 @@ internal sealed partial class AvailabilityTracker
     /// <param name="includeAll">
     /// True to include all nodes for a newly connected peer; false to include only the changes since the last incremental call.
     /// </param>
-    public NodesSeen GetLocalObservations(bool includeAll, ClockReading now)
+    public NodeObservationsUpdate GetLocalObservations(bool includeAll, ClockReading now)
     {
-        var report = new NodesSeen { All = includeAll };
+        var report = new NodeObservationsUpdate { Full = includeAll };
         foreach (var (id, node) in state.Nodes)
         {
-            var observation = node.Observations.GetSight(now.MonotonicMs, stateMachine.Timing);
+            var observation = node.Observations.GetObservedState(now.MonotonicMs, stateMachine.Timing);
             var isIncluded = includeAll
-                ? observation != NodeSight.None || node is { IsDevice: false, IsReplaced: false }
+                ? observation != ObservedState.None || node is { IsDevice: false, IsReplaced: false }
                 : _publishedObservations.GetValueOrDefault(id) != observation;
             if (isIncluded)
             {
                 report.Nodes.Add(
-                    new NodeSeen { Hello = node.Hello, Sight = observation, FirstSeenMs = node.FirstSeenMs, Pool = node.Pool });
+                    new NodeObservation { Hello = node.Hello, State = observation, FirstSeenMs = node.FirstSeenMs, Pool = node.Pool });
             }
 
             if (!includeAll)
@@ -131,7 +131,7 @@ internal sealed partial class AvailabilityTracker
     }
 
     /// <summary>Any other unknown node may have been retired by this seed while the peer was offline.</summary>
-    private bool HasJoinedWhileOffline(NodeSeen node, string name) =>
+    private bool HasJoinedWhileOffline(NodeObservation node, string name) =>
         node.FirstSeenMs > _offlinePeriod.FromMs && node.FirstSeenMs <= _offlinePeriod.ToMs
         && !DeviceNode.IsDeviceId(node.Hello.NodeId)
         && state.Find(node.Hello.NodeId) is null
@@ -142,11 +142,13 @@ internal sealed partial class AvailabilityTracker
     {
         if (state.Find(nodeId) is { } node)
         {
-            var observingSeed = _peerObservations.FirstOrDefault(s => s.Value.GetValueOrDefault(nodeId).Observation == NodeSight.Alive).Key;
+            var observingSeed =
+                _peerObservations.FirstOrDefault(s => s.Value.GetValueOrDefault(nodeId).Observation == ObservedState.Alive).Key;
 
             // Ignore shutdowns of earlier incarnations because they do not apply to the current agent process.
             var currentIncarnation = node.Observations.Incarnation;
-            var hasLeft = _peerObservations.Values.Any(s => s.TryGetValue(nodeId, out var report) && report.Observation == NodeSight.Left
+            var hasLeft =
+                _peerObservations.Values.Any(s => s.TryGetValue(nodeId, out var report) && report.Observation == ObservedState.Left
                 && (currentIncarnation == 0 || report.Incarnation == currentIncarnation));
             if (observingSeed != node.Observations.ObservingSeed || hasLeft)
             {
@@ -158,7 +160,7 @@ internal sealed partial class AvailabilityTracker
     private void ApplyMaintenance(NodeRecord node, MaintenanceSet maintenance, ClockReading now, MembershipEffects effects)
     {
         RaiseEvent(maintenance, effects);
-        ApplyInput(node, new NodeInput.MaintenanceScheduled(maintenance.FromMs, maintenance.ToMs, maintenance.Why), now, effects);
+        ApplyInput(node, new NodeInput.MaintenanceScheduled(maintenance.FromMs, maintenance.ToMs, maintenance.Reason), now, effects);
         effects.MarkIdentityChanged(node.Hello.NodeId);
     }
 

@@ -240,8 +240,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             NodeId = node.Hello.NodeId,
             FromMs = now.WallMs,
             ToMs = request.ForMs == 0 ? 0 : now.WallMs + request.ForMs,
-            Why = request.Why,
-            Who = request.Who,
+            Reason = request.Reason,
+            User = request.User,
         };
         ApplyMaintenance(node, maintenance, now, effects);
         return effects;
@@ -267,7 +267,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     public MembershipEffects RemoveNode(NodeRecord node, string user, ClockReading now)
     {
         var effects = BeginUpdate(now);
-        RemoveNode(new NodeForgotten { NodeId = node.Hello.NodeId, Name = node.Hello.Name, TimeMs = now.WallMs, Who = user }, effects);
+        RemoveNode(new NodeForgotten { NodeId = node.Hello.NodeId, Name = node.Hello.Name, TimeMs = now.WallMs, User = user }, effects);
         return effects;
     }
 
@@ -442,7 +442,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         if (_rejections.TryAdd(key, now.MonotonicMs))
         {
-            RaiseEvent(new ClaimRefused { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = requester, Reason = key.Text }, effects);
+            RaiseEvent(new AdmissionRejected { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = requester, Reason = key.Text }, effects);
         }
     }
 

@@ -44,7 +44,7 @@ internal static class CorrectionEvents
     }
 
     /// <summary>Adds the most recently made corrections to a response, and counts the others as omitted.</summary>
-    public static EventsAnswer AddCorrections(this EventsAnswer response, EventsQuery query, IEnumerable<CorrectionEvent> corrections)
+    public static EventsResponse AddCorrections(this EventsResponse response, EventsQuery query, IEnumerable<CorrectionEvent> corrections)
     {
         var sorted = corrections.OrderBy(e => e.Correction.TimeMs).ToList();
         var limit = query.Limit > 0 ? Math.Min(query.Limit, MaxCount) : MaxCount;

@@ -10,7 +10,7 @@ internal readonly struct CorrectionRecorder(MembershipState state, ClockReading 
     /// <summary>Records a correction that applies the interval's state to its time range.</summary>
     public void Record(NodeRecord node, StateInterval interval, bool isUncleanReboot = false)
     {
-        var corrected = new SeedWatched
+        var corrected = new SeedLivenessMarker
         {
             AvailabilityCorrection = new AvailabilityCorrection
             {

@@ -22,10 +22,10 @@ internal sealed partial class MembershipActor
         {
             switch (message.Message)
             {
-                case NodesSeen observations:
+                case NodeObservationsUpdate observations:
                     ApplyEffects(_tracker.ApplyPeerObservations(message.Name, observations, Now), announceNodes: true);
                     break;
-                case OperatorsSaid operatorChanges:
+                case OperatorCommandsUpdate operatorChanges:
                     ApplyEffects(_tracker.ApplyPeerCommands(operatorChanges, Now, out var removedNodeIds));
                     _retirement.ApplyPeerCommands(operatorChanges);
                     foreach (var id in removedNodeIds)
@@ -51,7 +51,7 @@ internal sealed partial class MembershipActor
     {
         if (_peers.Count > 0)
         {
-            var message = new OperatorsSaid();
+            var message = new OperatorCommandsUpdate();
             message.Maintenance.Add(effects.Events.OfType<MaintenanceSet>());
             message.Forgotten.Add(effects.Events.OfType<NodeForgotten>().Where(removal => !removal.Retired));
             message.Retired.Add(effects.Events.OfType<NodeForgotten>().Where(removal => removal.Retired));

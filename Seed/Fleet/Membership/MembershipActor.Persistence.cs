@@ -41,8 +41,8 @@ internal sealed partial class MembershipActor
     /// <inheritdoc/>
     protected override void OnClockCorrected(ClockCorrection correction)
     {
-        _log.Info("The clock was ahead by {Offset}; correcting the recorded times", Durations.Say(correction.OffsetMs));
-        var corrected = new SeedWatched { Correction = correction };
+        _log.Info("The clock was ahead by {Offset}; correcting the recorded times", Durations.Format(correction.OffsetMs));
+        var corrected = new SeedLivenessMarker { Correction = correction };
         State.Apply(corrected);
         Commit([corrected]);
         Self.Tell(TimerKey.Refresh);
@@ -50,7 +50,7 @@ internal sealed partial class MembershipActor
 
     private void RecordSeedHeartbeat(bool isStartup, Action? onCommitted)
     {
-        var heartbeat = new SeedWatched
+        var heartbeat = new SeedLivenessMarker
         {
             TimeMs = Now.WallMs,
             SeedIncarnation = _settings.SeedIncarnation,

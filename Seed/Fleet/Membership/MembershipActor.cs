@@ -48,7 +48,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 {
     private readonly MembershipSettings _settings;
     private readonly MembershipDependencies _dependencies;
-    private readonly Dictionary<string, NodeStanding> _publishedStatuses = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeStatus> _publishedStatuses = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private AvailabilityTracker _tracker;
     private MembershipQueries _queries;
@@ -273,7 +273,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         Receive<ForgetNode>(command => _retirement.Remove(command, Sender), command => State.Find(command.Node) is null);
         Receive<ForgetNode>(command => ExecuteNodeCommand(command.Node, node => _queries.Validate(node, Now), node =>
         {
-            var effects = _tracker.RemoveNode(node, command.Who, Now);
+            var effects = _tracker.RemoveNode(node, command.User, Now);
             ApplyEffects(effects, CreateReplyCallback($"Removed {node.Hello.Name}"));
             PublishToPeers(effects);
             OnNodeRemoved(node.Hello.NodeId);
@@ -343,7 +343,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }
     }
 
-    private Action CreateReplyCallback(string text) => CreateReplyCallback(new OperatorDone { Text = text });
+    private Action CreateReplyCallback(string text) => CreateReplyCallback(new CommandSucceeded { Text = text });
 
     private Action CreateReplyCallback(object response)
     {
@@ -424,7 +424,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }
     }
 
-    private void Publish(NodeRecord node, NodeStanding status, NodeIdentity? identity)
+    private void Publish(NodeRecord node, NodeStatus status, NodeIdentity? identity)
     {
         _publishedStatuses[node.Hello.NodeId] = status;
         var leftBeforeUpgrade = node.History.GetLeftAtMs() < State.GetDepartureCutoffMs(Now.WallMs);

@@ -48,7 +48,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         var scope = new ScopeMatcher(query.Scope);
         var nodes = query.Node.Length > 0 ? [tracker.State.Find(query.Node)!] : tracker.State.Nodes.Values.ToList();
         nodes.RemoveAll(n => !scope.ContainsNode(n.Hello.NodeId));
-        var response = new EventsAnswer();
+        var response = new EventsResponse();
         response.Transitions.Add(Membership.AvailabilityHistory.Find(query, nodes.Select(n => n.History)).Select(WithCurrentName));
         response.AddCorrections(query, nodes.SelectMany(n => CorrectionEvents.Find(query, n.History.Transitions)));
         foreach (var correction in response.Corrections)
@@ -78,7 +78,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         {
             if (node.GetStatusAt(query.TimeMs) is { } status)
             {
-                nodes.Add(new FleetNode { NodeId = id, Identity = node.ToIdentity(), Standing = status });
+                nodes.Add(new FleetNode { NodeId = id, Identity = node.ToIdentity(), Status = status });
             }
 
             shutdowns[id] = ShutdownPeriods.Find(node);
@@ -118,7 +118,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         Hint = "run `clustermonitor node list` to list nodes",
     };
 
-    private void AddRemovals(EventsAnswer response, EventsQuery query, ScopeMatcher scope)
+    private void AddRemovals(EventsResponse response, EventsQuery query, ScopeMatcher scope)
     {
         var removals = tracker.State.RemovedNodes;
         response.RemovalsTruncated = removals.Count >= MembershipState.MaxRemovedNodes && query.FromMs <= removals[0].TimeMs;

@@ -21,7 +21,7 @@ internal sealed class MembershipState : IEventSourcedState
 
     private readonly Dictionary<string, NodeRecord> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _nodeIdByName = new(StringComparer.Ordinal);
-    private readonly List<ClaimRefused> _rejectedAdmissions = [];
+    private readonly List<AdmissionRejected> _rejectedAdmissions = [];
     private readonly List<NodeForgotten> _removedNodes = [];
 
     /// <summary>
@@ -36,7 +36,7 @@ internal sealed class MembershipState : IEventSourcedState
     public IReadOnlyDictionary<string, NodeRecord> Nodes => _nodes;
 
     /// <summary>The most recent rejected admissions, oldest first.</summary>
-    public IReadOnlyList<ClaimRefused> RejectedAdmissions => _rejectedAdmissions;
+    public IReadOnlyList<AdmissionRejected> RejectedAdmissions => _rejectedAdmissions;
 
     /// <summary>The nodes removed by operators, oldest first. Listed as events, and sent to seeds that were offline.</summary>
     public IReadOnlyList<NodeForgotten> RemovedNodes => _removedNodes;
@@ -61,9 +61,9 @@ internal sealed class MembershipState : IEventSourcedState
         _departureCutoffMs == 0 || _departureCutoffMs > nowMs ? nowMs - UpgradeWindowMs : _departureCutoffMs;
 
     /// <summary>Returns all recorded operator commands, used to synchronize a seed that was offline.</summary>
-    public OperatorsSaid GetOperatorCommands()
+    public OperatorCommandsUpdate GetOperatorCommands()
     {
-        var commands = new OperatorsSaid();
+        var commands = new OperatorCommandsUpdate();
         commands.Maintenance.Add(Nodes.Values.Select(n => n.History.MaintenanceWindows.LastOrDefault()).OfType<MaintenanceSet>());
         commands.Forgotten.Add(RemovedNodes.Where(removal => !removal.Retired));
         commands.Retired.Add(RemovedNodes.Where(removal => removal.Retired));
@@ -124,7 +124,7 @@ internal sealed class MembershipState : IEventSourcedState
 
                 _nodes.GetValueOrDefault(change.NodeId)?.History.Add(change);
                 break;
-            case ClaimRefused rejection:
+            case AdmissionRejected rejection:
                 UpdateLastSeedActivity(rejection.TimeMs);
                 _rejectedAdmissions.Add(rejection);
                 if (_rejectedAdmissions.Count > MaxRejectedAdmissions)
@@ -133,13 +133,13 @@ internal sealed class MembershipState : IEventSourcedState
                 }
 
                 break;
-            case SeedWatched { Correction: { } correction }:
+            case SeedLivenessMarker { Correction: { } correction }:
                 Correct(correction);
                 break;
-            case SeedWatched { AvailabilityCorrection: { } correction }:
+            case SeedLivenessMarker { AvailabilityCorrection: { } correction }:
                 Add(correction);
                 break;
-            case SeedWatched heartbeat:
+            case SeedLivenessMarker heartbeat:
                 ShutdownsReviewedMs = Math.Max(ShutdownsReviewedMs, heartbeat.ShutdownsReviewedMs);
                 RemoteContactMs = heartbeat.RemoteContactMs;
                 UpdateLastSeedActivity(heartbeat.TimeMs);
@@ -166,7 +166,7 @@ internal sealed class MembershipState : IEventSourcedState
     {
         var snapshot = new MembershipSnapshot
         {
-            LastWatchedMs = LastSeedActivityMs,
+            LastObservedMs = LastSeedActivityMs,
             DepartureCutoffMs = _departureCutoffMs,
             ShutdownsReviewedMs = ShutdownsReviewedMs,
             RemoteContactMs = RemoteContactMs,
@@ -180,7 +180,7 @@ internal sealed class MembershipState : IEventSourcedState
         snapshot.Forgotten.Add(_removedNodes);
         return snapshot;
 
-        NodeLedger Compact(NodeRecord node)
+        NodeAvailability Compact(NodeRecord node)
         {
             node.History.Compact(nowMs, maxTransitions);
             return node.ToSnapshot();
@@ -189,7 +189,7 @@ internal sealed class MembershipState : IEventSourcedState
 
     public void Load(MembershipSnapshot snapshot)
     {
-        LastSeedActivityMs = snapshot.LastWatchedMs;
+        LastSeedActivityMs = snapshot.LastObservedMs;
         ShutdownsReviewedMs = snapshot.ShutdownsReviewedMs;
         RemoteContactMs = snapshot.RemoteContactMs;
         _departureCutoffMs = snapshot.DepartureCutoffMs;
@@ -224,7 +224,8 @@ internal sealed class MembershipState : IEventSourcedState
 
         for (var i = 0; i < _rejectedAdmissions.Count; i++)
         {
-            _rejectedAdmissions[i] = new ClaimRefused(_rejectedAdmissions[i]) { TimeMs = correction.Apply(_rejectedAdmissions[i].TimeMs) };
+            _rejectedAdmissions[i] =
+                new AdmissionRejected(_rejectedAdmissions[i]) { TimeMs = correction.Apply(_rejectedAdmissions[i].TimeMs) };
         }
 
         for (var i = 0; i < _removedNodes.Count; i++)
@@ -294,7 +295,7 @@ internal sealed class MembershipState : IEventSourcedState
         }
 
         // Skip automatic retirements, which would evict operator commands. A seed that misses one retires the node on its own.
-        if (removal is { Retired: true, Who: "" })
+        if (removal is { Retired: true, User: "" })
         {
             return;
         }

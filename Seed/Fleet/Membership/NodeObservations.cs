@@ -137,16 +137,16 @@ internal sealed record NodeObservations
             : monotonicMs - ReconnectedMonotonicMs <= timing.SuspectAfterMs);
 
     /// <summary>Returns the direct observation that is published to peer seeds.</summary>
-    public NodeSight GetSight(long monotonicMs, FailureDetectionTimeouts timing)
+    public ObservedState GetObservedState(long monotonicMs, FailureDetectionTimeouts timing)
     {
         if (HasLeft)
         {
-            return NodeSight.Left;
+            return ObservedState.Left;
         }
 
         // A peer's report extends the local timeout. If that counted as contact, two seeds would keep a hung agent alive for each other.
         var hasContact = monotonicMs - LastContactMonotonicMs <= timing.SuspectAfterMs;
-        return hasContact && HasReceivedSample && IsAlive(monotonicMs, timing) ? NodeSight.Alive : NodeSight.None;
+        return hasContact && HasReceivedSample && IsAlive(monotonicMs, timing) ? ObservedState.Alive : ObservedState.None;
     }
 
     /// <summary>Returns true if this seed has had recent direct contact with the agent.</summary>

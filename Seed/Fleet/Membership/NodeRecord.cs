@@ -19,7 +19,7 @@ internal sealed class NodeRecord
     }
 
     /// <summary>Restores a record from a snapshot.</summary>
-    public NodeRecord(NodeLedger snapshot)
+    public NodeRecord(NodeAvailability snapshot)
         : this(snapshot.Hello, snapshot.FirstSeenMs)
     {
         UntilMs = snapshot.UntilMs;
@@ -168,7 +168,7 @@ internal sealed class NodeRecord
             LastSampleMs = last?.Evidence?.LastSampleMs ?? 0,
             MaintenanceFromMs = maintenance?.FromMs ?? 0,
             MaintenanceToMs = maintenance?.ToMs ?? 0,
-            MaintenanceReason = maintenance?.Why ?? "",
+            MaintenanceReason = maintenance?.Reason ?? "",
         };
     }
 
@@ -194,11 +194,11 @@ internal sealed class NodeRecord
             LastSampleMs = correction.Apply(Observations.LastSampleMs),
             MaintenanceFromMs = maintenance?.FromMs ?? 0,
             MaintenanceToMs = maintenance?.ToMs ?? 0,
-            MaintenanceReason = maintenance?.Why ?? "",
+            MaintenanceReason = maintenance?.Reason ?? "",
         };
     }
 
-    public NodeLedger ToSnapshot() => new()
+    public NodeAvailability ToSnapshot() => new()
     {
         Hello = Hello,
         FirstSeenMs = FirstSeenMs,
@@ -251,7 +251,7 @@ internal sealed class NodeRecord
     }
 
     /// <summary>Returns the current state and availability ratios of the node.</summary>
-    public NodeStanding GetStatus(long nowMs) => new(History.GetAvailability(FirstSeenMs, nowMs))
+    public NodeStatus GetStatus(long nowMs) => new(History.GetAvailability(FirstSeenMs, nowMs))
     {
         State = Observations.State,
         SinceMs = History.FindInterruptedOutage(Observations.StateSinceMs)?.TimeMs ?? Observations.StateSinceMs,
@@ -262,7 +262,7 @@ internal sealed class NodeRecord
         ClockSkewMs = ClockSkewMs,
         Ephemeral = IsEphemeral,
         Pool = Pool,
-        MaintenanceReason = History.GetMaintenanceAt(nowMs)?.Why ?? "",
+        MaintenanceReason = History.GetMaintenanceAt(nowMs)?.Reason ?? "",
         MaintenanceOverriddenMs = History.GetMaintenanceOverriddenMs(nowMs),
         MaintenanceUntilMs = nowMs >= Observations.MaintenanceFromMs && nowMs < Observations.MaintenanceToMs
             ? Observations.MaintenanceToMs
@@ -270,7 +270,7 @@ internal sealed class NodeRecord
     };
 
     /// <summary>Returns the state and availability ratios at a past time, or null if the node had not been seen yet.</summary>
-    public NodeStanding? GetStatusAt(long timeMs)
+    public NodeStatus? GetStatusAt(long timeMs)
     {
         var change = History.GetTransitionAt(timeMs);
         if (change is null && timeMs < FirstSeenMs)
@@ -281,12 +281,12 @@ internal sealed class NodeRecord
         // A later window replaces an earlier one.
         var window = History.MaintenanceWindows.FindLast(m => m.FromMs <= timeMs);
         var maintenance = timeMs < window?.ToMs ? window : null;
-        return new NodeStanding(History.GetAvailability(FirstSeenMs, timeMs))
+        return new NodeStatus(History.GetAvailability(FirstSeenMs, timeMs))
         {
             Ephemeral = IsEphemeral,
             Pool = Pool,
             MaintenanceUntilMs = maintenance?.ToMs ?? 0,
-            MaintenanceReason = maintenance?.Why ?? "",
+            MaintenanceReason = maintenance?.Reason ?? "",
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,
             SinceMs = (History.FindInterruptedOutage(timeMs) ?? change)?.TimeMs ?? FirstSeenMs,
             StartMs = StateStartFinder.Find(History, timeMs) ?? 0,
@@ -299,7 +299,7 @@ internal sealed class NodeRecord
         var reason = SeedImpairment.Length == 0 ? Observations.Reason : $"{Observations.Reason}; {SeedImpairment}";
 
         // The alert of an outage stays open during a monitoring gap, so the status must explain why the two differ.
-        return History.FindOutageBeforeGap() is null ? reason : $"{History.Transitions[^2].To.Word()} when last observed; {reason}";
+        return History.FindOutageBeforeGap() is null ? reason : $"{History.Transitions[^2].To.ToName()} when last observed; {reason}";
     }
 
     private static Address? ParseAddress(NodeHello hello)

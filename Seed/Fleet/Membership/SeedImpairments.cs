@@ -42,7 +42,7 @@ internal sealed class SeedImpairments(MembershipState state, string localNodeNam
 
     /// <summary>Returns a warning after long pauses, or an empty string. Pauses cause no state change for rules to alert on.</summary>
     public string GetWarning(long nowMs) => _lastLongPause is var (endMs, durationMs) && nowMs - endMs is >= 0 and < WarningLifetimeMs
-        ? $"the seed lost contact with its agents for {Durations.Say(durationMs)} until {TimestampFormat.Format(endMs)} UTC, "
+        ? $"the seed lost contact with its agents for {Durations.Format(durationMs)} until {TimestampFormat.Format(endMs)} UTC, "
             + "because it was suspended or starved of CPU, or its clock jumped"
         : "";
 

@@ -10,7 +10,7 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
     private Queue<NodeRegistryEntry> _pendingAnnouncements = [];
     private string _announcedAddress = "";
     private ProcessWatchListChanged _processWatches = new((_, _) => new WatchProcesses());
-    private SeedsKnown? _seedList;
+    private KnownSeeds? _seedList;
     private CheckAssignmentsChanged? _checkAssignments;
 
     public void SendAll(string nodeId, NodeRegistryEntry node)
@@ -20,9 +20,9 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
         SendSeedList(node);
     }
 
-    public void Apply(SeedsKnown message)
+    public void Apply(KnownSeeds message)
     {
-        _seedList = new SeedsKnown(message) { AnnouncedAddress = _announcedAddress };
+        _seedList = new KnownSeeds(message) { AnnouncedAddress = _announcedAddress };
         foreach (var node in nodes.Values)
         {
             SendSeedList(node);
@@ -35,7 +35,7 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
         if (address != _announcedAddress)
         {
             _announcedAddress = address;
-            _seedList = new SeedsKnown(_seedList ?? new SeedsKnown()) { AnnouncedAddress = address };
+            _seedList = new KnownSeeds(_seedList ?? new KnownSeeds()) { AnnouncedAddress = address };
             _pendingAnnouncements = new Queue<NodeRegistryEntry>(nodes.Values.Where(node => node.Admission is not null));
         }
 

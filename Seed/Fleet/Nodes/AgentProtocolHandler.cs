@@ -189,7 +189,7 @@ internal sealed class AgentProtocolHandler(
         }
     }
 
-    public void ForwardCheckResults(ChecksSeen results)
+    public void ForwardCheckResults(CheckResults results)
     {
         if (results.Incarnation == Incarnation)
         {
@@ -320,7 +320,7 @@ internal sealed class AgentProtocolHandler(
     {
         var (sample, schemaHash, values) = decoded;
         if (store.UseSchema(schemaHash) is not { } schema
-            || _sampleBuffer.Add(sample, values, schema, NodeSummaryReader.ForSchema(schema)) is not { } vitals)
+            || _sampleBuffer.Add(sample, values, schema, NodeSummaryReader.ForSchema(schema)) is not { } summary)
         {
             return;
         }
@@ -331,8 +331,8 @@ internal sealed class AgentProtocolHandler(
         }
 
         var now = NowMs;
-        vitals.TakenToSeedMs = now - sample.TimeMs;
-        var sampled = new NodeSampleReceived(nodeId, sample.Incarnation, schema, _sampleBuffer.LatestSample!, vitals)
+        summary.LatencyMs = now - sample.TimeMs;
+        var sampled = new NodeSampleReceived(nodeId, sample.Incarnation, schema, _sampleBuffer.LatestSample!, summary)
         {
             ReceivedAtMs = now,
             ClockSkewMs = GetClockSkewMs(sample, now),
@@ -400,7 +400,7 @@ internal sealed class AgentProtocolHandler(
     {
         if (TryStartInterval(ref _lastHelloRequestMs, HelloRequestIntervalMs))
         {
-            context.Sender.Tell(new HelloWanted { SeedIncarnation = settings.SeedIncarnation }, context.Self);
+            context.Sender.Tell(new HelloRequest { SeedIncarnation = settings.SeedIncarnation }, context.Self);
         }
     }
 

@@ -66,7 +66,7 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget, int blockSecond
     /// <summary>
     /// Adds a sample and returns its summary, or null if the sample is malformed or has the same timestamp as the latest sample.
     /// </summary>
-    public NodeVitals? Add(LiveSample live, long[] values, MetricSchema schema, NodeSummaryReader vitalsReader)
+    public NodeSummary? Add(LiveSample live, long[] values, MetricSchema schema, NodeSummaryReader summaryReader)
     {
         if (values.Length != schema.Count)
         {
@@ -86,7 +86,7 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget, int blockSecond
         Schema = schema;
         Counters = live.Counters;
         CollectorErrors = live.FailedCollectors.Count == 0 ? Array.Empty<string>() : live.FailedCollectors;
-        return vitalsReader.Read(sample, GetPreviousSample());
+        return summaryReader.Read(sample, GetPreviousSample());
     }
 
     /// <summary>Clears the previous samples after an agent restart, because counters are not comparable across processes.</summary>

@@ -86,19 +86,19 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<BlockOffered>(_protocolHandler.HandleBlock);
         Receive<BlocksAbandoned>(_protocolHandler.HandleAbandonedBlocks);
         Receive<AgentRequest>(request => _pendingRequests.Send(request, _protocolHandler.Agent, _protocolHandler.Hello, Sender, Self));
-        Receive<ProcessesSeen>(response => _pendingRequests.Complete(response.Ask, response.List ?? new ProcessList(), Self));
+        Receive<ProcessesResponse>(response => _pendingRequests.Complete(response.RequestId, response.List ?? new ProcessList(), Self));
         Receive<HostEventsResponse>(response => _pendingRequests.Complete(response.RequestId, response.Result ?? new HostEvents(), Self));
-        Receive<WorkloadsSeen>(response => _pendingRequests.Complete(response.Ask, response.List ?? new WorkloadList(), Self));
-        Receive<JobTaken>(response => _pendingRequests.Complete(
-            response.Ask,
-            response.Problem.Length == 0 ? new OperatorDone { Text = "accepted" } : new QueryRefused { Text = response.Problem },
+        Receive<WorkloadsResponse>(response => _pendingRequests.Complete(response.RequestId, response.List ?? new WorkloadList(), Self));
+        Receive<JobRunResponse>(response => _pendingRequests.Complete(
+            response.RequestId,
+            response.Problem.Length == 0 ? new CommandSucceeded { Text = "accepted" } : new QueryRefused { Text = response.Problem },
             Self));
-        Receive<ActionAnswered>(response => _pendingRequests.Complete(
-            response.Ask,
+        Receive<AgentActionResponse>(response => _pendingRequests.Complete(
+            response.RequestId,
             response.Allowed ?? response.Output ?? response.Logs ?? response.DiskUsage
                 ?? (IMessage)new QueryRefused { Text = response.Refused },
             Self));
-        Receive<ChecksSeen>(_protocolHandler.ForwardCheckResults);
+        Receive<CheckResults>(_protocolHandler.ForwardCheckResults);
         Receive<DeviceValues>(values =>
             (_deviceSampler ??= new DeviceSampler(_nodeId, _store, _protocolHandler, _dependencies.Clock, Timers, _log)).Update(values));
         Receive<DeviceSampler.SampleDue>(_ => _deviceSampler?.TakeSample());

@@ -98,7 +98,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         });
         Receive<RefreshTick>(_ => Refresh());
         Receive<ScrapeTargetDistributor.SendNextBatch>(_ => _scrapeTargets.SendBatch());
-        Receive<SeedsKnown>(_agentConfig.Apply);
+        Receive<KnownSeeds>(_agentConfig.Apply);
         Receive<ProcessWatchListChanged>(_agentConfig.Apply);
         Receive<AssignedIdentityChanged>(HandleIdentityChanged);
         Receive<CheckAssignmentsChanged>(_agentConfig.Apply);

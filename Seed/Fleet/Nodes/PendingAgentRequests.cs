@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Seed.Fleet.Nodes;
 
 /// <summary>
-/// A request that is forwarded to a node's agent. On success, the reply is the payload of <see cref="ProcessesSeen"/>,
-/// <see cref="WorkloadsSeen"/> or <see cref="ActionAnswered"/>. A job report is answered with <see cref="OperatorDone"/>. On failure, the
-/// reply is <see cref="QueryRefused"/>.
+/// A request that is forwarded to a node's agent. On success, the reply is the payload of <see cref="ProcessesResponse"/>,
+/// <see cref="WorkloadsResponse"/> or <see cref="AgentActionResponse"/>. A job report is answered with <see cref="CommandSucceeded"/>. On
+/// failure, the reply is <see cref="QueryRefused"/>.
 /// </summary>
 /// <param name="CreateMessage">Creates the agent message for a request ID.</param>
 internal sealed record AgentRequest(string NodeId, Func<ulong, IMessage> CreateMessage)

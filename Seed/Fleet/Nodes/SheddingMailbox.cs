@@ -125,7 +125,7 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
         DeviceValues values => new Cost(typeof(DeviceValues), MaxDeviceReadings, EstimateBytes(values)),
 
         // Only the size is limited, because an agent sends one message for each device that it polls.
-        ChecksSeen results => new Cost((typeof(ChecksSeen), results.NodeId), int.MaxValue, EstimateBytes(results)),
+        CheckResults results => new Cost((typeof(CheckResults), results.NodeId), int.MaxValue, EstimateBytes(results)),
 
         // Samples pass through the shard region in an envelope.
         IWrappedMessage { Message: LiveSample sample } and not AllDeadLetters => GetCost(sample, envelope.Sender),

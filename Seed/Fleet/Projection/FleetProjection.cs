@@ -149,7 +149,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
 
             // A large fleet changes constantly, so batch the changes to limit the viewer's frame rate.
             var knownVersion = _subscribers.NormalizeVersion(pull.SeedIncarnation, pull.KnownVersion);
-            var shouldBatch = pull.Sight is not null && FleetViewportFilter.IsLarge(_table) && knownVersion > 0
+            var shouldBatch = pull.Viewport is not null && FleetViewportFilter.IsLarge(_table) && knownVersion > 0
                 && knownVersion < _table.Version;
             _subscribers.HandlePoll(
                 Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, shouldBatch ? knownVersion : _table.Version);
@@ -171,7 +171,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         !_pendingPulls.Remove(viewer, out var pull) ? frame
         : !pull.Parts ? WithStatus(frame, pull)
         : WithStatus(
-            FleetFramePaginator.GetPage(FleetViewportFilter.Filter(frame, pull.Sight, _table), afterNodeId: "", _maxPageBytes), pull);
+            FleetFramePaginator.GetPage(FleetViewportFilter.Filter(frame, pull.Viewport, _table), afterNodeId: "", _maxPageBytes), pull);
 
     /// <summary>Adds the status to a copy of the frame, which other viewers may share, unless the viewer already has it.</summary>
     private FleetFrame WithStatus(FleetFrame frame, FleetPull pull)
@@ -215,7 +215,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         frame.Seed.KubernetesUnused = !_table.HasKubernetesReader;
         frame.Seed.FramesShed = _droppedSamples.GetLastMinuteCount(NowMs);
         frame.Seed.Warning = _problems.GetWarning();
-        frame.Seed.Pages = _seed.GetWebUrl();
+        frame.Seed.WebUrl = _seed.GetWebUrl();
         frame.Seed.WebFingerprint = _seed.GetWebFingerprint();
         frame.Seed.HistoryBytes = _historySize.Bytes;
         frame.Seed.HistoryExpectedBytes = _historySize.ExpectedBytes;

@@ -129,9 +129,9 @@ internal sealed class FleetTable
         .Select(r => r.NodeId)
         .ToHashSet(StringComparer.Ordinal);
 
-    public List<NodeStatus> GetStatuses() =>
+    public List<StatusInputNode> GetStatuses() =>
         [.. _rows.Values.Where(r => r is { Identity: not null, Status: not null })
-            .Select(r => new NodeStatus(r.NodeId, r.Identity!, r.Status!))];
+            .Select(r => new StatusInputNode(r.NodeId, r.Identity!, r.Status!))];
 
     public ByteString GetCpuHistory(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].CpuHistory.ToArray());
 
@@ -167,7 +167,7 @@ internal sealed class FleetTable
     }
 
     /// <summary>Omits the availability ratios and the clock skew, which change continuously.</summary>
-    private static (AvailabilityState, long, long, string, long, string, bool, bool)? GetStatusKey(NodeStanding? status) => status is null
+    private static (AvailabilityState, long, long, string, long, string, bool, bool)? GetStatusKey(NodeStatus? status) => status is null
         ? null
         : (status.State, status.SinceMs, status.StartMs, status.Reason, status.MaintenanceUntilMs, status.Pool, status.IsStale,
             status.HasCollectorErrors);
@@ -230,9 +230,9 @@ internal sealed class FleetTable
 
         public NodeIdentity? Identity { get; set; }
         public long IdentityVersion { get; set; }
-        public NodeStanding? Status { get; set; }
+        public NodeStatus? Status { get; set; }
         public long StatusVersion { get; set; }
-        public NodeVitals? SummaryMetrics { get; set; }
+        public NodeSummary? SummaryMetrics { get; set; }
         public long SummaryMetricsVersion { get; set; }
         public NodeSampleReceived? ApplicationSample { get; set; }
         public long LatestVersion { get; set; }
@@ -252,12 +252,12 @@ internal sealed class FleetTable
 
             if (StatusVersion > sinceVersion)
             {
-                node.Standing = Status;
+                node.Status = Status;
             }
 
             if (SummaryMetricsVersion > sinceVersion)
             {
-                node.Vitals = SummaryMetrics;
+                node.Summary = SummaryMetrics;
             }
 
             if (includeCpuHistory)

@@ -24,14 +24,14 @@ internal static class FleetViewportFilter
 
     public static bool IsLarge(FleetTable table) => table.Count > MaxUnfilteredNodes;
 
-    public static FleetFrame Filter(FleetFrame frame, FleetSight? viewport, FleetTable table)
+    public static FleetFrame Filter(FleetFrame frame, FleetViewport? viewport, FleetTable table)
     {
         if (viewport is null || frame.Full || !IsLarge(table))
         {
             return frame;
         }
 
-        var nodesPerSecond = viewport.LeftAlone ? IdleOffscreenNodesPerSecond : OffscreenNodesPerSecond;
+        var nodesPerSecond = viewport.IsIdle ? IdleOffscreenNodesPerSecond : OffscreenNodesPerSecond;
         var cycleSeconds = (table.Count + nodesPerSecond - 1) / nodesPerSecond;
         var visibleNodeIds = viewport.NodeIds.ToHashSet(StringComparer.Ordinal);
         var column = SummaryColumn.All.FirstOrDefault(c => c.JsonName == viewport.SortedBy);
@@ -39,17 +39,17 @@ internal static class FleetViewportFilter
         filtered.Removed.Add(frame.Removed);
         foreach (var node in frame.Nodes)
         {
-            if (node.Vitals is not { } vitals || node.Identity is not null || node.Standing is not null)
+            if (node.Summary is not { } summary || node.Identity is not null || node.Status is not null)
             {
                 filtered.Nodes.Add(node);
             }
             else if (visibleNodeIds.Contains(node.NodeId)
-                || (column is not null && FleetRow.GetValue(column, vitals) is var value
+                || (column is not null && FleetRow.GetValue(column, summary) is var value
                     && value > viewport.Above && value < viewport.Below))
             {
-                filtered.Nodes.Add(new FleetNode { NodeId = node.NodeId, Vitals = vitals, CpuTrail = table.GetCpuHistory(node.NodeId) });
+                filtered.Nodes.Add(new FleetNode { NodeId = node.NodeId, Summary = summary, CpuTrail = table.GetCpuHistory(node.NodeId) });
             }
-            else if (((vitals.TimeMs / 1000) + GetUpdateSlot(node.NodeId)) % cycleSeconds == 0)
+            else if (((summary.TimeMs / 1000) + GetUpdateSlot(node.NodeId)) % cycleSeconds == 0)
             {
                 filtered.Nodes.Add(node);
             }

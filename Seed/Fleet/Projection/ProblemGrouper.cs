@@ -22,10 +22,10 @@ internal static partial class ProblemGrouper
         {
             var status = node.Status;
             var alert = FindOutageAlert(alertsByTarget[("", node.Id)], status.SinceMs);
-            if (node.IsUnavailable || (alert is not null && !IsSilenced(alert)))
+            if (node.IsUnavailable || (alert is not null && !IsMuted(alert)))
             {
                 var severity = node.IsUnavailable ? Severity.Critical : alert!.Severity;
-                var cause = new Cause(ProblemKind.Node, severity, status.State.Word(), Reason: "");
+                var cause = new Cause(ProblemKind.Node, severity, status.State.ToName(), Reason: "");
                 var sinceMs = node.IsUnavailable ? GetOutageStart(status.GetStartMs(), alert) : status.SinceMs;
                 failures.Add(new Failure(cause, node.Identity.Name, sinceMs, status.Reason, node.Id, alert));
             }
@@ -44,7 +44,7 @@ internal static partial class ProblemGrouper
                 continue;
             }
 
-            var cause = new Cause(ProblemKind.Check, Severity.Critical, check.State.Word(), LocationsRegex().Replace(check.Reason, ""));
+            var cause = new Cause(ProblemKind.Check, Severity.Critical, check.State.ToName(), LocationsRegex().Replace(check.Reason, ""));
             var sinceMs = GetOutageStart(check.SinceMs, alert);
             failures.Add(new Failure(cause, check.Name, sinceMs, check.Reason, check.HostNodeId, alert)
             {
@@ -56,7 +56,7 @@ internal static partial class ProblemGrouper
         failures.AddRange(
             from alert in alerts
             let nodeId = ChangesQueries.GetNodeId(alert)
-            where alert.Severity >= Severity.Warning && !IsSilenced(alert) && !reportedAlerts.Contains(alert.Id)
+            where alert.Severity >= Severity.Warning && !IsMuted(alert) && !reportedAlerts.Contains(alert.Id)
                 && !(nodes.TryGetValue(nodeId, out var node) && node.IsUnavailable)
                 && (alert.State == AlertState.Firing || IsDataExpected(alert, nodes))
             let cause = new Cause(ProblemKind.Alert, alert.Severity, alert.Rule, Reason: "", LacksData: alert.State == AlertState.Unknown)
@@ -65,7 +65,7 @@ internal static partial class ProblemGrouper
         [
             .. failures.GroupBy(failure => (failure.Cause, failure.Category))
                 .Select(group => (Problem: CreateProblem([.. group], nodes, hostedCheckCounts), group.Key.Cause.LacksData))
-                .OrderBy(item => item.Problem.Silenced || item.Problem.AcknowledgedBy.Length > 0)
+                .OrderBy(item => item.Problem.Muted || item.Problem.AcknowledgedBy.Length > 0)
                 .ThenByDescending(item => item.Problem.Severity)
                 .ThenBy(item => item.LacksData)
                 .ThenBy(item => item.Problem.Kind)
@@ -77,11 +77,11 @@ internal static partial class ProblemGrouper
     }
 
     /// <summary>An alert without data remains a problem, unless the data is missing because its node is not running.</summary>
-    private static bool IsDataExpected(AlertInfo alert, Dictionary<string, NodeStatus> nodes) =>
+    private static bool IsDataExpected(AlertInfo alert, Dictionary<string, StatusInputNode> nodes) =>
         AlertTargets.GetNames(alert).Node.Length == 0
         || (nodes.TryGetValue(alert.NodeId, out var node) && node.Status.State is AvailabilityUp or AvailabilitySuspect);
 
-    private static bool IsSilenced(AlertInfo alert) => alert.SilencedUntilMs > 0 || alert.Held;
+    private static bool IsMuted(AlertInfo alert) => alert.MutedUntilMs > 0 || alert.Held;
 
     /// <summary>
     /// Returns the alert that reports an outage. A critical alert may predate the current state, which changes from unreachable to down.
@@ -95,7 +95,7 @@ internal static partial class ProblemGrouper
         alert is { Flapping: false } ? Math.Min(sinceMs, alert.FiredMs) : sinceMs;
 
     private static StatusProblem CreateProblem(
-        List<Failure> failures, Dictionary<string, NodeStatus> nodes, Dictionary<string, int> hostedCheckCounts)
+        List<Failure> failures, Dictionary<string, StatusInputNode> nodes, Dictionary<string, int> hostedCheckCounts)
     {
         // The node of a Kubernetes alert is the reader, which identifies the cluster but is not the subject of the problem.
         var isKubernetes = KubernetesObjects.IsMetric(failures[0].Alert?.Metric);
@@ -158,18 +158,18 @@ internal static partial class ProblemGrouper
             Count = targets.Count,
             SinceMs = targets[0].SinceMs,
             Text = first.Cause.LacksData ? $"{AlertFormatter.NoData}: {text}" : text,
-            AcknowledgedBy = first.Alert?.Acknowledged?.Who ?? "",
-            Silenced = first.Category == AlertCategory.Silenced,
+            AcknowledgedBy = first.Alert?.Acknowledged?.User ?? "",
+            Muted = first.Category == AlertCategory.Muted,
             AlertId = first.Alert?.Id ?? "",
             AlertIds = { listed.Select(alert => alert.Id) },
             OmittedAlertCount = alerts.Count - listed.Count,
-            GroupIdsByAlert = { listed.Where(alert => alert.Incident.Length > 0).ToDictionary(alert => alert.Id, alert => alert.Incident) },
+            GroupIdsByAlert = { listed.Where(alert => alert.GroupId.Length > 0).ToDictionary(alert => alert.Id, alert => alert.GroupId) },
             NodeId = !isKubernetes && nodes.ContainsKey(first.NodeId) ? first.NodeId : "",
         };
     }
 
     /// <summary>Describes the most specific label that all affected nodes have and that some other node lacks.</summary>
-    private static string FindCommonLabel(List<NodeStatus> affected, IReadOnlyCollection<NodeStatus> all)
+    private static string FindCommonLabel(List<StatusInputNode> affected, IReadOnlyCollection<StatusInputNode> all)
     {
         var labels =
             from label in affected[0].Identity.Labels
@@ -180,7 +180,7 @@ internal static partial class ProblemGrouper
             select $"all in {label.Key} {label.Value}";
         return labels.FirstOrDefault("");
 
-        static bool HasLabel(NodeStatus node, KeyValuePair<string, string> label) =>
+        static bool HasLabel(StatusInputNode node, KeyValuePair<string, string> label) =>
             node.Identity.Labels.TryGetValue(label.Key, out var value) && value == label.Value;
     }
 

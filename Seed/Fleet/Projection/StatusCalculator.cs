@@ -78,12 +78,12 @@ internal static class StatusCalculator
         var unknownCount = input.Nodes.Count(node => node.Status.State == AvailabilityUnknown);
         var staleCount = input.Nodes.Count(node => node.Status.IsStale);
         var firingCount = AlertFormatter.CountFiring(counts);
-        var mutedCount = counts.Acknowledged + counts.Silenced + counts.Unknown;
+        var mutedCount = counts.Acknowledged + counts.Muted + counts.Unknown;
         var incompleteCount = input.Nodes.Count(node => node.Status.HasCollectorErrors);
         var isHealthy = input is { Alerts: not null, IsHistorical: false } && mutedCount + incompleteCount == 0;
 
-        // A silenced outage must not hide the alerts that still notify someone.
-        var leadsWithOutages = outages.Length > 0 && (firingCount == 0 || problems.Exists(p => p.Kind != ProblemKind.Alert && !p.Silenced));
+        // A muted outage must not hide the alerts that still notify someone.
+        var leadsWithOutages = outages.Length > 0 && (firingCount == 0 || problems.Exists(p => p.Kind != ProblemKind.Alert && !p.Muted));
         status.Text = leadsWithOutages ? outages
             : firingCount > 0 ? Join(Count(counts.Critical, "critical alert"), Count(counts.Warning, "warning"), outages)
             : input.Nodes.Count == 0 ? "no nodes reporting yet"
@@ -93,7 +93,7 @@ internal static class StatusCalculator
         status.Detail = Join(
             leadsWithOutages ? Join(counts.Critical > 0 ? $"{counts.Critical} critical" : "", Count(counts.Warning, "warning")) : "",
             Count(counts.Acknowledged, "alert", " acknowledged"),
-            Count(counts.Silenced, "alert", " muted"),
+            Count(counts.Muted, "alert", " muted"),
             Count(counts.Unknown, "alert", " without data"),
             firingCount + mutedCount == 0 ? Count(incompleteCount, "node", " with collector errors") : "",
             Count(status.NodesInMaintenance, "node", " in maintenance"),
@@ -118,7 +118,7 @@ internal static class StatusCalculator
 
         string DescribeNodes(AvailabilityState state, string adjective)
         {
-            var matches = problems.FindAll(problem => problem.Kind == ProblemKind.Node && problem.Cause == state.Word());
+            var matches = problems.FindAll(problem => problem.Kind == ProblemKind.Node && problem.Cause == state.ToName());
             var count = matches.Sum(problem => problem.Count);
             if (state == AvailabilityLeft)
             {

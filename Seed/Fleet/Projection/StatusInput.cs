@@ -2,14 +2,14 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Fleet.Projection;
 
-internal readonly record struct NodeStatus(string Id, NodeIdentity Identity, NodeStanding Status)
+internal readonly record struct StatusInputNode(string Id, NodeIdentity Identity, NodeStatus Status)
 {
     public bool IsUnavailable => Status.State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 }
 
 /// <summary>The state from which a <see cref="StatusSummary"/> is computed.</summary>
 /// <param name="Alerts">The open alerts, or null if they have not been loaded.</param>
-internal sealed record StatusInput(IReadOnlyList<NodeStatus> Nodes, IReadOnlyList<CheckState> Checks, IReadOnlyList<AlertInfo>? Alerts)
+internal sealed record StatusInput(IReadOnlyList<StatusInputNode> Nodes, IReadOnlyList<CheckState> Checks, IReadOnlyList<AlertInfo>? Alerts)
 {
     public IReadOnlyList<NotificationWarning> Warnings { get; init; } = [];
 
@@ -18,12 +18,12 @@ internal sealed record StatusInput(IReadOnlyList<NodeStatus> Nodes, IReadOnlyLis
 
     public bool IsHistorical { get; init; }
 
-    /// <summary>Reconstructs the state at a past time. Silences and inhibitions are ignored, because their history is not stored.</summary>
+    /// <summary>Reconstructs the state at a past time. Mutes and inhibitions are ignored, because their history is not stored.</summary>
     /// <param name="alerts">The alerts that were open at that time, in their latest state.</param>
     public static StatusInput FromHistory(
         long timeMs, IEnumerable<FleetNode> nodes, IReadOnlyList<CheckState> checks, IEnumerable<AlertInfo>? alerts)
     {
-        List<NodeStatus> statuses = [.. nodes.Select(node => new NodeStatus(node.NodeId, node.Identity, node.Standing))];
+        List<StatusInputNode> statuses = [.. nodes.Select(node => new StatusInputNode(node.NodeId, node.Identity, node.Status))];
         var inMaintenance = statuses.Where(node => node.Status.MaintenanceUntilMs > 0).Select(node => node.Id).ToHashSet();
         return new StatusInput(statuses, checks, alerts?.Select(Rewind).ToList()) { IsHistorical = true };
 
@@ -32,14 +32,14 @@ internal sealed record StatusInput(IReadOnlyList<NodeStatus> Nodes, IReadOnlyLis
             State = AlertState.Firing,
             Acknowledged = alert.Acknowledged?.TimeMs <= timeMs ? alert.Acknowledged : null,
             Held = inMaintenance.Contains(alert.NodeId) || inMaintenance.Contains(alert.MachineId),
-            SilencedUntilMs = 0,
+            MutedUntilMs = 0,
             Cause = "",
             Text = alert.ResolvedMs == 0 ? alert.Text : DescribeResolved(alert),
         };
 
         static string DescribeResolved(AlertInfo alert)
         {
-            var resolution = $"resolved after {Durations.Say(AlertFormatter.GetListedDurationMs(alert))}";
+            var resolution = $"resolved after {Durations.Format(AlertFormatter.GetListedDurationMs(alert))}";
             return AlertFormatter.HasRecoveryText(alert)
                 ? $"{alert.FiredText} ({resolution}: {alert.Text})"
                 : $"{alert.Instance} {resolution}".TrimStart();

@@ -22,7 +22,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
     /// <returns>A <see cref="FleetNode"/> or a <see cref="QueryRefused"/>.</returns>
     public object FindNode(string nameOrId, ActiveNodes active)
     {
-        if (store.Find(nameOrId) is not { } node || store.FindLedger(node.NodeId) is not { } ledger)
+        if (store.Find(nameOrId) is not { } node || store.FindAvailability(node.NodeId) is not { } availability)
         {
             return MembershipQueries.CreateUnknownNodeError(nameOrId);
         }
@@ -31,11 +31,12 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         var isNameReused = active.NamesById.Values.Contains(node.Name, StringComparer.OrdinalIgnoreCase)
             || store.Find(node.Name)?.NodeId != node.NodeId;
         var name = isNameReused ? NodeLifecycle.GetUniqueName(node) : node.Name;
-        return CreateFleetNode(node, ledger, name, node.RetiredMs);
+        return CreateFleetNode(node, availability, name, node.RetiredMs);
     }
 
-    public AvailabilityResponse? GetAvailability(string nodeId) => store.FindLedger(nodeId) is { Transitions: [.., var last] } ledger
-        ? MembershipQueries.GetAvailability(new NodeRecord(ledger), last.Evidence, last.TimeMs)
+    public AvailabilityResponse? GetAvailability(string nodeId) =>
+        store.FindAvailability(nodeId) is { Transitions: [.., var last] } availability
+        ? MembershipQueries.GetAvailability(new NodeRecord(availability), last.Evidence, last.TimeMs)
         : null;
 
     public RetiredNodeList List(ListRetiredNodes query, ActiveNodes active)
@@ -76,11 +77,11 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
     {
         var nodes = status.Nodes.ToList();
         var names = new UniqueNodeNames(nodes.Select(node => (node.NodeId, node.Identity.Name)));
-        foreach (var (node, ledger) in store.ListLedgers(query.RetiredSinceMs ?? query.TimeMs, query.TimeMs))
+        foreach (var (node, availability) in store.ListAvailabilities(query.RetiredSinceMs ?? query.TimeMs, query.TimeMs))
         {
             if (names.TryAdd(node, out var name))
             {
-                nodes.Add(CreateFleetNode(node, ledger, name, query.TimeMs));
+                nodes.Add(CreateFleetNode(node, availability, name, query.TimeMs));
             }
         }
 
@@ -89,7 +90,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
 
     public IMessage AddEvents(EventsQuery query, IMessage response)
     {
-        if (response is not (EventsAnswer or QueryRefused { Reason: QueryRefusal.UnknownNode }))
+        if (response is not (EventsResponse or QueryRefused { Reason: QueryRefusal.UnknownNode }))
         {
             return response;
         }
@@ -98,12 +99,15 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         {
             if (query.Node.Length == 0)
             {
-                return MergeEvents(query, (EventsAnswer)response, store.ListLedgers(query.FromMs, query.ToMs).Select(r => r.Ledger));
+                return MergeEvents(
+                    query, (EventsResponse)response, store.ListAvailabilities(query.FromMs, query.ToMs).Select(r => r.Availability));
             }
 
-            return store.FindLedger(query.Node) is { } ledger ? MergeEvents(query, response as EventsAnswer ?? new(), [ledger]) : response;
+            return store.FindAvailability(query.Node) is { } availability
+                ? MergeEvents(query, response as EventsResponse ?? new(), [availability])
+                : response;
         }
-        catch (Exception e) when (ReadFailure.IsStorageError(e) && response is EventsAnswer)
+        catch (Exception e) when (ReadFailure.IsStorageError(e) && response is EventsResponse)
         {
             // The events of active nodes must remain available during a database outage, which has its own warning and alert.
             return response;
@@ -120,13 +124,13 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         var timelines = response.Timelines.ToDictionary(timeline => timeline.Id);
         var retired = new List<RetiredNode>();
         var names = new UniqueNodeNames(response.Timelines.Select(timeline => (timeline.Id, timeline.Name)));
-        foreach (var (node, ledger) in store.ListLedgers(query.FromMs, query.ToMs))
+        foreach (var (node, availability) in store.ListAvailabilities(query.FromMs, query.ToMs))
         {
             var toMs = Math.Min(node.RetiredMs, query.ToMs);
-            var spans = new NodeRecord(ledger).History.GetReportIntervals(node.FirstSeenMs, query.FromMs, toMs);
+            var spans = new NodeRecord(availability).History.GetReportIntervals(node.FirstSeenMs, query.FromMs, toMs);
             if (names.TryAdd(node, out var name))
             {
-                timelines.Add(node.NodeId, new StateTimeline(node.NodeId, name, [.. spans]) { Pool = ledger.Pool });
+                timelines.Add(node.NodeId, new StateTimeline(node.NodeId, name, [.. spans]) { Pool = availability.Pool });
                 retired.Add(node);
                 continue;
             }
@@ -180,9 +184,9 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
 
     private IEnumerable<StateTimeline> ReadTimelines(long retiredSinceMs)
     {
-        foreach (var (node, ledger) in store.ListLedgers(retiredSinceMs, long.MaxValue))
+        foreach (var (node, availability) in store.ListAvailabilities(retiredSinceMs, long.MaxValue))
         {
-            var record = new NodeRecord(ledger);
+            var record = new NodeRecord(availability);
             if (record.History.GetReportIntervals(node.FirstSeenMs, 0, node.RetiredMs).ToArray() is { Length: > 0 } spans)
             {
                 yield return new StateTimeline(node.NodeId, record.Hello.Name, spans) { Identity = record.ToIdentity() };
@@ -190,25 +194,25 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         }
     }
 
-    private static EventsAnswer MergeEvents(EventsQuery query, EventsAnswer events, IEnumerable<NodeLedger> ledgers)
+    private static EventsResponse MergeEvents(EventsQuery query, EventsResponse events, IEnumerable<NodeAvailability> availabilities)
     {
         var scope = new ScopeMatcher(query.Scope);
         var limit = query.Limit > 0 ? query.Limit : AvailabilityHistory.DefaultEventLimit;
         var transitions = events.Transitions.ToList();
         var maintenance = events.Maintenance.ToList();
         var corrections = events.Corrections.ToList();
-        foreach (var ledger in ledgers.Where(ledger => scope.ContainsNode(ledger.Hello.NodeId)))
+        foreach (var availability in availabilities.Where(availability => scope.ContainsNode(availability.Hello.NodeId)))
         {
-            transitions.AddRange(ledger.Transitions.Where(t => t.TimeMs >= query.FromMs && t.TimeMs < query.ToMs));
-            maintenance.AddRange(ledger.Maintenance.Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs));
-            corrections.AddRange(CorrectionEvents.Find(query, ledger.Transitions));
+            transitions.AddRange(availability.Transitions.Where(t => t.TimeMs >= query.FromMs && t.TimeMs < query.ToMs));
+            maintenance.AddRange(availability.Maintenance.Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs));
+            corrections.AddRange(CorrectionEvents.Find(query, availability.Transitions));
             if (transitions.Count / 2 > limit)
             {
                 transitions = [.. GetNewest()];
             }
         }
 
-        var merged = new EventsAnswer
+        var merged = new EventsResponse
         {
             Transitions = { GetNewest() },
             Maintenance = { maintenance.Distinct().OrderBy(m => m.FromMs) },
@@ -222,14 +226,14 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         IEnumerable<StateChanged> GetNewest() => transitions.Distinct().OrderBy(t => t.TimeMs).TakeLast(limit);
     }
 
-    private static FleetNode CreateFleetNode(RetiredNode node, NodeLedger ledger, string name, long timeMs)
+    private static FleetNode CreateFleetNode(RetiredNode node, NodeAvailability availability, string name, long timeMs)
     {
-        var record = new NodeRecord(ledger);
+        var record = new NodeRecord(availability);
         return new FleetNode
         {
             NodeId = node.NodeId,
             Identity = new NodeIdentity(record.ToIdentity()) { Name = name },
-            Standing = new NodeStanding(record.GetStatusAt(Math.Max(timeMs, record.FirstSeenMs))) { RetiredMs = node.RetiredMs },
+            Status = new NodeStatus(record.GetStatusAt(Math.Max(timeMs, record.FirstSeenMs))) { RetiredMs = node.RetiredMs },
         };
     }
 

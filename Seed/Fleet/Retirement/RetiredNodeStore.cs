@@ -47,13 +47,14 @@ internal sealed class RetiredNodeStore(HistoryDatabase database)
         IEnumerable<RetiredNode> FindByName(string name) => Read("name = @a ORDER BY retired_ms DESC", name.ToLowerInvariant());
     }
 
-    public NodeLedger? FindLedger(string nodeId) => ReadLedgers("node_id = @a", nodeId).FirstOrDefault().Ledger;
+    public NodeAvailability? FindAvailability(string nodeId) => ReadAvailabilities("node_id = @a", nodeId).FirstOrDefault().Availability;
 
     /// <summary>Streams the nodes that existed in a time range, newest first.</summary>
     public IEnumerable<RetiredNode> List(long fromMs = long.MinValue, long toMs = long.MaxValue) => Read(InRange, fromMs, toMs);
 
     /// <inheritdoc cref="List"/>
-    public IEnumerable<(RetiredNode Node, NodeLedger Ledger)> ListLedgers(long fromMs, long toMs) => ReadLedgers(InRange, fromMs, toMs);
+    public IEnumerable<(RetiredNode Node, NodeAvailability Availability)> ListAvailabilities(long fromMs, long toMs) =>
+        ReadAvailabilities(InRange, fromMs, toMs);
 
     public List<RetiredNode> ListInStage(RetirementStage stage) => [.. Read("stage = @a", (int)stage)];
 
@@ -79,16 +80,16 @@ internal sealed class RetiredNodeStore(HistoryDatabase database)
             SqlHistoryStore.BlockManifest),
     ];
 
-    public void Save(IEnumerable<(RetiredNode Node, NodeLedger Ledger)> nodes)
+    public void Save(IEnumerable<(RetiredNode Node, NodeAvailability Availability)> nodes)
     {
         ExecuteForEach(
             "INSERT INTO retired_node(node_id, name, first_ms, retired_ms, stage, summary, ledger) VALUES (@a, @b, @c, @d, 0, @e, @f) "
                 + "ON CONFLICT(node_id) DO UPDATE SET name = @b, first_ms = @c, retired_ms = @d, stage = 0, summary = @e, ledger = @f",
-            nodes.Select(record => GetValues(record.Node, record.Ledger)));
+            nodes.Select(record => GetValues(record.Node, record.Availability)));
         Interlocked.Increment(ref _version);
 
-        static object[] GetValues(RetiredNode node, NodeLedger ledger) =>
-            [node.NodeId, node.Name.ToLowerInvariant(), node.FirstSeenMs, node.RetiredMs, node.ToByteArray(), ledger.ToByteArray()];
+        static object[] GetValues(RetiredNode node, NodeAvailability availability) =>
+            [node.NodeId, node.Name.ToLowerInvariant(), node.FirstSeenMs, node.RetiredMs, node.ToByteArray(), availability.ToByteArray()];
     }
 
     public void SetStage(IEnumerable<RetiredNode> nodes, RetirementStage stage) => ExecuteForEach(
@@ -128,9 +129,9 @@ internal sealed class RetiredNodeStore(HistoryDatabase database)
     private IEnumerable<RetiredNode> Read(string condition, params object[] values) =>
         ReadRows("summary", condition, values).Select(row => RetiredNode.Parser.ParseFrom((byte[])row[0]));
 
-    private IEnumerable<(RetiredNode Node, NodeLedger Ledger)> ReadLedgers(string condition, params object[] values) =>
+    private IEnumerable<(RetiredNode Node, NodeAvailability Availability)> ReadAvailabilities(string condition, params object[] values) =>
         ReadRows("summary, ledger", condition, values)
-            .Select(row => (RetiredNode.Parser.ParseFrom((byte[])row[0]), NodeLedger.Parser.ParseFrom((byte[])row[1])));
+            .Select(row => (RetiredNode.Parser.ParseFrom((byte[])row[0]), NodeAvailability.Parser.ParseFrom((byte[])row[1])));
 
     private IEnumerable<System.Data.IDataRecord> ReadRows(string columns, string condition, object[] values)
     {

@@ -18,7 +18,7 @@ internal sealed class RetirementCoordinator(
     private const long CleanupIntervalMs = 10_000;
     private const long RetryDelayMs = 10_000;
 
-    private readonly IRetirementService _service = dependencies.Retirement.Service;
+    private readonly IRetirementService _check = dependencies.Retirement.Check;
     private readonly RetirementPolicy _policy = new(tracker.Corrector.Impairments);
     private readonly Queue<RetirementOperation> _operations = [];
     private readonly ILoggingAdapter _log = context.GetLogger();
@@ -62,12 +62,12 @@ internal sealed class RetirementCoordinator(
 
     /// <summary>Retires nodes by ID. The response is a <see cref="RetiredNodeList"/> with the total only.</summary>
     public void Retire(RemoveNodes command, IActorRef replyTo) =>
-        Retire([.. command.Nodes.Select(State.Find).OfType<NodeRecord>()], command.Who, Now.WallMs, replyTo);
+        Retire([.. command.Nodes.Select(State.Find).OfType<NodeRecord>()], command.User, Now.WallMs, replyTo);
 
     /// <summary>Deletes a retired node and its history.</summary>
     public void Remove(ForgetNode command, IActorRef replyTo)
     {
-        var removal = new NodeForgotten { NodeId = command.Node, TimeMs = Now.WallMs, Who = command.Who };
+        var removal = new NodeForgotten { NodeId = command.Node, TimeMs = Now.WallMs, User = command.User };
         Enqueue(new RetirementOperation.Remove(removal, replyTo));
     }
 
@@ -75,12 +75,12 @@ internal sealed class RetirementCoordinator(
     public void DeleteRecord(string nodeId) =>
         Enqueue(new RetirementOperation.Delete([new NodeForgotten { NodeId = nodeId, TimeMs = long.MaxValue }]));
 
-    public void ApplyPeerCommands(OperatorsSaid commands)
+    public void ApplyPeerCommands(OperatorCommandsUpdate commands)
     {
         var retirements = commands.Retired.Where(retirement => State.Find(retirement.NodeId)?.IsAbsentSince(retirement.TimeMs) == true);
-        foreach (var batch in retirements.GroupBy(retirement => (retirement.Who, retirement.TimeMs)))
+        foreach (var batch in retirements.GroupBy(retirement => (retirement.User, retirement.TimeMs)))
         {
-            Retire([.. batch.Select(retirement => State.Find(retirement.NodeId)).OfType<NodeRecord>()], batch.Key.Who, batch.Key.TimeMs);
+            Retire([.. batch.Select(retirement => State.Find(retirement.NodeId)).OfType<NodeRecord>()], batch.Key.User, batch.Key.TimeMs);
         }
 
         if (commands.Forgotten.Count > 0)
@@ -149,7 +149,7 @@ internal sealed class RetirementCoordinator(
     {
         var nodes = request.Candidates.Where(CanRetire).ToList();
         var records = nodes.ConvertAll(node => (node.ToRetiredNode(request.User, request.TimeMs), node.ToSnapshot()));
-        await _service.SaveAsync(records).ConfigureAwait(false);
+        await _check.SaveAsync(records).ConfigureAwait(false);
         return new RetirementResult.Saved(request, nodes);
     }
 
@@ -163,7 +163,7 @@ internal sealed class RetirementCoordinator(
             var nodeId = node.Hello.NodeId;
             effects.AddTerminatedAgent(nodeId, node.Observations.Incarnation);
             tracker.RemoveNode(
-                new NodeForgotten { NodeId = nodeId, Name = node.Hello.Name, TimeMs = request.TimeMs, Who = request.User, Retired = true },
+                new NodeForgotten { NodeId = nodeId, Name = node.Hello.Name, TimeMs = request.TimeMs, User = request.User, Retired = true },
                 effects);
         }
 
@@ -174,7 +174,7 @@ internal sealed class RetirementCoordinator(
     private async Task<RetirementResult> CleanUpAsync(RetirementOperation.CleanUp request)
     {
         _nextCleanupMs = Now.MonotonicMs + CleanupIntervalMs;
-        var progress = await _service.CleanUpAsync(State.Nodes.Keys.ToHashSet(StringComparer.Ordinal)).ConfigureAwait(false);
+        var progress = await _check.CleanUpAsync(State.Nodes.Keys.ToHashSet(StringComparer.Ordinal)).ConfigureAwait(false);
         return new RetirementResult.CleanedUp(request, progress);
     }
 
@@ -197,7 +197,7 @@ internal sealed class RetirementCoordinator(
 
     private async Task<RetirementResult> DeleteAsync(RetirementOperation operation, IReadOnlyList<NodeForgotten> removals)
     {
-        var deleted = await _service.DeleteAsync([.. removals.Where(r => State.Find(r.NodeId) is null)]).ConfigureAwait(false);
+        var deleted = await _check.DeleteAsync([.. removals.Where(r => State.Find(r.NodeId) is null)]).ConfigureAwait(false);
         return new RetirementResult.Deleted(operation, deleted);
     }
 
@@ -221,7 +221,7 @@ internal sealed class RetirementCoordinator(
 
         var effects = new MembershipEffects();
         tracker.RemoveNode(new NodeForgotten(request.Removal) { Name = removed.Name }, effects);
-        applyEffects(effects, () => request.Requester.Tell(new OperatorDone { Text = $"Removed {removed.Name}" }));
+        applyEffects(effects, () => request.Requester.Tell(new CommandSucceeded { Text = $"Removed {removed.Name}" }));
     }
 
     private bool IsRetired(RetiredNode node) => State.Find(node.NodeId) is null;

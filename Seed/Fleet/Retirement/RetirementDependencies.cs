@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Fleet.Retirement;
 /// <param name="GetRetireAfter">Returns the value of <c>monitor.cluster.retire-after</c>.</param>
 /// <param name="GetPeerNames">Returns the other seeds that have their own database.</param>
 internal sealed record RetirementDependencies(
-    IRetirementService Service,
+    IRetirementService Check,
     Func<string, string?> GetPool,
     Func<TimeSpan> GetRetireAfter,
     Func<IEnumerable<string>> GetPeerNames);
@@ -12,7 +12,7 @@ internal sealed record RetirementDependencies(
 /// <summary>Performs the I/O for retired nodes. Calls must not overlap.</summary>
 internal interface IRetirementService
 {
-    Task SaveAsync(IReadOnlyList<(RetiredNode Node, NodeLedger Ledger)> nodes);
+    Task SaveAsync(IReadOnlyList<(RetiredNode Node, NodeAvailability Availability)> nodes);
 
     /// <summary>Invalidates the certificates of newly retired nodes, and deletes expired history.</summary>
     /// <param name="activeNodeIds">The nodes that are not retired, even if they have a record.</param>

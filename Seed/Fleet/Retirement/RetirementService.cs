@@ -17,10 +17,10 @@ internal sealed class RetirementService(
     private bool _hasPendingNodes = true;
     private ClockReading _lastCleanup = ClockReading.From(clock);
 
-    public Task SaveAsync(IReadOnlyList<(RetiredNode Node, NodeLedger Ledger)> nodes) => Task.Run(() =>
+    public Task SaveAsync(IReadOnlyList<(RetiredNode Node, NodeAvailability Availability)> nodes) => Task.Run(() =>
     {
         _hasPendingNodes = true;
-        store.Save(nodes.Select(record => CompleteHistory(record.Node, record.Ledger)));
+        store.Save(nodes.Select(record => CompleteHistory(record.Node, record.Availability)));
     });
 
     public Task<RetirementProgress> CleanUpAsync(IReadOnlySet<string> activeNodeIds) => Task.Run(async () =>
@@ -71,14 +71,14 @@ internal sealed class RetirementService(
     });
 
     /// <summary>Ends the history with the retirement, and prepends the history of a node that was retired before.</summary>
-    private (RetiredNode, NodeLedger) CompleteHistory(RetiredNode node, NodeLedger ledger)
+    private (RetiredNode, NodeAvailability) CompleteHistory(RetiredNode node, NodeAvailability availability)
     {
         var endMs = node.RetiredMs;
-        var earlier = store.FindLedger(node.NodeId) ?? new NodeLedger { FirstSeenMs = ledger.FirstSeenMs };
+        var earlier = store.FindAvailability(node.NodeId) ?? new NodeAvailability { FirstSeenMs = availability.FirstSeenMs };
         List<StateChanged> transitions =
         [
-            .. earlier.Transitions.Where(change => change.TimeMs < Math.Min(ledger.FirstSeenMs, endMs)),
-            .. ledger.Transitions.Where(change => change.TimeMs < endMs),
+            .. earlier.Transitions.Where(change => change.TimeMs < Math.Min(availability.FirstSeenMs, endMs)),
+            .. availability.Transitions.Where(change => change.TimeMs < endMs),
         ];
         transitions.Add(new StateChanged
         {
@@ -88,13 +88,13 @@ internal sealed class RetirementService(
             From = transitions.LastOrDefault()?.To ?? default,
             To = AvailabilityState.AvailabilityLeft,
             Reason = node.RetiredBy.Length > 0 ? $"retired by {node.RetiredBy}" : "retired",
-            Evidence = ledger.Transitions.LastOrDefault()?.Evidence ?? new Evidence(),
+            Evidence = availability.Transitions.LastOrDefault()?.Evidence ?? new Evidence(),
             ScaledInMs = transitions.LastOrDefault()?.ScaledInMs ?? 0,
         });
-        ledger.Transitions.Clear();
-        ledger.Transitions.Add(transitions.OrderBy(change => change.TimeMs));
-        ledger.FirstSeenMs = node.FirstSeenMs = Math.Min(earlier.FirstSeenMs, ledger.FirstSeenMs);
-        var record = new NodeRecord(ledger);
+        availability.Transitions.Clear();
+        availability.Transitions.Add(transitions.OrderBy(change => change.TimeMs));
+        availability.FirstSeenMs = node.FirstSeenMs = Math.Min(earlier.FirstSeenMs, availability.FirstSeenMs);
+        var record = new NodeRecord(availability);
         record.History.Compact(node.LastSeenMs);
         return (node, record.ToSnapshot());
     }
@@ -105,20 +105,21 @@ internal sealed class RetirementService(
         var now = ClockReading.From(clock);
         var expectedMs = _lastCleanup.ToWallMs(now.MonotonicMs);
         var futureMs = now.WallMs + (long)ClockMonitor.MaxSkew.TotalMilliseconds;
-        if ((_hasPendingNodes || expectedMs > futureMs) && store.ListLedgers(futureMs, long.MaxValue).ToList() is { Count: > 0 } records)
+        if ((_hasPendingNodes || expectedMs > futureMs)
+            && store.ListAvailabilities(futureMs, long.MaxValue).ToList() is { Count: > 0 } records)
         {
             var latestMs = Math.Max(expectedMs, records[0].Node.RetiredMs);
             var correction = clock.CreateCorrection(latestMs, now.WallMs, isRecovered: expectedMs <= futureMs);
             _hasPendingNodes = true;
-            store.Save(records.Select(record => Correct(record.Node, record.Ledger, correction)));
+            store.Save(records.Select(record => Correct(record.Node, record.Availability, correction)));
         }
 
         _lastCleanup = now;
     }
 
-    private static (RetiredNode, NodeLedger) Correct(RetiredNode node, NodeLedger ledger, ClockCorrection correction)
+    private static (RetiredNode, NodeAvailability) Correct(RetiredNode node, NodeAvailability availability, ClockCorrection correction)
     {
-        var record = new NodeRecord(ledger);
+        var record = new NodeRecord(availability);
         record.Correct(correction);
         node.FirstSeenMs = record.FirstSeenMs;
         node.LastSeenMs = correction.Apply(node.LastSeenMs);

@@ -18,7 +18,7 @@ internal static class LowPriorityThread
             {
                 // On Linux, PRIO_PROCESS with ID 0 targets the calling thread; see setpriority(2). If the call fails, the work runs at
                 // normal priority.
-                _ = SetPriority(which: 0, who: 0, NiceValue);
+                _ = SetPriority(which: 0, user: 0, NiceValue);
             }
             else
             {
@@ -31,6 +31,6 @@ internal static class LowPriorityThread
     // All parameters are blittable, so no marshalling code needs to be generated.
 #pragma warning disable SYSLIB1054
     [DllImport("libc", EntryPoint = "setpriority")]
-    private static extern int SetPriority(int which, int who, int priority);
+    private static extern int SetPriority(int which, int user, int priority);
 #pragma warning restore SYSLIB1054
 }

@@ -51,12 +51,12 @@ internal sealed class SeriesTarget
 
     public static SeriesTarget ForNode(FleetNode node, IReadOnlyList<StateInterval> shutdowns)
     {
-        var isEphemeral = node.Standing is { Ephemeral: true };
+        var isEphemeral = node.Status is { Ephemeral: true };
         var mayStop = isEphemeral || NodeLifecycle.MayBeOff(node.Identity.Labels);
         return new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels)
         {
             IsEphemeral = isEphemeral,
-            ClockSkewMs = node.Standing?.ClockSkewMs ?? 0,
+            ClockSkewMs = node.Status?.ClockSkewMs ?? 0,
             Shutdowns = mayStop ? shutdowns : [],
             StopTimesMs = mayStop ? [] : [.. shutdowns.Select(period => period.FromMs)],
         };

@@ -16,7 +16,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
 
     private readonly SemaphoreSlim _semaphore = new(MaxConcurrency);
 
-    /// <summary>Returns the complete result as a <see cref="HistoryAnswer"/>, or <see cref="QueryRefused"/> on failure.</summary>
+    /// <summary>Returns the complete result as a <see cref="HistoryResponse"/>, or <see cref="QueryRefused"/> on failure.</summary>
     /// <param name="registry">The actor that is told if the history cannot be read.</param>
     public async Task<IMessage> QueryAsync(
         HistoryQuery query, HistoryContext context, ICanTell? registry = null, CancellationToken cancellationToken = default)
@@ -31,7 +31,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         }
 
         // Read the whole range at once to avoid decoding the same archived hour for each chunk.
-        HistoryAnswer Read(IHistorySession session, Action<string> warn)
+        HistoryResponse Read(IHistorySession session, Action<string> warn)
         {
             var plan = CreatePlan(session, query, context, HistoryRange.MaxPoints);
             return ReadChunk(session, query, context, plan, warn, cancellationToken);
@@ -40,14 +40,14 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
 
     /// <summary>Streams the result as one or more chunks in chronological order.</summary>
     /// <exception cref="QueryRefusedException">The query is invalid or the history cannot be read.</exception>
-    public async IAsyncEnumerable<HistoryAnswer> StreamAsync(
+    public async IAsyncEnumerable<HistoryResponse> StreamAsync(
         HistoryQuery query,
         HistoryContext context,
         ICanTell? registry = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         QueryPlan? plan = null;
-        HistoryAnswer? chunk = null;
+        HistoryResponse? chunk = null;
         do
         {
             chunk = await RunThrottledAsync(context, registry, ReadNextChunk, cancellationToken).ConfigureAwait(false);
@@ -55,7 +55,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         }
         while (chunk.ToMs < plan!.Range.ToMs);
 
-        HistoryAnswer ReadNextChunk(IHistorySession session, Action<string> warn)
+        HistoryResponse ReadNextChunk(IHistorySession session, Action<string> warn)
         {
             plan ??= CreatePlan(session, query, context, maxPoints: long.MaxValue);
             var range = plan.Range with { FromMs = chunk?.ToMs ?? plan.Range.FromMs };
@@ -120,7 +120,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         return new QueryPlan(choice.Tier, range, metrics);
     }
 
-    private static HistoryAnswer ReadChunk(
+    private static HistoryResponse ReadChunk(
         IHistorySession session,
         HistoryQuery query,
         HistoryContext context,
@@ -147,7 +147,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
             warn(text);
         });
         reader.Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
-        var response = new HistoryAnswer { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
+        var response = new HistoryResponse { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
         if (hasSkippedData || session.CorruptBlockCount > corruptBlocks)
         {
             response.Warnings.Add(ReadFailure.DescribeSkippedData(context.Name));

@@ -12,7 +12,7 @@ internal interface INodeHistory
     /// </summary>
     /// <param name="query">The query, in which <see cref="HistoryQuery.Node"/> must be a node ID.</param>
     /// <exception cref="QueryRefusedException">The node or metric is unknown, a selector is ambiguous, or the range is invalid.</exception>
-    IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<HistoryResponse> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Returns the summary of each node's latest sample at or before the specified time. Nodes without a sample within

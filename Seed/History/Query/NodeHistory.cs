@@ -26,7 +26,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     private delegate Func<HistoryContext, Action<string>, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
+    public async IAsyncEnumerable<HistoryResponse> ReadAsync(
         HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var context = await GetContextAsync(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancellationToken)

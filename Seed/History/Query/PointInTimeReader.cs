@@ -2,9 +2,9 @@ using ClusterMonitor.Seed.History.Archive;
 
 namespace ClusterMonitor.Seed.History.Query;
 
-/// <param name="Vitals">The node summary shown in lists.</param>
+/// <param name="Summary">The node summary shown in lists.</param>
 /// <param name="CpuHistory">The CPU utilization over the preceding minute, encoded by <see cref="CpuTrail"/>.</param>
-internal sealed record HistoricalNodeSummary(NodeVitals Vitals, byte[] CpuHistory);
+internal sealed record HistoricalNodeSummary(NodeSummary Summary, byte[] CpuHistory);
 
 /// <summary>Reads the state of a node at a point in time. This class is thread-safe.</summary>
 /// <param name="logWarning">Invoked for each corrupt block.</param>

@@ -134,9 +134,9 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         if (bucketMs != SeriesScan.SelectBucketMs(selector))
         {
             var window = selector.RangeMs > 0 && windowMs != selector.RangeMs
-                ? $", and the window was changed from {Durations.Say(selector.RangeMs)} to {Durations.Say(windowMs)}"
+                ? $", and the window was changed from {Durations.Format(selector.RangeMs)} to {Durations.Format(windowMs)}"
                 : "";
-            context.Warn($"{Durations.Say(bucketMs)} aggregates were used because finer data has expired or is too large{window}");
+            context.Warn($"{Durations.Format(bucketMs)} aggregates were used because finer data has expired or is too large{window}");
         }
 
         if (HistogramTransitions.GetWarning(selector, series) is { } warning)

@@ -132,9 +132,9 @@ internal sealed class DatabaseIntegrityChecker(SqliteConnection connection)
                 {
                     AddMessage(
                         _problems,
-                        $"availability history of {changed.NodeId}: transition at {changed.TimeMs} starts from {changed.From.Word()}, "
+                        $"availability history of {changed.NodeId}: transition at {changed.TimeMs} starts from {changed.From.ToName()}, "
                             + $"but the previous state was "
-                            + $"{previous.To.Word()}");
+                            + $"{previous.To.ToName()}");
                 }
 
                 if (previous is not null && changed.TimeMs < previous.TimeMs)

@@ -165,9 +165,9 @@ internal static class ChecksFileCommand
         var rows = checks.Select(c => new[]
         {
             c.Name,
-            c.Task.Kind.Word(),
+            c.Task.Kind.ToName(),
             c.DisplayTarget,
-            Durations.Say(c.Task.IntervalMs),
+            Durations.Format(c.Task.IntervalMs),
             c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
             $"{c.Quorum}",
         }).ToList();

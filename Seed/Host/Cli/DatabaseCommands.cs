@@ -74,7 +74,7 @@ internal static class DatabaseCommands
         run with { Settings = JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings) };
 
     private static Task<int> RunForgetAsync(CommandInvocation run, string node) =>
-        run.SendCommandAsync(user => new ForgetNode { Node = node, Who = user });
+        run.SendCommandAsync(user => new ForgetNode { Node = node, User = user });
 
     private static Task<int> RunBackupAsync(CommandInvocation run, string file)
     {

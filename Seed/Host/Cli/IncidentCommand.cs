@@ -70,7 +70,8 @@ internal static class IncidentCommand
 
         if (settings.Seeds.Length == 1 && OpenLegacyFile(run).Read().Page is { } saved)
         {
-            return [new("", [new ComponentGroup("", [.. saved.Services.Select(name => new StatusComponent(name, new ServiceParts()))])])];
+            return [new(
+                "", [new ComponentGroup("", [.. saved.Services.Select(name => new StatusComponent(name, new ComponentSource()))])])];
         }
 
         throw new UserError(

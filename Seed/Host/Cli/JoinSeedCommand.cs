@@ -116,7 +116,7 @@ internal static class JoinSeedCommand
 
         // Authenticate with the new seed certificate to fetch the seed list and the local client certificates.
         await using var link = SeedLink.Open(run, firstSeed, folder.SeedCertificate, "correct its address in the join command");
-        var welcome = await link.AskAsync<DashboardWelcome>(new DashboardHello { Who = name, Version = ProgramContext.Version })
+        var welcome = await link.AskAsync<DashboardWelcome>(new DashboardHello { User = name, Version = ProgramContext.Version })
             .ConfigureAwait(false);
         await LocalCertificateManager
             .PrepareAsync(
@@ -151,7 +151,7 @@ internal static class JoinSeedCommand
         {
             var renewalPath = await SeedActorPaths.ResolveAsync(system, firstSeed, RenewalOptions.EnrollmentActorName)
                 .ConfigureAwait(false);
-            return (await system.ActorSelection(renewalPath).Ask<StoreGiven>(new StoreWanted(), RequestTimeout)
+            return (await system.ActorSelection(renewalPath).Ask<StoreResponse>(new StoreRequest(), RequestTimeout)
                 .ConfigureAwait(false)).Store;
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException)

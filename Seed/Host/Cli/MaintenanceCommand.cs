@@ -30,7 +30,7 @@ internal static class MaintenanceCommand
             var time = run.Arguments.GetValue(duration);
             if (GetValue(end) is { Length: > 0 } scheduleToRemove)
             {
-                return run.SendCommandAsync(user => new KeepMaintenance { Name = scheduleToRemove, Who = user });
+                return run.SendCommandAsync(user => new SaveMaintenance { Name = scheduleToRemove, User = user });
             }
 
             if (nodes is null)
@@ -70,14 +70,14 @@ internal static class MaintenanceCommand
 
         HoconUnits.TryDuration(duration, out var time);
         return run.SendCommandAsync(
-            user => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Why = reason, Who = user });
+            user => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Reason = reason, User = user });
     }
 
-    private static async Task<int> ScheduleAsync(CommandInvocation run, KeepMaintenance saveCommand)
+    private static async Task<int> ScheduleAsync(CommandInvocation run, SaveMaintenance saveCommand)
     {
         await using var link = run.OpenLink();
         var names = await UnmatchedNameFinder.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
-        var result = await link.AskAsync<OperatorDone>(saveCommand).ConfigureAwait(false);
+        var result = await link.AskAsync<CommandSucceeded>(saveCommand).ConfigureAwait(false);
         foreach (var warning in names.FindIn(
             RuleReader.ReadNodes(new ConfigBlock(HoconReader.Read(saveCommand.Maintenance, saveCommand.Name), saveCommand.Name))))
         {
@@ -98,7 +98,7 @@ internal static class MaintenanceCommand
                 : schedule.FromMs <= nowMs ? $"in progress until {TimestampFormat.Format(schedule.ToMs)} UTC"
                 : $"next {TimestampFormat.Format(schedule.FromMs)} UTC";
             await run.PrintAsync(
-                $"{schedule.Name}: {schedule.Nodes}, {schedule.When}, {next}{(schedule.Why.Length > 0 ? $": {schedule.Why}" : "")}")
+                $"{schedule.Name}: {schedule.Nodes}, {schedule.When}, {next}{(schedule.Reason.Length > 0 ? $": {schedule.Reason}" : "")}")
                 .ConfigureAwait(false);
         }
 

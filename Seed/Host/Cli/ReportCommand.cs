@@ -27,10 +27,10 @@ internal static class ReportCommand
         var receiver = message.HasReceiver ? NotifyCommand.GetReceiver(run, message.Receiver, dependencies) : null;
         ReportRequest.ValidateReceiver(receiver);
 
-        ReportAnswer report;
+        ReportResponse report;
         await using (var link = run.OpenLink())
         {
-            report = await link.AskAsync<ReportAnswer>(request.Query, ReportOptions.Timeout).ConfigureAwait(false);
+            report = await link.AskAsync<ReportResponse>(request.Query, ReportOptions.Timeout).ConfigureAwait(false);
         }
 
         var output = request.Render(report);

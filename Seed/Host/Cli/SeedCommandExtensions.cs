@@ -106,7 +106,7 @@ internal static class SeedCommandExtensions
     public static async Task<int> SendCommandAsync(this CommandInvocation run, Func<string, object> createRequest)
     {
         await using var link = run.OpenLink();
-        var response = await link.AskAsync<OperatorDone>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault)))
+        var response = await link.AskAsync<CommandSucceeded>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault)))
             .ConfigureAwait(false);
         return await run.PrintAsync(response.Text).ConfigureAwait(false);
     }

@@ -66,7 +66,8 @@ internal static class TrustCommand
 
         await context.Out.WriteLineAsync(command.FormatForProgram()).ConfigureAwait(false);
         run.Audit(
-            new AuditEvent("join-token.create", role, $"for {Durations.Say((long)ttl.TotalMilliseconds)}, names {pattern}, uses {uses}"));
+            new AuditEvent(
+                "join-token.create", role, $"for {Durations.Format((long)ttl.TotalMilliseconds)}, names {pattern}, uses {uses}"));
         return ExitCodes.Success;
     }
 

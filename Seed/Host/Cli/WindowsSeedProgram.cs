@@ -12,12 +12,12 @@ namespace ClusterMonitor.Seed.Host.Cli;
 [SupportedOSPlatform("windows")]
 internal static class WindowsSeedProgram
 {
-    private static WindowsServiceInfo Service => WindowsServiceInfo.Seed;
+    private static WindowsServiceInfo Check => WindowsServiceInfo.Seed;
 
     /// <param name="run">Runs a command line.</param>
     public static async Task<int> RunAsync(ProgramContext context, string[] args, Func<ProgramContext, string[], Task<int>> run)
     {
-        WindowsPermissions.Service = Service;
+        WindowsPermissions.Check = Check;
         var clone = SourceClone.Find(AppContext.BaseDirectory);
         if (args is ["--check-build"] && clone is not null)
         {
@@ -30,17 +30,17 @@ internal static class WindowsSeedProgram
             if (args is ["--service"])
             {
                 string[] serviceArgs = [UnifiedCli.ModeArgument, "seed", "run", "--config", PrepareConfig()];
-                return WindowsServiceHost.Run(Service, "seed.log", context, hosted => run(hosted, serviceArgs));
+                return WindowsServiceHost.Run(Check, "seed.log", context, hosted => run(hosted, serviceArgs));
             }
 
-            if (clone is null && Service.IsInstalled && WindowsPermissions.IsAdministrator)
+            if (clone is null && Check.IsInstalled && WindowsPermissions.IsAdministrator)
             {
                 context = UseServiceConfig(context, args);
             }
         }
         catch (UserError e) when (args is ["--service"])
         {
-            return WindowsServiceHost.FailStartup(Service, context, e);
+            return WindowsServiceHost.FailStartup(Check, context, e);
         }
         catch (UserError e)
         {
@@ -55,7 +55,7 @@ internal static class WindowsSeedProgram
     {
         // A job's command must always run, so it depends on neither the config file nor the owner of the directory.
         var (variable, value) = args is ["agent", "job", ..]
-            ? ("MONITOR_DATA", Service.DataDirectory)
+            ? ("MONITOR_DATA", Check.DataDirectory)
             : (SeedLocator.ServiceConfigVariable, PrepareConfig());
         var variables = new Dictionary<string, string>(context.Environment, StringComparer.OrdinalIgnoreCase);
         variables.TryAdd(variable, value);
@@ -65,12 +65,12 @@ internal static class WindowsSeedProgram
     /// <summary>Returns the path of the service's config file. The installer does not own the file, so that upgrades keep it.</summary>
     private static string PrepareConfig()
     {
-        var path = Path.Combine(Service.DataDirectory, "seed.conf");
+        var path = Path.Combine(Check.DataDirectory, "seed.conf");
         try
         {
-            FileModes.CreateFolder(Service.DataDirectory, FileModes.GroupFolder);
-            WindowsPermissions.EnsureTrustedOwner(Service.DataDirectory);
-            WindowsPermissions.EnsureNotWritableByAll(Service.DataDirectory);
+            FileModes.CreateFolder(Check.DataDirectory, FileModes.GroupFolder);
+            WindowsPermissions.EnsureTrustedOwner(Check.DataDirectory);
+            WindowsPermissions.EnsureNotWritableByAll(Check.DataDirectory);
             if (!PathProbe.FileExists(path))
             {
                 FileModes.WriteAtomically(path, Encoding.UTF8.GetBytes(CreateConfig().ReplaceLineEndings()), FileModes.OwnerFile);
@@ -86,9 +86,9 @@ internal static class WindowsSeedProgram
 
     private static string CreateConfig() => $$"""
         # Seed configuration. See the *.reference.conf files in the installation directory for all settings and their defaults.
-        # In paths, use forward slashes. To apply changes, run `Restart-Service {{Service.Name}}`.
+        # In paths, use forward slashes. To apply changes, run `Restart-Service {{Check.Name}}`.
         monitor {
-          data = "{{Service.DataDirectory.Replace('\\', '/')}}"
+          data = "{{Check.DataDirectory.Replace('\\', '/')}}"
 
           # Disable the built-in dashboard when running as a service. Run `clustermonitor` as administrator to connect instead.
           seed.headless = on

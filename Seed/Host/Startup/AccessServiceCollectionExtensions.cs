@@ -36,12 +36,12 @@ internal static class AccessServiceCollectionExtensions
                     throw new ConfigError(QueryRefusal.NotAuthorized, PermissionMessages.FormatDenial(caller, Permission.Administer));
                 }
 
-                return new OperatorDone { Text = await enrollment.RevokeTokenAsync(request.Id).ConfigureAwait(false) };
+                return new CommandSucceeded { Text = await enrollment.RevokeTokenAsync(request.Id).ConfigureAwait(false) };
             })
             .AddRequestHandler<RevokeCertificate>(async (_, request, _) =>
             {
                 var revoked = await enrollment.RevokeCertificatesAsync(request.NameOrSerial, request.Force).ConfigureAwait(false);
-                return new OperatorDone { Text = string.Join('\n', enrollment.DescribeRevocation(revoked)) };
+                return new CommandSucceeded { Text = string.Join('\n', enrollment.DescribeRevocation(revoked)) };
             })
             .AddRequestHandler<InviteUser>((provider, request, _) => Task.FromResult<IMessage>(
                 new InvitationHandler(provider.GetRequiredService<AccountStore>(), options.Time)

@@ -78,7 +78,7 @@ internal static class ConfigServiceCollectionExtensions
             .AddRequestHandler<KeepRule>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
                 .AddWarningsAsync(request, provider.GetRequiredService<ConfigCommandHandler>().Save(request, caller)))
             .AddHandler<ConfigCommandHandler, KeepReceiver>((handler, request, caller) => handler.Save(request, caller))
-            .AddHandler<ConfigCommandHandler, KeepMaintenance>((handler, request, caller) => handler.Save(request, caller))
+            .AddHandler<ConfigCommandHandler, SaveMaintenance>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, ListReceiverTypes>((_, _, _) => EntryTypes.ListReceivers())
             .AddRequestHandler<TestReceiver>((provider, request, caller) => provider.GetRequiredService<ConfigCommandHandler>().TestAsync(
                 request,

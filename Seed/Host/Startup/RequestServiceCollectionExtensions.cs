@@ -50,11 +50,11 @@ internal static class RequestServiceCollectionExtensions
         })
         .AddRequestHandler<SeedListQuery>((provider, query, _) =>
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Peers).Ask<IMessage>(query, SeedListTimeout))
-        .AddRequestHandler<MakeToken>((provider, request, caller) =>
+        .AddRequestHandler<CreateJoinToken>((provider, request, caller) =>
         {
             // Apply any pending change to the remote agent setting first so that the join command uses the current address.
             provider.GetRequiredService<RemoteAgentsService>().Apply();
-            var handler = new MakeTokenHandler(options.Folder, options.Settings, options.Time)
+            var handler = new CreateJoinTokenHandler(options.Folder, options.Settings, options.Time)
             {
                 // Tests and benchmarks run the build output without the launcher, and must not start a compiler with each token.
                 PrepareAgent = () => UnifiedCli.IsRunFromClone ? provider.GetRequiredService<AgentArchiveProvider>().StartBuild() : null,

@@ -48,7 +48,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         var gate = Context.ActorOf(Props.Create(() => new RequestGate(router, _health, isOpen)), SeedPaths.Router);
         Context.GetLogger().Info("This seed is now the leader for alert evaluation, dashboards and notifications");
 
-        Receive<IMessage>(message => message is NodeHello or SeedSight or AgentNews, message => coordinator.Tell(message, Sender));
+        Receive<IMessage>(message => message is NodeHello or SeedReport or AgentUpdate, message => coordinator.Tell(message, Sender));
         Receive<SampleBatch>(batch => samples.Tell(batch, Sender));
         Receive<SingletonStopping>(_ => ShutdownAsync().PipeTo(Self, Self, () => new ShutdownCompleted(), _ => new ShutdownCompleted()));
         Receive<ShutdownCompleted>(_ => Context.Stop(Self));

@@ -221,8 +221,9 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
 
             if (values is null && fromStep < toStep && windowMs <= series.PollIntervalMs && argument is SelectorExpression { MinPolls: 0 })
             {
-                context.Warn($"{series.Labels[LabelSet.NameLabel]} is polled every {Durations.Say(series.PollIntervalMs)}, so a window of "
-                    + $"{Durations.Say(windowMs)} has too few readings; use a longer window");
+                context.Warn(
+                    $"{series.Labels[LabelSet.NameLabel]} is polled every {Durations.Format(series.PollIntervalMs)}, so a window of "
+                    + $"{Durations.Format(windowMs)} has too few readings; use a longer window");
             }
         }
     }

@@ -7,14 +7,14 @@ namespace ClusterMonitor.Seed.Storage.Legacy;
 /// The file is never modified. Remove this type 90 days after the last upgrade from those versions.
 /// </summary>
 /// <param name="UntilMs">The end of the legacy history, in Unix milliseconds.</param>
-internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<string, ServicePast> Components)
+internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<string, ComponentHistory> Components)
 {
     public static LegacyComponentHistory Read(string folder)
     {
         var path = Path.Combine(folder, "services.json");
         if (!PathProbe.FileExists(path))
         {
-            return new LegacyComponentHistory(0, ImmutableDictionary<string, ServicePast>.Empty);
+            return new LegacyComponentHistory(0, ImmutableDictionary<string, ComponentHistory>.Empty);
         }
 
         try
@@ -34,24 +34,24 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
 
     /// <summary>Returns the history of a component with its legacy history prepended.</summary>
     /// <param name="current">The history calculated from the current availability data.</param>
-    public ServicePast MergeWith(string name, ServicePast current)
+    public ComponentHistory MergeWith(string name, ComponentHistory current)
     {
         if (Components.GetValueOrDefault(name) is not { } legacy)
         {
             return current;
         }
 
-        var merged = new ServicePast(legacy) { IsPaused = current.IsPaused };
-        var laterPeriods = new List<ServiceSpell>();
+        var merged = new ComponentHistory(legacy) { IsPaused = current.IsPaused };
+        var laterPeriods = new List<ComponentPeriod>();
         if (current.SinceMs > UntilMs)
         {
-            laterPeriods.Add(new ServiceSpell { State = ServiceState.Unknown, FromMs = UntilMs, ToMs = current.SinceMs });
+            laterPeriods.Add(new ComponentPeriod { State = ComponentState.Unknown, FromMs = UntilMs, ToMs = current.SinceMs });
         }
 
-        laterPeriods.AddRange(current.Spells
+        laterPeriods.AddRange(current.Periods
             .Where(s => s.ToMs == 0 || s.ToMs > UntilMs)
-            .Select(s => new ServiceSpell(s) { FromMs = Math.Max(s.FromMs, UntilMs) }));
-        if (merged.Spells is [.., { ToMs: 0 } last])
+            .Select(s => new ComponentPeriod(s) { FromMs = Math.Max(s.FromMs, UntilMs) }));
+        if (merged.Periods is [.., { ToMs: 0 } last])
         {
             last.ToMs = UntilMs;
             if (laterPeriods is [{ IsExcluded: false } next, ..] && next.State == last.State && next.FromMs == UntilMs)
@@ -61,18 +61,18 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
             }
         }
 
-        merged.Spells.Add(laterPeriods);
+        merged.Periods.Add(laterPeriods);
         return merged;
     }
 
-    private static ServicePast ParseHistory(JsonElement component) => new()
+    private static ComponentHistory ParseHistory(JsonElement component) => new()
     {
         SinceMs = GetInt64(component, "since_ms"),
-        Spells =
+        Periods =
         {
-            component.GetProperty("spells").EnumerateArray().Select(period => new ServiceSpell
+            component.GetProperty("spells").EnumerateArray().Select(period => new ComponentPeriod
             {
-                State = Enum.Parse<ServiceState>(period.GetProperty("state").GetString()!),
+                State = Enum.Parse<ComponentState>(period.GetProperty("state").GetString()!),
                 FromMs = GetInt64(period, "from_ms"),
                 ToMs = GetInt64(period, "to_ms"),
             }),

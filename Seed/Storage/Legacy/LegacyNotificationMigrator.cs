@@ -3,14 +3,14 @@ namespace ClusterMonitor.Seed.Storage.Legacy;
 /// <summary>Carries the contents of the legacy notification journal to the alerts actor.</summary>
 /// <param name="Pending">The undelivered notifications, oldest first.</param>
 /// <param name="CompletedKeys">The keys of notifications that were delivered or abandoned.</param>
-internal sealed record LegacyNotificationsLoaded(IReadOnlyList<PagePlanned> Pending, IReadOnlySet<string> CompletedKeys)
+internal sealed record LegacyNotificationsLoaded(IReadOnlyList<NotificationPlanned> Pending, IReadOnlySet<string> CompletedKeys)
 {
     public bool IsEmpty => Pending.Count + CompletedKeys.Count == 0;
 
     /// <summary>Returns the events that migrate the legacy notifications into the alert state.</summary>
-    public IReadOnlyList<IMessage> GetMigrationEvents(IReadOnlyDictionary<string, PagePlanned> notifications) =>
+    public IReadOnlyList<IMessage> GetMigrationEvents(IReadOnlyDictionary<string, NotificationPlanned> notifications) =>
     [
-        .. notifications.Keys.Where(CompletedKeys.Contains).Select(key => new PageTaken { Key = key }),
+        .. notifications.Keys.Where(CompletedKeys.Contains).Select(key => new NotificationCompleted { Key = key }),
         .. Pending.Where(notification => !notifications.ContainsKey(notification.Key)),
     ];
 }
@@ -27,7 +27,7 @@ internal sealed record LegacyNotificationsDeleted;
 /// </summary>
 internal sealed class LegacyNotificationMigrator : ReceivePersistentActor
 {
-    private readonly List<PageQueued> _queuedNotifications = [];
+    private readonly List<NotificationQueued> _queuedNotifications = [];
     private readonly HashSet<string> _completedKeys = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -39,8 +39,8 @@ internal sealed class LegacyNotificationMigrator : ReceivePersistentActor
             _queuedNotifications.AddRange(snapshot.Waiting);
             _completedKeys.UnionWith(snapshot.Settled.Select(s => s.Key));
         });
-        Recover<PageQueued>(_queuedNotifications.Add);
-        Recover<PageSettled>(settled => _completedKeys.Add(settled.Key));
+        Recover<NotificationQueued>(_queuedNotifications.Add);
+        Recover<NotificationSettled>(settled => _completedKeys.Add(settled.Key));
         Recover<RecoveryCompleted>(_ => PublishRecoveredState());
         Command<DeleteLegacyNotifications>(_ => DeleteMessages(LastSequenceNr));
         Command<DeleteMessagesSuccess>(_ => DeleteSnapshots(SnapshotSelectionCriteria.Latest));
@@ -80,14 +80,14 @@ internal sealed class LegacyNotificationMigrator : ReceivePersistentActor
         Context.Stop(Self);
     }
 
-    private static PagePlanned ToPlannedNotification(PageQueued queued)
+    private static NotificationPlanned ToPlannedNotification(NotificationQueued queued)
     {
-        var planned = new PagePlanned
+        var planned = new NotificationPlanned
         {
             Key = queued.Key,
             Receiver = queued.Receiver,
             Kind = queued.Kind,
-            Incident = queued.Incident,
+            GroupId = queued.GroupId,
             TimeMs = queued.AtMs,
             Title = queued.Title,
             Severity = (Severity)queued.Severity,

@@ -15,7 +15,7 @@ internal static class ActionEndpoints
             Permission.RunActions,
             "/nodes/{name}/actions",
             "List the actions allowed on a node and get a single-use ticket",
-            async request => new ActionsDto(await AskAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
+            async request => new ActionsDto(await AskAsync<AllowedActions>(request, new ActionsQuery { Node = request.Name })
                 .ConfigureAwait(false)));
         routes.Post<RunActionRequest, OutputDto>(
             Permission.RunActions,
@@ -56,9 +56,9 @@ internal static class ActionEndpoints
                     Node = request.Name,
                     Name = body.Name ?? "",
                     DryRun = body.DryRun ?? false,
-                    Who = request.Caller.Name,
+                    User = request.Caller.Name,
                 };
-                var done = await request.AskAsync<OperatorDone>(command).ConfigureAwait(false);
+                var done = await request.AskAsync<CommandSucceeded>(command).ConfigureAwait(false);
                 return new NodeRenamedDto(done.Text, done.Warnings);
             });
         routes.PostCommand<LabelNodesRequest>(
@@ -67,7 +67,7 @@ internal static class ActionEndpoints
                 Nodes = { RejectNulls("nodes", body.Nodes) },
                 Labels = { (body.Labels ?? []).Keys.Zip(RejectNulls("labels", body.Labels?.Values)).ToDictionary() },
                 Unset = { RejectNulls("unset", body.Unset) },
-                Who = userName,
+                User = userName,
             }).WithMetadata(NodeListLimit);
     }
 
@@ -87,7 +87,7 @@ internal static class ActionEndpoints
             Permission.ManageNodes,
             "/retired-nodes",
             "Retire disconnected nodes and keep their history",
-            (_, body, userName) => new RemoveNodes { Nodes = { RejectNulls("nodes", body.Nodes) }, Retire = true, Who = userName })
+            (_, body, userName) => new RemoveNodes { Nodes = { RejectNulls("nodes", body.Nodes) }, Retire = true, User = userName })
             .WithMetadata(NodeListLimit);
     }
 
@@ -111,7 +111,7 @@ internal static class ActionEndpoints
                 BatchSize = body.Parallel switch { null => 0, 0 => -1, var count => count.Value },
                 WaitMs = body.Wait is null ? 0 : ParseWaitMs(body.Wait),
                 SkipsBlocked = body.SkipBlocked ?? false,
-                Why = body.Why ?? "",
+                Reason = body.Why ?? "",
             }));
         routes.Get(
             Permission.RunActions,
@@ -122,10 +122,10 @@ internal static class ActionEndpoints
             Permission.RunActions,
             "/rollouts/{id}/stop",
             "Stop a rollout after its current batch",
-            (request, body) => SendAsync(request, new() { Operation = RolloutOperation.Stop, Why = body.Why ?? "" }));
+            (request, body) => SendAsync(request, new() { Operation = RolloutOperation.Stop, Reason = body.Why ?? "" }));
 
         static async Task<RolloutDto> SendAsync(ApiRequest request, RolloutRequest message) => RolloutDto.From(await AskAsync<Rollout>(
-            request, new RolloutRequest(message) { Id = ParseUInt64OrZero(request.Id), Who = request.Caller.Name }).ConfigureAwait(false));
+            request, new RolloutRequest(message) { Id = ParseUInt64OrZero(request.Id), User = request.Caller.Name }).ConfigureAwait(false));
     }
 
     /// <summary>Rejects zero, which would select the default.</summary>
@@ -146,14 +146,14 @@ internal static class ActionEndpoints
             throw new UserError("\"ticket\" and \"verb\" are required; send a GET request to this URL to obtain them");
         }
 
-        return new OutputDto(await AskAsync<ActionOutput>(request, new DoAction
+        return new OutputDto(await AskAsync<ActionOutput>(request, new RunAction
         {
             Node = request.Name,
             Ticket = ticket,
             Verb = body.Verb,
             Target = body.Target ?? "",
-            Who = request.Caller.Name,
-            Why = body.Why ?? "",
+            User = request.Caller.Name,
+            Reason = body.Why ?? "",
             Alert = body.Alert ?? "",
             Filter = body.Filter ?? "",
             Lines = body.Lines ?? 0,

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
-/// <summary>Maps the endpoints for alerts and silences.</summary>
+/// <summary>Maps the endpoints for alerts and mutes.</summary>
 internal static class AlertEndpoints
 {
     public static void Map(ApiRoutes routes)
@@ -29,41 +29,41 @@ internal static class AlertEndpoints
             Permission.Operate,
             "/alerts/{name}/acknowledge",
             "Acknowledge an alert (a17), an alert group (i3) or a range within a group (i3:a7-a9)",
-            (name, body, userName) => new AckAlert { Id = name, Why = body.Why ?? "", Who = userName });
+            (name, body, userName) => new AckAlert { Id = name, Reason = body.Why ?? "", User = userName });
         routes.PostCommand<ReasonRequest>(
             Permission.Operate,
             "/alerts/{name}/unacknowledge",
             "Unacknowledge an alert",
-            (name, body, userName) => new AckAlert { Id = name, Undo = true, Why = body.Why ?? "", Who = userName });
+            (name, body, userName) => new AckAlert { Id = name, Undo = true, Reason = body.Why ?? "", User = userName });
         routes.PostCommand<DurationRequest>(
             Permission.Operate,
             "/alerts/{name}/silence",
             "Silence an alert for a duration, even if it resolves and fires again",
-            (name, body, userName) => new SetSilence
+            (name, body, userName) => new SetMute
             {
                 AlertId = name,
                 ForMs = ApiRequest.ParseDurationMs("for", body.For),
-                Why = body.Why ?? "",
-                Who = userName,
+                Reason = body.Why ?? "",
+                User = userName,
             });
-        routes.PostCommand<SilenceRequest>(
+        routes.PostCommand<MuteRequest>(
             Permission.Operate,
             "/silences",
             "Silence all alerts that match a rule, node and labels. The matchers accept * and ?",
-            (_, body, userName) => new SetSilence
+            (_, body, userName) => new SetMute
             {
                 Rule = body.Rule ?? "",
                 Node = body.Node ?? "",
                 Labels = { (body.Labels ?? []).ToDictionary(label => label.Key, label => label.Value ?? "") },
                 ForMs = ApiRequest.ParseDurationMs("for", body.For),
-                Why = body.Why ?? "",
-                Who = userName,
+                Reason = body.Why ?? "",
+                User = userName,
             });
         routes.PostCommand<EmptyRequest>(
             Permission.Operate,
             "/silences/{name}/end",
             "Expire a silence",
-            (name, _, userName) => new EndSilence { Id = name, Who = userName });
+            (name, _, userName) => new EndMute { Id = name, User = userName });
     }
 
     private static async Task<AlertsDto> ListAsync(ApiRequest request)
@@ -89,7 +89,7 @@ internal static class AlertEndpoints
             ResolvedOnly = request.GetQueryValue("state") == "resolved",
             ChangedOnly = request.GetQueryValue("state") == "changed",
         };
-        var history = await request.AskAsync<AlertsAnswer>(query).ConfigureAwait(false);
+        var history = await request.AskAsync<AlertsResponse>(query).ConfigureAwait(false);
         request.SetOmittedCount(history.Omitted);
         return history.Alerts.Select(alert => new AlertDto(alert));
     }

@@ -28,7 +28,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     /// <summary>Gets the identity of this request's queries, which is unique among all seeds.</summary>
     public string Owner => field ??= RandomNumberGenerator.GetHexString(32);
 
-    /// <summary>Gets the first route value, which identifies a node, alert, silence or incident.</summary>
+    /// <summary>Gets the first route value, which identifies a node, alert, mute or incident.</summary>
     public string Name => context.Request.RouteValues.Values.OfType<string>().FirstOrDefault("");
 
     /// <summary>Gets the <c>id</c> route value, or an empty string if the route has none.</summary>

@@ -33,7 +33,8 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
     public IEndpointConventionBuilder PostCommand<TBody>(
         Permission permission, string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>
             Post<TBody, CommandResultDto>(permission, path, summary, async (request, body) => new CommandResultDto(
-                (await request.AskAsync<OperatorDone>(createCommand(request.Name, body, request.Caller.Name)).ConfigureAwait(false)).Text));
+                (await request.AskAsync<CommandSucceeded>(createCommand(request.Name, body, request.Caller.Name))
+                    .ConfigureAwait(false)).Text));
 
     /// <param name="getBasePath">Returns the path prefix under which a reverse proxy serves the API, or an empty string.</param>
     public void MapOpenApi(Func<string> getBasePath)

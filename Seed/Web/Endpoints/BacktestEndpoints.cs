@@ -38,6 +38,6 @@ internal static class BacktestEndpoints
             PreferredNode = body.Node ?? "",
             Owner = request.Owner,
         };
-        return BacktestDto.Create(await request.AskCancelableAsync<ReplayAnswer>(query, QueryTimeout).ConfigureAwait(false));
+        return BacktestDto.Create(await request.AskCancelableAsync<ReplayResponse>(query, QueryTimeout).ConfigureAwait(false));
     }
 }

@@ -25,7 +25,8 @@ internal static class CheckEndpoints
             "/checks/{name}/test",
             "Run a check now from each of its locations, without recording the results",
             async (request, _) =>
-                (await request.AskAsync<CheckTried>(new TryCheck { Check = request.Name }, TestTimeout).ConfigureAwait(false)).Places
+                (await request.AskAsync<CheckTestResult>(new TestCheck { Check = request.Name }, TestTimeout)
+                    .ConfigureAwait(false)).Locations
                     .Select(location => new LocationResultDto(location)));
         routes.Post<JsonElement, IEnumerable<LocationResultDto>>(
             Permission.Configure, "/checks/{name}/test-draft", "Run the check in the request body once, without saving it", TestDraftAsync);
@@ -42,13 +43,13 @@ internal static class CheckEndpoints
     private static async Task<IEnumerable<LocationResultDto>> TestDraftAsync(ApiRequest request, JsonElement body)
     {
         var draft = new TestCheckDraft { Name = request.Name, Body = ConfigJson.Serialize(ReceiverEndpoints.ParseEntry(body)) };
-        var result = await request.AskAsync<CheckTried>(draft, TestTimeout).ConfigureAwait(false);
-        return result.Places.Select(location => new LocationResultDto(location));
+        var result = await request.AskAsync<CheckTestResult>(draft, TestTimeout).ConfigureAwait(false);
+        return result.Locations.Select(location => new LocationResultDto(location));
     }
 
     private static async Task<CheckDto> GetAsync(ApiRequest request)
     {
-        var check = (await request.AskAsync<ChecksFrame>(new ChecksPull { Check = request.Name }).ConfigureAwait(false)).Services[0];
+        var check = (await request.AskAsync<ChecksFrame>(new ChecksPull { Check = request.Name }).ConfigureAwait(false)).Checks[0];
         var push = check.Push is null
             ? null
             : await request.AskAsync<PushUrl>(new PushUrlQuery { Check = check.Name }).ConfigureAwait(false);

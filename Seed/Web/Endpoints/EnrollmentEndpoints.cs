@@ -22,21 +22,21 @@ internal static class EnrollmentEndpoints
             Permission.ManageNodes,
             "/join-tokens/{name}",
             "Revoke a join token by ID",
-            async request => new CommandResultDto((await request.AskAsync<OperatorDone>(
-                new RevokeJoinToken { Id = request.Name, Who = request.Caller.Name }).ConfigureAwait(false)).Text));
+            async request => new CommandResultDto((await request.AskAsync<CommandSucceeded>(
+                new RevokeJoinToken { Id = request.Name, User = request.Caller.Name }).ConfigureAwait(false)).Text));
         routes.Delete(
             Permission.ManageNodes,
             "/nodes/{name}",
             "Remove a disconnected node and its history, and revoke its certificate",
-            async request => new CommandResultDto((await request.AskAsync<OperatorDone>(
-                new ForgetNode { Node = request.Name, Who = request.Caller.Name }).ConfigureAwait(false)).Text));
+            async request => new CommandResultDto((await request.AskAsync<CommandSucceeded>(
+                new ForgetNode { Node = request.Name, User = request.Caller.Name }).ConfigureAwait(false)).Text));
     }
 
     private static async Task<JoinTokenDto> CreateTokenAsync(ApiRequest request, JoinTokenRequest body)
     {
         var isEphemeral = body.Ephemeral ?? !string.IsNullOrEmpty(body.Pool);
         var isFleet = body.Fleet is true || isEphemeral || body.Kubernetes is not null;
-        var response = await request.AskAsync<OperatorDone>(new MakeToken
+        var response = await request.AskAsync<CommandSucceeded>(new CreateJoinToken
         {
             Role = body.Role ?? "",
             ForMs = isFleet && body.For is null ? 0 : ApiRequest.ParseDurationMs("for", body.For ?? "1h"),
@@ -44,7 +44,7 @@ internal static class EnrollmentEndpoints
             Fleet = isFleet,
             Ephemeral = isEphemeral,
             Pool = body.Pool ?? "",
-            Who = request.Caller.Name,
+            User = request.Caller.Name,
         }).ConfigureAwait(false);
         var result = JoinResponse.Read(response) ?? throw new UserError(JoinCommand.InvalidMessage);
         var join = result.Command;

@@ -38,7 +38,7 @@ internal static class HistoryEndpoints
 
         var query = new HistoryQuery { Node = request.Name, FromMs = from, ToMs = to, StepMs = (long)step.TotalMilliseconds };
         query.Selectors.Add(metrics);
-        var response = await request.AskAsync<HistoryAnswer>(query).ConfigureAwait(false);
+        var response = await request.AskAsync<HistoryResponse>(query).ConfigureAwait(false);
         return response.Series.Select(series => new SeriesDto(response, series));
     }
 
@@ -66,7 +66,7 @@ internal static class HistoryEndpoints
             Lowest = request.GetQueryValue("lowest") == "true",
             Owner = request.Owner,
         };
-        return new TopDto(query, await request.AskCancelableAsync<TopAnswer>(query, TimeSpan.FromMinutes(1)).ConfigureAwait(false));
+        return new TopDto(query, await request.AskCancelableAsync<TopResponse>(query, TimeSpan.FromMinutes(1)).ConfigureAwait(false));
     }
 
     /// <summary>
@@ -76,7 +76,7 @@ internal static class HistoryEndpoints
     {
         var (from, to) = request.GetTimeRange("24h");
         var query = new EventsQuery { FromMs = from, ToMs = to + 1, Node = request.GetQueryValue("node"), Limit = MaxEvents };
-        var (response, next) = await EventPager.ReadAsync(page => request.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
+        var (response, next) = await EventPager.ReadAsync(page => request.AskAsync<EventsResponse>(page), query).ConfigureAwait(false);
         if (next is { } end)
         {
             request.SetNextLink("events"
@@ -91,12 +91,12 @@ internal static class HistoryEndpoints
     {
         var (from, to) = request.GetTimeRange("24h");
         var log = new EventLog(int.MaxValue, deduplicate: true);
-        var events = await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1, IncludeCorrections = true })
+        var events = await request.AskAsync<EventsResponse>(new EventsQuery { FromMs = from, ToMs = to + 1, IncludeCorrections = true })
             .ConfigureAwait(false);
         log.Append(events);
         log.AppendCommands(events);
         var alertsQuery = log.CreateAlertsQuery(from, to + 1);
-        log.AppendAlerts(alertsQuery, await request.AskAsync<AlertsAnswer>(alertsQuery).ConfigureAwait(false));
+        log.AppendAlerts(alertsQuery, await request.AskAsync<AlertsResponse>(alertsQuery).ConfigureAwait(false));
         return log.Summary.Where(line => line is { IsRejected: false, IsCommand: false }).Select(line => new EventSummaryDto(line));
     }
 
@@ -105,51 +105,51 @@ internal static class HistoryEndpoints
         var (from, to) = request.GetTimeRange("24h");
         var node = request.GetQueryValue("node");
         var query = new EventsQuery { FromMs = from, ToMs = to + 1, Node = node, Limit = MaxEvents, IncludeCorrections = true };
-        var response = await request.AskAsync<EventsAnswer>(query).ConfigureAwait(false);
+        var response = await request.AskAsync<EventsResponse>(query).ConfigureAwait(false);
         request.SetOmittedCount(response.OmittedCorrections);
         return response.Corrections.OrderBy(e => e.Correction.FromMs).Select(e => new CorrectionDto(e.Correction, e.Name, e.IsCheck));
     }
 
     /// <summary>
-    /// Returns acknowledgments, silences, maintenance, actions, renames and removals in chronological order. Example query:
+    /// Returns acknowledgments, mutes, maintenance, actions, renames and removals in chronological order. Example query:
     /// <c>?since=24h&amp;node=web-1</c>.
     /// </summary>
     public static async Task<IEnumerable<OperatorEventDto>> GetOperatorEventsAsync(ApiRequest request)
     {
         var (from, to) = request.GetTimeRange("24h");
         var nodeFilter = request.GetQueryValue("node");
-        var alerts = await request.AskAsync<AlertsAnswer>(new AlertsQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter })
+        var alerts = await request.AskAsync<AlertsResponse>(new AlertsQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter })
             .ConfigureAwait(false);
-        var events = await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter })
+        var events = await request.AskAsync<EventsResponse>(new EventsQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter })
             .ConfigureAwait(false);
         var fleet = FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false));
         var maintenanceEntries =
             from maintenance in events.Maintenance
             let node = fleet.Find(maintenance.NodeId)?.Name
             where node is not null
-            select new AlertDeed
+            select new OperatorEvent
             {
-                Word = new AlertWord { Who = maintenance.Who, TimeMs = maintenance.FromMs, Why = maintenance.Why },
-                What = maintenance.ToMs == 0
+                Attribution = new Attribution { User = maintenance.User, TimeMs = maintenance.FromMs, Reason = maintenance.Reason },
+                Description = maintenance.ToMs == 0
                     ? $"ended maintenance on {node}"
-                    : $"started maintenance on {node} for {Durations.Say(maintenance.ToMs - maintenance.FromMs)}",
+                    : $"started maintenance on {node} for {Durations.Format(maintenance.ToMs - maintenance.FromMs)}",
             };
         var scheduleQuery = new AuditQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter, Action = "maintenance" };
         var scheduleEntries =
             from entry in (await request.AskAsync<object>(scheduleQuery).ConfigureAwait(false) as AuditPage)?.Entries ?? []
             where entry is { Action: "maintenance.create" or "maintenance.delete", Outcome: AuditOutcome.Succeeded }
-            select new AlertDeed
+            select new OperatorEvent
             {
-                Word = new AlertWord { Who = entry.User, TimeMs = entry.TimeMs },
-                What = $"{(entry.Action == "maintenance.create" ? "added" : "removed")} recurring maintenance {entry.Target}",
+                Attribution = new Attribution { User = entry.User, TimeMs = entry.TimeMs },
+                Description = $"{(entry.Action == "maintenance.create" ? "added" : "removed")} recurring maintenance {entry.Target}",
             };
         if (alerts.OmittedRenames > 0 || events.RemovalsTruncated)
         {
             request.SetTruncated();
         }
 
-        return alerts.Deeds.Concat(maintenanceEntries).Concat(scheduleEntries).Concat(events.Removals.Select(EventLog.ToCommand))
-            .OrderBy(d => d.Word.TimeMs).Select(d => new OperatorEventDto(d));
+        return alerts.OperatorEvents.Concat(maintenanceEntries).Concat(scheduleEntries).Concat(events.Removals.Select(EventLog.ToCommand))
+            .OrderBy(d => d.Attribution.TimeMs).Select(d => new OperatorEventDto(d));
     }
 
     private static async Task<FleetState> ReadFleetAsync(ApiRequest request, bool includeStatus) => request.PointInTimeMs is { } atMs

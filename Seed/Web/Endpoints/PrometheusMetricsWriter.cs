@@ -19,7 +19,7 @@ internal sealed class PrometheusMetricsWriter
     /// <param name="applications">The sample lines of application series by metric name.</param>
     public static string Write(
         FleetState fleet,
-        IEnumerable<ServiceInfo> checkInfos,
+        IEnumerable<CheckInfo> checkInfos,
         IEnumerable<ReceiverStatus> receivers,
         Dictionary<string, StringBuilder> applications,
         Credential credential)
@@ -37,9 +37,9 @@ internal sealed class PrometheusMetricsWriter
             row => !row.Status.Ephemeral || row.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
         writer.WriteStateMetrics("node", [.. expectedNodes.Select(r => (r.Name, r.State))]);
         var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);
-        writer.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
+        writer.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Status?.State ?? AvailabilityState.AvailabilityUnknown))]);
         writer.WriteAvailabilityMetrics("node", [.. expectedNodes.Select(r => (r.Name, r.Status))]);
-        writer.WriteAvailabilityMetrics("service", [.. checks.Where(s => s.Standing is not null).Select(s => (s.Name, s.Standing))]);
+        writer.WriteAvailabilityMetrics("service", [.. checks.Where(s => s.Status is not null).Select(s => (s.Name, s.Status))]);
         writer.WriteReceiverMetrics([.. receivers.OrderBy(r => r.Name, StringComparer.Ordinal)]);
         writer.WriteNodeMetrics(rows);
         writer.WriteApplicationMetrics(applications);
@@ -89,12 +89,15 @@ internal sealed class PrometheusMetricsWriter
             foreach (var candidate in States)
             {
                 WriteSample(
-                    stateMetric, target.State.Word() == candidate.Word() ? 1 : 0, (labelName, target.Name), ("state", candidate.Word()));
+                    stateMetric,
+                    target.State.ToName() == candidate.ToName() ? 1 : 0,
+                    (labelName, target.Name),
+                    ("state", candidate.ToName()));
             }
         }
     }
 
-    private void WriteAvailabilityMetrics(string labelName, IReadOnlyList<(string Name, NodeStanding Status)> targets)
+    private void WriteAvailabilityMetrics(string labelName, IReadOnlyList<(string Name, NodeStatus Status)> targets)
     {
         WriteRatios("availability", $"Availability of the {labelName} in the window, including corrections.", ratio => ratio.Value);
         WriteRatios("unobserved", $"Share of the window in which the {labelName} was not observed.", ratio => ratio.Unobserved);

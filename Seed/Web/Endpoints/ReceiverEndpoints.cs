@@ -57,11 +57,11 @@ internal static class ReceiverEndpoints
         {
             Name = request.Name,
             Receiver = block.Fields.Count == 0 ? "" : ConfigJson.Serialize(block),
-            Who = request.Caller.Name,
+            User = request.Caller.Name,
         };
         try
         {
-            return new CommandResultDto((await request.AskAsync<OperatorDone>(test, TestTimeout).ConfigureAwait(false)).Text);
+            return new CommandResultDto((await request.AskAsync<CommandSucceeded>(test, TestTimeout).ConfigureAwait(false)).Text);
         }
         catch (AskTimeoutException e)
         {

@@ -48,7 +48,7 @@ internal sealed class ReportEndpoints(IActorRef router, TimeProvider time)
         await new CompressedResponse("text/csv; charset=utf-8", csv).SendAsync(context).ConfigureAwait(false);
     }
 
-    private Task<ReportAnswer> QueryReportAsync(HttpContext context)
+    private Task<ReportResponse> QueryReportAsync(HttpContext context)
     {
         var period = context.Request.Query["period"].ToString();
         var zone = context.Request.Query["zone"].ToString();
@@ -56,7 +56,7 @@ internal sealed class ReportEndpoints(IActorRef router, TimeProvider time)
             ReportPeriodKind.Month, time.LocalTimeZone, time.GetUtcNow().ToUnixTimeMilliseconds())
             .Previous;
         var query = new ReportQuery { Period = period.Length > 0 ? period : previousMonth.Id, Zone = zone };
-        return new ApiRequest(context, router, time).AskAsync<ReportAnswer>(query, QueryTimeout);
+        return new ApiRequest(context, router, time).AskAsync<ReportResponse>(query, QueryTimeout);
     }
 
     private string RenderNavigation(ReportPeriod period)

@@ -207,7 +207,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             Permission.Operate,
             "/maintenance/{name}/end",
             "Remove a recurring maintenance schedule",
-            (name, _, userName) => new KeepMaintenance { Name = name, Who = userName });
+            (name, _, userName) => new SaveMaintenance { Name = name, User = userName });
         ActionEndpoints.Map(routes);
         LogEndpoints.Map(routes);
         ReceiverEndpoints.Map(routes);
@@ -278,11 +278,11 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         var contentType = context.Request.Headers.Accept.ToString().Contains("openmetrics", StringComparison.Ordinal)
             ? "application/openmetrics-text; version=1.0.0"
             : "text/plain; version=0.0.4";
-        var text = PrometheusMetricsWriter.Write(fleet, checks?.Services ?? [], receivers, applications, request.Credential);
+        var text = PrometheusMetricsWriter.Write(fleet, checks?.Checks ?? [], receivers, applications, request.Credential);
         await new CompressedResponse($"{contentType}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(context)
             .ConfigureAwait(false);
     }
 
     private static SetMaintenance CreateMaintenanceCommand(string name, DurationRequest body, string userName) =>
-        new() { Node = name, ForMs = ApiRequest.ParseDurationMs("for", body.For), Why = body.Why ?? "", Who = userName };
+        new() { Node = name, ForMs = ApiRequest.ParseDurationMs("for", body.For), Reason = body.Why ?? "", User = userName };
 }

@@ -2,11 +2,11 @@ using System.Text.Json;
 
 namespace ClusterMonitor.Seed.Web.Live;
 
-/// <summary>Tracks the frame in which alerts and silences last changed, so that web clients receive only changes.</summary>
+/// <summary>Tracks the frame in which alerts and mutes last changed, so that web clients receive only changes.</summary>
 internal sealed class AlertChangeTracker
 {
     private long _alertsChangedFrame;
-    private long _silencesChangedFrame;
+    private long _mutesChangedFrame;
     private string _error = "";
 
     /// <summary>Gets the current alerts. The state is empty until the seed has responded.</summary>
@@ -26,7 +26,7 @@ internal sealed class AlertChangeTracker
         var isInitial = !State.IsLoaded;
         var previousErrors = State.ReceiverErrors;
         var previousRulesError = State.RulesError;
-        var previousSilences = State.Silences;
+        var previousMutes = State.Mutes;
 
         // Compare the contents of full frames because a scoped feed receives one on every poll, even if nothing changed.
         var haveAlertsChanged = changes.Full
@@ -43,9 +43,9 @@ internal sealed class AlertChangeTracker
             _alertsChangedFrame = frame;
         }
 
-        if (isInitial || !previousSilences.SequenceEqual(State.Silences))
+        if (isInitial || !previousMutes.SequenceEqual(State.Mutes))
         {
-            _silencesChangedFrame = frame;
+            _mutesChangedFrame = frame;
         }
     }
 
@@ -69,9 +69,9 @@ internal sealed class AlertChangeTracker
             }
         }
 
-        if (_silencesChangedFrame > sinceFrame)
+        if (_mutesChangedFrame > sinceFrame)
         {
-            Json.Write(writer, "silences", State.Silences.Select(s => new SilenceDto(s)));
+            Json.Write(writer, "silences", State.Mutes.Select(s => new MuteDto(s)));
         }
     }
 }

@@ -132,7 +132,7 @@ internal sealed class ColumnarFleetSerializer
             writer.WriteNumber("warning", counts.Warning);
             writer.WriteNumber("unknown", counts.Unknown);
             writer.WriteNumber("acknowledged", counts.Acknowledged);
-            writer.WriteNumber("silenced", counts.Silenced);
+            writer.WriteNumber("silenced", counts.Muted);
             writer.WriteEndObject();
         }
 
@@ -141,7 +141,7 @@ internal sealed class ColumnarFleetSerializer
             writer.WriteStartObject("check_counts");
             foreach (var checks in status.Checks)
             {
-                writer.WriteNumber(checks.State.Word(), checks.Count);
+                writer.WriteNumber(checks.State.ToName(), checks.Count);
             }
 
             writer.WriteEndObject();

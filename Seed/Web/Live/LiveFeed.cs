@@ -212,7 +212,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
             _messageCache.Clear();
             return new LiveFrame(
                 changes.TimeMs,
-                changes.Nodes.Where(n => n.Vitals is not null).Select(n => _fleet.Find(n.NodeId)!.Name).ToHashSet(StringComparer.Ordinal));
+                changes.Nodes.Where(n => n.Summary is not null).Select(n => _fleet.Find(n.NodeId)!.Name).ToHashSet(StringComparer.Ordinal));
         }
     }
 }

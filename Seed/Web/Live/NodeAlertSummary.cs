@@ -33,11 +33,11 @@ internal sealed record NodeAlertSummary(string Id, string Rule, Severity Severit
         writer.WriteStartObject();
         writer.WriteString("id", summary.Id);
         writer.WriteString("rule", summary.Rule);
-        writer.WriteString("severity", summary.Severity.Word());
+        writer.WriteString("severity", summary.Severity.ToName());
         writer.WriteString("status", summary.Category switch
         {
             AlertCategory.Acknowledged => "acknowledged",
-            AlertCategory.Silenced => "silenced",
+            AlertCategory.Muted => "silenced",
             _ => "firing",
         });
         writer.WriteNumber("count", summary.Count);

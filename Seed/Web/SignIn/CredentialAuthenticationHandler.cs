@@ -87,7 +87,7 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
         if (caller.Role == Role.Viewer && Role.All.First(role => role.Permissions.HasFlag(permission)) == Role.Operator)
         {
             router.Tell(
-                new RefusedPeer { Name = caller.Name, Who = "web UI viewer", Reason = "operator role required" }, ActorRefs.NoSender);
+                new RefusedPeer { Name = caller.Name, User = "web UI viewer", Reason = "operator role required" }, ActorRefs.NoSender);
         }
 
         await ErrorMiddleware.WriteErrorAsync(_context, StatusCodes.Status403Forbidden, reason).ConfigureAwait(false);

@@ -86,5 +86,5 @@ internal static class TwoFactorPages
         },
     };
 
-    private static string FormatDelay(TimeSpan delay) => Durations.Say((long)Math.Ceiling(delay.TotalMinutes) * 60_000);
+    private static string FormatDelay(TimeSpan delay) => Durations.Format((long)Math.Ceiling(delay.TotalMinutes) * 60_000);
 }

@@ -5,12 +5,12 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// </summary>
 internal static class PublicStateNames
 {
-    public static string GetName(ServiceState state) => state switch
+    public static string GetName(ComponentState state) => state switch
     {
-        ServiceState.Works => "works",
-        ServiceState.Maintenance => "maintenance",
-        ServiceState.Limited => "limited",
-        ServiceState.Down => "down",
+        ComponentState.Operational => "works",
+        ComponentState.Maintenance => "maintenance",
+        ComponentState.Degraded => "limited",
+        ComponentState.Down => "down",
         _ => "unknown",
     };
 }

@@ -11,7 +11,7 @@ internal sealed class StatusPageCache(StatusPageSnapshot state)
 
     private readonly ConcurrentDictionary<string, CompressedResponse> _variants = new(StringComparer.Ordinal);
 
-    public (ServiceState State, string Text) Headline { get; } = state.GetHeadline();
+    public (ComponentState State, string Text) Headline { get; } = state.GetHeadline();
 
     public CompressedResponse Json { get; } = CompressedResponse.FromJson(StatusPageMapper.ToDto(state));
 

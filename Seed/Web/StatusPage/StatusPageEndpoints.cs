@@ -31,21 +31,21 @@ internal sealed class StatusPageEndpoints(StatusPageService? service)
             throw new UsageError("min-up must be a positive integer");
         }
 
-        var selector = new ServiceParts
+        var selector = new ComponentSource
         {
             Check = request.GetQueryValue("check"),
             Node = request.GetQueryValue("node"),
             Nodes = request.GetQueryValue("nodes"),
-            Needs = minUp,
+            MinUp = minUp,
         };
         if (new[] { selector.Check, selector.Node, selector.Nodes }.Count(value => value.Length > 0) != 1)
         {
             throw new UsageError("specify exactly one of check, node and nodes");
         }
 
-        var response = await request.AskAsync<ServicesPast>(new ServicesQuery { Services = { selector } }).ConfigureAwait(false);
+        var response = await request.AskAsync<ComponentHistories>(new ComponentsQuery { Components = { selector } }).ConfigureAwait(false);
         return new ComponentPreviewDto(
-            PublicStateNames.GetName(response.Services[0].GetCurrentState()), response.Unmatched.Values.FirstOrDefault());
+            PublicStateNames.GetName(response.Components[0].GetCurrentState()), response.Unmatched.Values.FirstOrDefault());
     }
 
     /// <summary>

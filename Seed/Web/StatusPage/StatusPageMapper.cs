@@ -50,13 +50,18 @@ internal static class StatusPageMapper
         var history = state.GetHistory(component);
         var availability = state.GetAvailability([component]);
         var outages = AvailabilityCalculator.GetOutages(history.ToIntervals(long.MaxValue))
-            .Select(o => new ServiceSpell { State = ServiceState.Down, FromMs = o.FromMs, ToMs = o.ToMs == long.MaxValue ? 0 : o.ToMs });
+            .Select(o => new ComponentPeriod
+            {
+                State = ComponentState.Down,
+                FromMs = o.FromMs,
+                ToMs = o.ToMs == long.MaxValue ? 0 : o.ToMs,
+            });
         return new StatusPageComponentDto(
             component.Name,
             PublicStateNames.GetName(state.GetState(component)),
             Json.FiniteOrNull(availability.Value),
             availability.Unobserved,
-            outages.Concat(history.Spells.Where(s => s.State is ServiceState.Limited or ServiceState.Maintenance))
+            outages.Concat(history.Periods.Where(s => s.State is ComponentState.Degraded or ComponentState.Maintenance))
                 .Where(s => s.ToMs == 0 || s.ToMs > state.Days[0].FromMs)
                 .OrderBy(s => s.FromMs)
                 .TakeLast(MaxOutages)

@@ -16,7 +16,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
         var settings = state.Settings;
         var (worstState, headline) = state.GetHeadline();
         var tone = StatusPageSnapshot.GetDisplayInfo(worstState).CssClass;
-        var details = worstState == ServiceState.Works ? "" : $"{state.GetHeadline(RenderName).Text}. ";
+        var details = worstState == ComponentState.Operational ? "" : $"{state.GetHeadline(RenderName).Text}. ";
         var zone = state.Now.Offset == TimeSpan.Zero ? "UTC" : $"UTC{state.Now:zzz}";
         var logo = settings.Logo is null ? "" : $"""<img class="logo" src="{settings.Logo}" alt="">""";
         return $"""
@@ -114,26 +114,26 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
     }
 
     /// <summary>Returns the CSS class and text for one day of the uptime bar, based on the worst state of that day.</summary>
-    private static (string CssClass, string Text) SummarizeDay(ServicePast history, DateOnly day, long fromMs, long toMs)
+    private static (string CssClass, string Text) SummarizeDay(ComponentHistory history, DateOnly day, long fromMs, long toMs)
     {
         var startMs = Math.Max(fromMs, history.SinceMs);
-        var durations = history.Spells
+        var durations = history.Periods
             .Where(s => s.GetOverlapMs(startMs, toMs) > 0)
             .GroupBy(
-                s => s.IsExcluded ? ServiceState.Unknown : s.State,
-                (key, spells) => (State: key, Ms: spells.Sum(s => s.GetOverlapMs(startMs, toMs))))
+                s => s.IsExcluded ? ComponentState.Unknown : s.State,
+                (key, periods) => (State: key, Ms: periods.Sum(s => s.GetOverlapMs(startMs, toMs))))
             .OrderByDescending(d => d.State)
             .ToList();
-        var unknownMs = durations.Find(d => d.State == ServiceState.Unknown).Ms;
+        var unknownMs = durations.Find(d => d.State == ComponentState.Unknown).Ms;
         if (toMs - startMs <= unknownMs)
         {
             return ("off", $"{day:d MMM}: no data");
         }
 
         // Short data gaps, such as seed restarts, appear in the tooltip but do not affect the bar color.
-        var disruptions = durations.FindAll(d => d.State != ServiceState.Unknown);
+        var disruptions = durations.FindAll(d => d.State != ComponentState.Unknown);
         var cssClass = disruptions.Count == 0 ? unknownMs > (toMs - startMs) / 2 ? "off" : ""
-            : disruptions[0].State == ServiceState.Down ? "crit"
+            : disruptions[0].State == ComponentState.Down ? "crit"
             : StatusPageSnapshot.GetDisplayInfo(disruptions[0].State).CssClass;
         var texts = durations.Select(
             d => $"{StatusPageSnapshot.GetDisplayInfo(d.State).Label} for {FormatDuration(TimeSpan.FromMilliseconds(d.Ms))}");

@@ -38,7 +38,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private SharedSettings? _appliedSettings;
     private ImmutableArray<StatusPageSettings> _pages = [];
     private ImmutableArray<string> _configErrors = [];
-    private Dictionary<string, IReadOnlyDictionary<string, ServicePast>> _historiesByPage = [];
+    private Dictionary<string, IReadOnlyDictionary<string, ComponentHistory>> _historiesByPage = [];
     private List<string> _warnings = [];
     private List<string> _reportedWarnings = [];
     private string _lastError = "";
@@ -191,7 +191,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         _responses = _pages.ToDictionary(
             page => page.Name,
             page => _responses.GetValueOrDefault(page.Name)
-                ?? Render(page, ImmutableDictionary<string, ServicePast>.Empty, IncidentsDocument.Empty));
+                ?? Render(page, ImmutableDictionary<string, ComponentHistory>.Empty, IncidentsDocument.Empty));
         _lastRefreshMs = 0;
         if (_pages.IsEmpty)
         {
@@ -240,23 +240,24 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private async Task<bool> HasHistoryChangedAsync(long nowMs)
     {
         var query = new EventsQuery { FromMs = _lastRefreshMs, ToMs = nowMs, Limit = 1, IncludeCorrections = true };
-        var events = await AskAsync<EventsAnswer>(query).ConfigureAwait(false);
-        return events.Transitions.Count + events.Services.Count > 0 || events.Corrections.Any(e => e.Correction.TimeMs >= query.FromMs);
+        var events = await AskAsync<EventsResponse>(query).ConfigureAwait(false);
+        return events.Transitions.Count + events.Checks.Count > 0 || events.Corrections.Any(e => e.Correction.TimeMs >= query.FromMs);
     }
 
     private async Task RefreshHistoriesAsync()
     {
-        var historiesByPage = new Dictionary<string, IReadOnlyDictionary<string, ServicePast>>(StringComparer.Ordinal);
+        var historiesByPage = new Dictionary<string, IReadOnlyDictionary<string, ComponentHistory>>(StringComparer.Ordinal);
         var warningsByPage = new Dictionary<string, List<string>>(StringComparer.Ordinal);
         List<string> warnings = [.. _configErrors, .. _pages.SelectMany(page => page.Warnings), .. _incidents.Errors];
         foreach (var page in _pages)
         {
             var names = page.ComponentNames;
-            var query = new ServicesQuery { Services = { page.Components.Select(s => s.Selector) } };
-            var histories = await AskAsync<ServicesPast>(query).ConfigureAwait(false);
+            var query = new ComponentsQuery { Components = { page.Components.Select(s => s.Selector) } };
+            var histories = await AskAsync<ComponentHistories>(query).ConfigureAwait(false);
             historiesByPage[page.Name] = names
                 .Zip(
-                    histories.Services, (name, history) => (name, page.IsDefault ? _legacyHistory.Value.MergeWith(name, history) : history))
+                    histories.Components,
+                    (name, history) => (name, page.IsDefault ? _legacyHistory.Value.MergeWith(name, history) : history))
                 .ToDictionary(StringComparer.Ordinal);
             var unmatched = histories.Unmatched.OrderBy(u => u.Key).Select(u => $"{names[u.Key]}: {u.Value}").ToList();
             warningsByPage[page.Name] = [.. page.Warnings, .. unmatched];
@@ -297,7 +298,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         foreach (var incident in _incidents.Current.Incidents.Where(i => i.Alert.Length > 0 && i.GetPhase(now) == IncidentPhase.Open))
         {
             var response = await AskAsync<object>(new AlertsQuery { Id = incident.Alert, ToMs = NowMs }).ConfigureAwait(false);
-            if (response is AlertsAnswer { Alerts: [{ State: AlertState.Resolved }] })
+            if (response is AlertsResponse { Alerts: [{ State: AlertState.Resolved }] })
             {
                 _incidents.Update(
                     _settings.Local.Explicit.Seed,
@@ -307,6 +308,6 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     }
 
     private StatusPageCache Render(
-        StatusPageSettings page, IReadOnlyDictionary<string, ServicePast> histories, IncidentsDocument incidents) =>
+        StatusPageSettings page, IReadOnlyDictionary<string, ComponentHistory> histories, IncidentsDocument incidents) =>
             new(new StatusPageSnapshot(page, histories, incidents, _time.GetLocalNow(), _time.LocalTimeZone));
 }

@@ -163,12 +163,12 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         return minUpValue is null
             || (minUpValue is HoconScalar count && int.TryParse(count.Text, NumberStyles.None, CultureInfo.InvariantCulture, out minUp)
                 && minUp > 0)
-            ? new StatusComponent(name, new ServiceParts
+            ? new StatusComponent(name, new ComponentSource
             {
                 Nodes = nodes is null ? "" : text,
                 Node = node is null ? "" : text,
                 Check = check is null ? "" : text,
-                Needs = minUp,
+                MinUp = minUp,
             })
             : throw CreateConfigError(path, minUpValue, name + ".min-up", "a positive integer (the number of nodes that must be up)");
     }
@@ -183,7 +183,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 internal sealed record ComponentGroup(string Name, IReadOnlyList<StatusComponent> Components);
 
 /// <param name="Selector">The nodes or check that determine the component's state. This value is never published.</param>
-internal sealed record StatusComponent(string Name, ServiceParts Selector)
+internal sealed record StatusComponent(string Name, ComponentSource Selector)
 {
     /// <summary>Gets the selector as text, such as <c>check=shop</c>.</summary>
     public string SelectorText => Selector switch

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// <param name="Zone">The time zone used to display times and days. Its UTC offset can change during the year.</param>
 internal sealed record StatusPageSnapshot(
     StatusPageSettings Settings,
-    IReadOnlyDictionary<string, ServicePast> Histories,
+    IReadOnlyDictionary<string, ComponentHistory> Histories,
     IncidentsDocument Incidents,
     DateTimeOffset Now,
     TimeZoneInfo Zone)
@@ -31,15 +31,15 @@ internal sealed record StatusPageSnapshot(
         return AvailabilityCalculator.GetTotals(intervals, nowMs - (days * TimeSpan.MillisecondsPerDay), nowMs).Ratio;
     }
 
-    public ServicePast GetHistory(StatusComponent component) =>
+    public ComponentHistory GetHistory(StatusComponent component) =>
         Histories.GetValueOrDefault(component.Name) ?? ComponentUptimeCalculator.CreateUnknownHistory(Now.ToUnixTimeMilliseconds());
 
     /// <summary>Returns the worse of the component's monitored state and the state implied by its open incidents.</summary>
-    public ServiceState GetState(StatusComponent component)
+    public ComponentState GetState(StatusComponent component)
     {
         var incidentStates = GetIncidents(IncidentPhase.Open)
             .Where(i => i.Services.Contains(component.Name) && !i.RemovedServices.Contains(component.Name))
-            .Select(i => i.Until is null ? ServiceState.Limited : ServiceState.Maintenance);
+            .Select(i => i.Until is null ? ComponentState.Degraded : ComponentState.Maintenance);
         return incidentStates.Append(GetHistory(component).GetCurrentState()).Max();
     }
 
@@ -49,19 +49,19 @@ internal sealed record StatusPageSnapshot(
 
     /// <summary>Returns the overall state and a headline that describes it. An open incident takes precedence over missing data.</summary>
     /// <param name="formatName">An optional formatter for component names.</param>
-    public (ServiceState State, string Text) GetHeadline(Func<string, string>? formatName = null)
+    public (ComponentState State, string Text) GetHeadline(Func<string, string>? formatName = null)
     {
         var components = GetMonitoredComponents().Select(s => (Name: formatName?.Invoke(s.Name) ?? s.Name, State: GetState(s))).ToList();
-        var worstState = components.Select(s => s.State).DefaultIfEmpty(ServiceState.Unknown).Max();
+        var worstState = components.Select(s => s.State).DefaultIfEmpty(ComponentState.Unknown).Max();
         var openIncidentCount = GetIncidents(IncidentPhase.Open).Count(i => i.Until is null);
-        if (worstState <= ServiceState.Unknown && openIncidentCount > 0)
+        if (worstState <= ComponentState.Unknown && openIncidentCount > 0)
         {
-            return (ServiceState.Limited, Quantity.FormatCount(openIncidentCount, "active incident"));
+            return (ComponentState.Degraded, Quantity.FormatCount(openIncidentCount, "active incident"));
         }
 
         var hasPaused = components.Count < Settings.Components.Count();
         var systems = hasPaused ? "monitored systems" : "systems";
-        if (worstState == ServiceState.Works)
+        if (worstState == ComponentState.Operational)
         {
             return (worstState, $"All {systems} operational");
         }
@@ -70,10 +70,10 @@ internal sealed record StatusPageSnapshot(
         var subject = names.Count > 3 ? $"{names.Count} components" : JoinNames(names);
         var text = components.Count == 0
             ? "No components configured"
-            : worstState == ServiceState.Unknown ? $"No data for {subject}"
+            : worstState == ComponentState.Unknown ? $"No data for {subject}"
             : $"{subject} {(names.Count == 1 ? "is" : "are")} {GetDisplayInfo(worstState).Label}";
         var otherComponents = components.Where(s => s.State != worstState).ToList();
-        return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works)
+        return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ComponentState.Operational)
             ? $"{text}. All other {systems} operational"
             : text);
     }
@@ -81,13 +81,13 @@ internal sealed record StatusPageSnapshot(
     /// <summary>Returns the overall status in standard status page terminology, such as <c>Partial outage</c>.</summary>
     public string GetOverallStatus() => GetHeadline() switch
     {
-        (ServiceState.Works, var text) => text,
-        (ServiceState.Down, _) when GetMonitoredComponents().Any(c => GetState(c) != ServiceState.Down) => "Partial outage",
+        (ComponentState.Operational, var text) => text,
+        (ComponentState.Down, _) when GetMonitoredComponents().Any(c => GetState(c) != ComponentState.Down) => "Partial outage",
         var (state, _) => GetDisplayInfo(state).Title,
     };
 
     /// <summary>Returns a short summary such as <c>2 of 7 down</c>.</summary>
-    public (ServiceState State, string Text) GetShortSummary()
+    public (ComponentState State, string Text) GetShortSummary()
     {
         var worstState = GetHeadline().State;
         var states = GetMonitoredComponents().Select(GetState).ToList();
@@ -97,19 +97,19 @@ internal sealed record StatusPageSnapshot(
     }
 
     /// <summary>Returns the lowercase label, the title and the CSS class (see look.css) for a state.</summary>
-    public static (string Label, string Title, string CssClass) GetDisplayInfo(ServiceState state) => state switch
+    public static (string Label, string Title, string CssClass) GetDisplayInfo(ComponentState state) => state switch
     {
-        ServiceState.Works => ("operational", "Operational", "ok"),
-        ServiceState.Limited => ("degraded", "Degraded performance", "warn"),
-        ServiceState.Down => ("down", "Major outage", "down"),
-        ServiceState.Maintenance => ("under maintenance", "Under maintenance", "maint"),
+        ComponentState.Operational => ("operational", "Operational", "ok"),
+        ComponentState.Degraded => ("degraded", "Degraded performance", "warn"),
+        ComponentState.Down => ("down", "Major outage", "down"),
+        ComponentState.Maintenance => ("under maintenance", "Under maintenance", "maint"),
         _ => ("no data", "No data", "off"),
     };
 
     /// <summary>Leaves out the components that have no data because their check is paused, unless no other component remains.</summary>
     private IEnumerable<StatusComponent> GetMonitoredComponents()
     {
-        var monitored = Settings.Components.Where(c => !GetHistory(c).IsPaused || GetState(c) != ServiceState.Unknown).ToList();
+        var monitored = Settings.Components.Where(c => !GetHistory(c).IsPaused || GetState(c) != ComponentState.Unknown).ToList();
         return monitored.Count > 0 ? monitored : Settings.Components;
     }
 

@@ -177,7 +177,7 @@ internal static class AccountCommands
             }
 
             var request = TwoFactorPolicy.CreateRequest(role);
-            request.Who = GetUserName(run);
+            request.User = GetUserName(run);
             await ChangeAsync(run, request).ConfigureAwait(false);
             await run.PrintAsync(TwoFactorPolicy.Describe(role)).ConfigureAwait(false);
             foreach (var user in await ReadAsync(run, UsersKind).ConfigureAwait(false))
@@ -250,11 +250,11 @@ internal static class AccountCommands
 
     private static Task<ConfigResult> PutAsync(CommandInvocation run, string kind, string name, JsonObject body, ConfigPrecondition when) =>
         ChangeAsync(
-            run, new PutConfig { Kind = kind, Name = name, Body = body.ToJsonString(), Precondition = when, Who = GetUserName(run) });
+            run, new PutConfig { Kind = kind, Name = name, Body = body.ToJsonString(), Precondition = when, User = GetUserName(run) });
 
     private static async Task<int> DeleteAsync(CommandInvocation run, string kind, string name, string message)
     {
-        await ChangeAsync(run, new DeleteConfig { Kind = kind, Name = name, Who = GetUserName(run) }).ConfigureAwait(false);
+        await ChangeAsync(run, new DeleteConfig { Kind = kind, Name = name, User = GetUserName(run) }).ConfigureAwait(false);
         return run.Report(message);
     }
 

@@ -23,7 +23,7 @@ internal static class AnnounceCommand
 
     private static async Task<int> RunAsync(CommandInvocation run, string address, bool json)
     {
-        var request = new AnnounceAddress { Address = address, Who = GetUserName(run) };
+        var request = new AnnounceAddress { Address = address, User = GetUserName(run) };
         var announcement = await AskAsync<AddressAnnouncement>(run, request).ConfigureAwait(false);
         if (announcement.Address.Length == 0)
         {

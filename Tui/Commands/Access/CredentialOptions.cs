@@ -52,7 +52,7 @@ internal class CredentialOptions
             Role = GetRole(run) ?? "",
             Nodes = { GetNodes(run) },
             Checks = { GetChecks(run) },
-            Who = AccessCommands.GetUserName(run),
+            User = AccessCommands.GetUserName(run),
         };
         if (GetLifetime(run) is { } lifetime)
         {

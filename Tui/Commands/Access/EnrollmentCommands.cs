@@ -39,7 +39,7 @@ internal static class EnrollmentCommands
             token.AddCommand("revoke", "Revoke a join token"),
             "ID",
             "Token ID, as shown by `clustermonitor join-token list`",
-            (run, id) => RevokeAsync(run, new RevokeJoinToken { Id = id, Who = GetUserName(run) }));
+            (run, id) => RevokeAsync(run, new RevokeJoinToken { Id = id, User = GetUserName(run) }));
 
         var cert = root.GetOrAddGroup("cert");
         AddList(cert, "List certificates", NoCertificatesText, ReadCertificatesAsync, CertificateColumns, FormatRow);
@@ -51,7 +51,7 @@ internal static class EnrollmentCommands
             "NAME|SERIAL",
             "Name or serial number, as shown by `clustermonitor cert list`",
             (run, name) => RevokeAsync(
-                run, new RevokeCertificate { NameOrSerial = name, Force = run.Arguments.GetValue(force), Who = GetUserName(run) }));
+                run, new RevokeCertificate { NameOrSerial = name, Force = run.Arguments.GetValue(force), User = GetUserName(run) }));
     }
 
     public static void ConfigureCreate(ProgramCommand command, Func<CommandInvocation, string> getRole)
@@ -81,7 +81,8 @@ internal static class EnrollmentCommands
 
     public static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];
 
-    private static async Task<int> CreateAsync(CommandInvocation run, MakeToken request, string? address, string? cluster, bool installOnly)
+    private static async Task<int> CreateAsync(
+        CommandInvocation run, CreateJoinToken request, string? address, string? cluster, bool installOnly)
     {
         if (installOnly && (request.Role != PeerRoles.Agent || cluster is not null))
         {
@@ -101,14 +102,14 @@ internal static class EnrollmentCommands
 
         if (address is not null && await GetListenerAsync(run).ConfigureAwait(false) is { Source: not ConfigItemSource.File } listener)
         {
-            await AllowRemoteAgentsAsync(run, address, request.Who).ConfigureAwait(false);
+            await AllowRemoteAgentsAsync(run, address, request.User).ConfigureAwait(false);
             if (listener.Source != ConfigItemSource.Default && GetAddress(listener) is { } previous && previous != address)
             {
                 run.Context.WriteRemark($"The address for new nodes has changed from {previous} to {address}. Joined nodes keep theirs.");
             }
         }
 
-        var response = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
+        var response = await AskAsync<CommandSucceeded>(run, request).ConfigureAwait(false);
         var result = JoinResponse.Read(response) ?? throw new UserError(JoinCommand.InvalidMessage);
         var (join, isLoopback) = (result.Command, result.IsLoopback);
         var seed = join.Seed;
@@ -209,7 +210,7 @@ internal static class EnrollmentCommands
     private static async Task AllowRemoteAgentsAsync(CommandInvocation run, string address, string user)
     {
         var body = new JsonObject { ["address"] = address }.ToJsonString();
-        var request = new PutConfig { Kind = ListenersKind, Name = RemoteAgents, Body = body, Who = user };
+        var request = new PutConfig { Kind = ListenersKind, Name = RemoteAgents, Body = body, User = user };
         await ChangeAsync(run, request, MapRejection).ConfigureAwait(false);
 
         static UserError? MapRejection(QueryRefused rejection) =>
@@ -230,7 +231,7 @@ internal static class EnrollmentCommands
 
     private static async Task<int> RevokeAsync(CommandInvocation run, object request)
     {
-        foreach (var line in (await AskAsync<OperatorDone>(run, request).ConfigureAwait(false)).Text.Split('\n'))
+        foreach (var line in (await AskAsync<CommandSucceeded>(run, request).ConfigureAwait(false)).Text.Split('\n'))
         {
             await run.PrintAsync(line).ConfigureAwait(false);
         }

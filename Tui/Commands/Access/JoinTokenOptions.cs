@@ -62,7 +62,7 @@ internal sealed class JoinTokenOptions
 
     public string? GetKubernetesCluster(CommandInvocation run) => run.Arguments.GetValue(_cluster);
 
-    public MakeToken CreateRequest(CommandInvocation run, string role)
+    public CreateJoinToken CreateRequest(CommandInvocation run, string role)
     {
         var cluster = GetKubernetesCluster(run);
         if (cluster is not null && run.Arguments.GetResult(_pattern) is { Implicit: false })
@@ -74,7 +74,7 @@ internal sealed class JoinTokenOptions
         var isEphemeral = pool is not null || run.Arguments.GetValue(_ephemeral);
         var isFleet = isEphemeral || cluster is not null || run.Arguments.GetValue(_fleet);
         HoconUnits.TryDuration(run.Arguments.GetRequiredValue(_lifetime), out var lifetime);
-        return new MakeToken
+        return new CreateJoinToken
         {
             Role = role,
             ForMs = IsUnlimited(_lifetime) ? 0 : (long)lifetime.TotalMilliseconds,
@@ -83,7 +83,7 @@ internal sealed class JoinTokenOptions
             Ephemeral = isEphemeral,
             Pool = pool ?? "",
             Uses = IsUnlimited(_uses) ? 0 : run.Arguments.GetValue(_uses),
-            Who = AccessCommands.GetUserName(run),
+            User = AccessCommands.GetUserName(run),
         };
 
         bool IsUnlimited(Option option) => isFleet && run.Arguments.GetResult(option) is not { Implicit: false };

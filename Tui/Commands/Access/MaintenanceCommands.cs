@@ -43,7 +43,7 @@ internal static class MaintenanceCommands
             group.AddCommand("remove", "Remove a recurring schedule; an active window is not interrupted"),
             "NAME",
             "Schedule name, as shown by `clustermonitor maintenance list`",
-            (run, name) => OperatorCommandRunner.RunAsync(run, user => new KeepMaintenance { Name = name, Who = user }));
+            (run, name) => OperatorCommandRunner.RunAsync(run, user => new SaveMaintenance { Name = name, User = user }));
     }
 
     public static async Task<List<MaintenanceSubject>> ReadSubjectsAsync(SeedLink link)
@@ -51,7 +51,7 @@ internal static class MaintenanceCommands
         var fleet = new FleetState();
         await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
         var checks = await link.GetChecksAsync().ConfigureAwait(false);
-        return MaintenanceSubject.GetAll(fleet, checks.Services);
+        return MaintenanceSubject.GetAll(fleet, checks.Checks);
     }
 
     private static async Task<(List<MaintenanceSubject> Matches, string? Problem)> SelectAsync(SeedLink link, string nodes)
@@ -78,8 +78,9 @@ internal static class MaintenanceCommands
         var targets = matches.FindAll(subject => durationMs > 0 || subject.UntilMs > nowMs);
         foreach (var (name, _, isCheck, _) in targets)
         {
-            var request = new SetMaintenance { Node = name, IsCheck = isCheck, ForMs = durationMs, Why = reason, Who = GetUserName(run) };
-            run.Report((await link.AskAsync<OperatorDone>(request).ConfigureAwait(false)).Text);
+            var request =
+                new SetMaintenance { Node = name, IsCheck = isCheck, ForMs = durationMs, Reason = reason, User = GetUserName(run) };
+            run.Report((await link.AskAsync<CommandSucceeded>(request).ConfigureAwait(false)).Text);
         }
 
         return targets.Count > 0 ? ExitCodes.Success : run.Report($"No active maintenance for {nodes}");
@@ -93,11 +94,11 @@ internal static class MaintenanceCommands
         _ => "scheduled",
     };
 
-    private static async Task<int> ScheduleAsync(CommandInvocation run, string nodes, KeepMaintenance request)
+    private static async Task<int> ScheduleAsync(CommandInvocation run, string nodes, SaveMaintenance request)
     {
         await using var link = SeedLink.Open(run);
         var (_, problem) = await SelectAsync(link, nodes).ConfigureAwait(false);
-        var result = await link.AskAsync<OperatorDone>(request).ConfigureAwait(false);
+        var result = await link.AskAsync<CommandSucceeded>(request).ConfigureAwait(false);
 
         // Not an error, because a matching node may join later.
         if (problem is not null)
@@ -122,7 +123,7 @@ internal static class MaintenanceCommands
                 Active: p.FromMs > 0 && p.FromMs <= nowMs,
                 Json.ToTimestamp(p.FromMs),
                 Json.ToTimestamp(p.ToMs),
-                Json.NullIfEmpty(p.Why)))
+                Json.NullIfEmpty(p.Reason)))
             .Concat(subjects.Where(s => s.UntilMs > nowMs).OrderBy(s => s.Name, NaturalOrder.Comparer)
                 .Select(s => new MaintenanceWindowDto(
                     null, s.Name, null, Active: true, null, Json.ToTimestamp(s.UntilMs), Json.NullIfEmpty(s.Status.MaintenanceReason))));

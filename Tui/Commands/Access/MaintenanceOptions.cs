@@ -34,7 +34,7 @@ internal sealed class MaintenanceOptions(string durationDescription)
     public static Option<string> CreateOption(string name, string helpName, string description) =>
         new(name) { HelpName = helpName, Description = description };
 
-    public KeepMaintenance CreateSchedule(CommandInvocation run, string nodes)
+    public SaveMaintenance CreateSchedule(CommandInvocation run, string nodes)
     {
         var zone = Get(_zone) is { Length: > 0 } requested ? requested : run.Context.Time.LocalTimeZone.Id;
         var draft = new MaintenanceDraft(nodes, Get(Every), Get(At), Get(Duration), zone, Get(Reason))

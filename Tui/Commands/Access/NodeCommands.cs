@@ -44,9 +44,9 @@ internal static class NodeCommands
                 Node = run.Arguments.GetRequiredValue(oldName),
                 Name = run.Arguments.GetRequiredValue(newName),
                 DryRun = run.Arguments.GetValue(dryRun),
-                Who = GetUserName(run),
+                User = GetUserName(run),
             };
-            var done = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
+            var done = await AskAsync<CommandSucceeded>(run, request).ConfigureAwait(false);
             run.Report(done.Text);
             foreach (var warning in done.Warnings)
             {
@@ -67,7 +67,7 @@ internal static class NodeCommands
         if (RolloutRunner.IsSelector(name))
         {
             var request = new LabelNodes { Nodes = { name }, Labels = { LabelText.ToDictionary(assignments) }, Unset = { unset } };
-            return await OperatorCommandRunner.RunAsync(run, user => new LabelNodes(request) { Who = user }).ConfigureAwait(false);
+            return await OperatorCommandRunner.RunAsync(run, user => new LabelNodes(request) { User = user }).ConfigureAwait(false);
         }
 
         var entries = await AskAsync<ConfigList>(run, new ListConfig { Kind = LabelsKind }).ConfigureAwait(false);
@@ -92,8 +92,8 @@ internal static class NodeCommands
             : new ConfigPrecondition { IfMatch = { entry.Revision } };
         var body = new JsonObject { ["labels"] = labels }.ToJsonString();
         await ChangeAsync(run, labels.Count == 0
-            ? new DeleteConfig { Kind = LabelsKind, Name = entryName, Precondition = precondition, Who = GetUserName(run) }
-            : new PutConfig { Kind = LabelsKind, Name = entryName, Body = body, Precondition = precondition, Who = GetUserName(run) })
+            ? new DeleteConfig { Kind = LabelsKind, Name = entryName, Precondition = precondition, User = GetUserName(run) }
+            : new PutConfig { Kind = LabelsKind, Name = entryName, Body = body, Precondition = precondition, User = GetUserName(run) })
             .ConfigureAwait(false);
         if (assignments.Length > 0)
         {

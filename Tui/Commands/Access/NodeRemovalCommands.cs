@@ -35,7 +35,7 @@ internal static class NodeRemovalCommands
             // ForgetNode also finds retired nodes, and older seeds support it.
             var removesOneNode = !retire && !request.DryRun && !RolloutRunner.IsSelector(name);
             return await OperatorCommandRunner.RunAsync(
-                run, user => removesOneNode ? new ForgetNode { Node = name, Who = user } : new RemoveNodes(request) { Who = user })
+                run, user => removesOneNode ? new ForgetNode { Node = name, User = user } : new RemoveNodes(request) { User = user })
                 .ConfigureAwait(false);
         });
     }
@@ -51,7 +51,7 @@ internal static class NodeRemovalCommands
         var question = (request.Retire ? $"Retire {name}" : $"Remove {name}, delete its history") + " and revoke its certificate?";
         if (RolloutRunner.IsSelector(name))
         {
-            var preview = await AskAsync<OperatorDone>(run, new RemoveNodes(request) { DryRun = true }).ConfigureAwait(false);
+            var preview = await AskAsync<CommandSucceeded>(run, new RemoveNodes(request) { DryRun = true }).ConfigureAwait(false);
             question = $"{preview.Text}. {(request.Retire ? "History is kept" : "History is deleted")}. Continue?";
         }
 

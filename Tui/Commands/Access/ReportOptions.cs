@@ -78,7 +78,7 @@ internal sealed class ReportOptions
             Html = arguments.GetValue(_html) is not null,
             Json = arguments.GetValue(_json),
             Width = run.Output.IsTerminal ? run.Output.Width ?? UnlimitedWidth : 0,
-            Who = AccessCommands.GetUserName(run),
+            User = AccessCommands.GetUserName(run),
         };
         if (isWeek || isMonth)
         {

@@ -55,9 +55,9 @@ internal static class CheckCommands
     /// <returns>The success exit code if the check passed from at least one location.</returns>
     public static async Task<int> TestAsync(CommandInvocation run, SeedLink link, string name)
     {
-        var response = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, TestTimeout).ConfigureAwait(false);
-        CheckTableWriter.WriteLocations(run.Output, response.Places);
-        return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
+        var response = await link.AskAsync<CheckTestResult>(new TestCheck { Check = name }, TestTimeout).ConfigureAwait(false);
+        CheckTableWriter.WriteLocations(run.Output, response.Locations);
+        return response.Locations.Any(p => p.Result == LocationResult.Passed) ? ExitCodes.Success : ExitCodes.Failure;
     }
 
     private static void AddAddCommand(EntryVerbs verbs)
@@ -84,7 +84,7 @@ internal static class CheckCommands
 
     private static async Task<int> AddAsync(EntrySession session, string address, string? type, string? name, List<EntryChange> changes)
     {
-        if (type == CheckKind.Push.Word())
+        if (type == CheckKind.Push.ToName())
         {
             name ??= address;
             await session.AddAsync(name, EntryChange.ApplyAll([EntryChange.Set(type, "on"), .. changes], HoconObject.Empty))
@@ -106,7 +106,7 @@ internal static class CheckCommands
                 : CheckTarget.ParseAddress(address)
             : CheckTarget.Parse(CheckTarget.Kinds.Single(kind => kind.Key == type).Kind, address);
         var target = parsed ?? throw new UsageError($"invalid target \"{CheckTarget.RedactInvalid(address)}\": {error}");
-        var body = EntryChange.ApplyAll([EntryChange.Set(target.Kind.Word(), address), .. changes], HoconObject.Empty);
+        var body = EntryChange.ApplyAll([EntryChange.Set(target.Kind.ToName(), address), .. changes], HoconObject.Empty);
         name ??= target.GetDefaultName();
         await session.AddAsync(name, body).ConfigureAwait(false);
         if (target.Kind == CheckKind.Snmp && !session.IsDryRun)
@@ -133,7 +133,7 @@ internal static class CheckCommands
         }
 
         await session.AddAsync(newName, body).ConfigureAwait(false);
-        return body.TryGet(CheckKind.Push.Word(), out _)
+        return body.TryGet(CheckKind.Push.ToName(), out _)
             ? await PrintPushCommandAsync(session, newName).ConfigureAwait(false)
             : ExitCodes.Success;
     }
@@ -171,10 +171,10 @@ internal static class CheckCommands
         var (frame, paused) = await selection.ListAsync(session).ConfigureAwait(false);
         if (asJson)
         {
-            JsonLinesOutput.Write(session.Run, frame.Services.Select(check => new CheckDto(check)));
+            JsonLinesOutput.Write(session.Run, frame.Checks.Select(check => new CheckDto(check)));
             JsonLinesOutput.Write(session.Run, paused.Select(check => new CheckDto(check, isPaused: true)));
         }
-        else if (frame.Services.Count + paused.Count == 0 && session.Run.Arguments.GetValue(selection.Filter) is { } filter)
+        else if (frame.Checks.Count + paused.Count == 0 && session.Run.Arguments.GetValue(selection.Filter) is { } filter)
         {
             session.Run.Output.WriteLine(CheckSelectionCommands.FormatNoMatch(filter));
         }
@@ -191,7 +191,7 @@ internal static class CheckCommands
         var context = session.Run.Context;
         var entry = await session.GetAsync(name).ConfigureAwait(false);
         var check = entry.IsEnabled
-            ? (await session.Link.AskAsync<ChecksFrame>(new ChecksPull { Check = name }).ConfigureAwait(false)).Services[0]
+            ? (await session.Link.AskAsync<ChecksFrame>(new ChecksPull { Check = name }).ConfigureAwait(false)).Checks[0]
             : entry.ToPausedCheck();
         var push = new PushUrl();
         try

@@ -18,7 +18,7 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
             : "");
 
     /// <summary>Returns the running and the paused checks that match <see cref="Filter"/>.</summary>
-    public async Task<(ChecksFrame Frame, List<ServiceInfo> Paused)> ListAsync(EntrySession session)
+    public async Task<(ChecksFrame Frame, List<CheckInfo> Paused)> ListAsync(EntrySession session)
     {
         var filter = CheckFilter.Parse(session.Run.Arguments.GetValue(Filter) ?? "");
         var frame = await session.Link.GetChecksAsync().ConfigureAwait(false);
@@ -26,14 +26,14 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
         // The settings of all checks can exceed the frame size. Older seeds ignore the filter.
         var entries = await session.ListAsync(disabledOnly: true).ConfigureAwait(false);
         var paused = entries.Where(entry => !entry.IsEnabled).Select(entry => entry.ToPausedCheck()).ToList();
-        if (filter.FindError([.. frame.Services, .. paused]) is { } error)
+        if (filter.FindError([.. frame.Checks, .. paused]) is { } error)
         {
             throw new UsageError($"invalid --filter: {error}");
         }
 
-        var running = frame.Services.Where(filter.Matches).ToList();
-        frame.Services.Clear();
-        frame.Services.Add(running);
+        var running = frame.Checks.Where(filter.Matches).ToList();
+        frame.Checks.Clear();
+        frame.Checks.Add(running);
         return (frame, paused.FindAll(filter.Matches));
     }
 
@@ -80,7 +80,7 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
         if (names.Length == 0)
         {
             var (frame, paused) = await ListAsync(session).ConfigureAwait(false);
-            names = [.. frame.Services.Concat(paused).Select(check => check.Name)];
+            names = [.. frame.Checks.Concat(paused).Select(check => check.Name)];
         }
 
         var exitCode = names.Length > 0 ? ExitCodes.Success : throw new UserError(FormatNoMatch(filter!));

@@ -41,7 +41,7 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
             Name = run.Arguments.GetValue(name),
             Body = run.Arguments.GetValue(body) is var text && text == "-" ? ReadStandardInput(run) : text,
             DryRun = run.Arguments.GetValue(dryRun),
-            Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+            User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
             Precondition = CreatePrecondition(run.Arguments.GetValue(ifMatch), mustNotExist: run.Arguments.GetValue(create)),
         }));
 
@@ -52,7 +52,7 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
             Kind = run.Arguments.GetValue(kind),
             Name = run.Arguments.GetValue(name),
             DryRun = run.Arguments.GetValue(dryRun),
-            Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+            User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
             Precondition = CreatePrecondition(run.Arguments.GetValue(ifMatch), mustNotExist: false),
         }));
 

@@ -85,7 +85,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         if (!isDefault || entry.Item.Source != ConfigItemSource.Default)
         {
             object request = isDefault && entry.Item.Source == ConfigItemSource.Store
-                ? new DeleteConfig { Kind = kind.Name, Name = name, Precondition = precondition, DryRun = isDryRun, Who = UserName }
+                ? new DeleteConfig { Kind = kind.Name, Name = name, Precondition = precondition, DryRun = isDryRun, User = UserName }
                 : CreatePut(name, body, precondition, isDryRun);
             await ChangeAsync(run, Link, request, $"someone else has just changed {kind.Noun} {name}; review it and retry")
                 .ConfigureAwait(false);
@@ -102,7 +102,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
                 $"{name} is a default {kind.Noun} and cannot be removed; run `{UnifiedCli.Name} {kind.Command} pause {name}` instead");
         }
 
-        var request = new DeleteConfig { Kind = kind.Name, Name = name, DryRun = isDryRun, Who = UserName };
+        var request = new DeleteConfig { Kind = kind.Name, Name = name, DryRun = isDryRun, User = UserName };
         var result = await ChangeAsync(run, Link, request).ConfigureAwait(false);
         return run.Report(DescribeDeletion($"{kind.Noun} {name}", result, isDryRun, "Removed"));
     }
@@ -162,7 +162,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         Body = ConfigJson.Serialize(body),
         Precondition = precondition,
         DryRun = dryRun,
-        Who = UserName,
+        User = UserName,
     };
 
     private UserError CreateNotFoundError(string name, QueryRefused rejection)

@@ -105,7 +105,7 @@ internal static class ImportCommand
             {
                 Format = command.Command.Name,
                 DryRun = run.Arguments.GetValue(dryRun),
-                Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+                User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
             },
             run.Arguments.GetValue(json)));
     }

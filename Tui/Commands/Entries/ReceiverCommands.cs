@@ -56,7 +56,7 @@ internal static class ReceiverCommands
         var body = EntryChange.ApplyAll([EntryChange.Set("type", options.Type), .. values.Select(ToChange), .. changes], HoconObject.Empty);
         if (options.Type == "email" && !body.TryGet("from", out _))
         {
-            var hello = new DashboardHello { Who = session.UserName, Version = ProgramContext.Version };
+            var hello = new DashboardHello { User = session.UserName, Version = ProgramContext.Version };
             var seed = (await session.Link.AskAsync<DashboardWelcome>(hello).ConfigureAwait(false)).Seed;
             body = EntryChange.ApplyAll([EntryChange.Set("from", $"monitor@{seed.Name}")], body);
         }
@@ -81,9 +81,9 @@ internal static class ReceiverCommands
         {
             Name = name,
             Receiver = unsavedBody is null ? "" : ConfigJson.Serialize(unsavedBody),
-            Who = session.UserName,
+            User = session.UserName,
         };
-        var response = await session.Link.AskAsync<OperatorDone>(request, TestTimeout, rejection => unsavedBody is null
+        var response = await session.Link.AskAsync<CommandSucceeded>(request, TestTimeout, rejection => unsavedBody is null
             ? null
             : new UserError($"{rejection.Text.TrimEnd('.')}. The receiver was not saved; use --no-test to save it anyway"))
             .ConfigureAwait(false);

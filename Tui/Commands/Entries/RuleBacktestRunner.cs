@@ -25,7 +25,7 @@ internal static class RuleBacktestRunner
         HoconUnits.TryDuration(since, out var lookback);
         query.ToMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         query.FromMs = Math.Max(0, query.ToMs - (long)lookback.TotalMilliseconds);
-        var response = await link.AskAsync<ReplayAnswer>(query, ReplayTimeout).ConfigureAwait(false);
+        var response = await link.AskAsync<ReplayResponse>(query, ReplayTimeout).ConfigureAwait(false);
         var firings = new OutputTable(
             [Value("FROM"), Value("UNTIL", 1), Value("NODE"), Text("SERIES", 3), Value("VALUE", 2)],
             response.Firings.OrderBy(f => f.FromMs).Select(FormatFiring))

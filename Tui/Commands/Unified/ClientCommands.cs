@@ -54,7 +54,7 @@ internal static class ClientCommands
         var alert = root.GetOrAddGroup("alert");
         AlertsCommand.AddTo(alert, "list");
         AckCommand.AddTo(alert);
-        SilenceCommand.AddTo(alert);
+        MuteCommand.AddTo(alert);
 
         EventsCommand.AddTo(root.GetOrAddGroup("event"), "list");
         LogSearchCommand.AddTo(root.GetOrAddGroup("log"));

@@ -27,12 +27,12 @@ internal abstract class ConfigChangeForm : Form
             var text = response switch
             {
                 ConfigResult result => string.Join("\nWarning: ", result.Warnings.Prepend(successText)),
-                OperatorDone done => done.Text,
+                CommandSucceeded done => done.Text,
                 QueryRefused { Reason: QueryRefusal.PreconditionFailed } when conflictText is not null => conflictText,
                 QueryRefused refused => refused.Text,
                 _ => AppState.UnknownOutcomeMessage,
             };
-            var succeeded = response is ConfigResult or OperatorDone;
+            var succeeded = response is ConfigResult or CommandSucceeded;
             Message = new FormMessage(text, succeeded);
             if (state.Form != this)
             {
@@ -46,7 +46,7 @@ internal abstract class ConfigChangeForm : Form
             {
                 var warnings = ((response as ConfigResult)?.Warnings ?? []).Concat(GetWarnings(state)).Except(AcceptedWarnings).ToList();
                 state.Form = warnings.Count > 0 ? new MessageForm(Title, string.Join("\nWarning: ", warnings.Prepend(successText))) : null;
-                state.Notice = (response is OperatorDone ? text : successText, true);
+                state.Notice = (response is CommandSucceeded ? text : successText, true);
                 if (request is PutConfig { Precondition.IfNoneMatch.Count: > 0 } added)
                 {
                     state.View.OnEntryAdded(state, added.Kind, added.Name);

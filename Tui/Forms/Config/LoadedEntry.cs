@@ -43,16 +43,16 @@ internal class LoadedEntry(ConfigItem item)
         $"{Name} {SourceKind} {ConfigValueText.Format(Settings)}".Contains(filter, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The seed reports no status for a paused check, so its target is read from the entry.</summary>
-    public ServiceInfo ToPausedCheck()
+    public CheckInfo ToPausedCheck()
     {
         var (key, kind) = CheckTarget.Kinds.FirstOrDefault(kind => Settings.TryGet(kind.Key, out _), CheckTarget.Kinds[0]);
         var labels = (Settings.Find(["labels"]) as HoconObject)?.Fields ?? [];
-        return new ServiceInfo
+        return new CheckInfo
         {
             Name = Name,
             Kind = kind,
             Target = kind == CheckKind.Push ? "" : Format(key),
-            Standing = CheckFilter.PausedStatus,
+            Status = CheckFilter.PausedStatus,
             Title = Format("title"),
             Group = Format("group"),
             Labels = { labels.ToDictionary(label => label.Key, label => ConfigValueText.Format(label.Value)) },

@@ -46,14 +46,15 @@ internal static class EntryActions
     public static void TestCheck(AppState state, string name)
     {
         state.Notice = ($"testing {name}", true);
-        state.Send(new TryCheck { Check = name }, response =>
+        state.Send(new TestCheck { Check = name }, response =>
         {
-            var locations = (response as CheckTried)?.Places ?? [];
-            var passed = locations.Count(location => location.Says == PlaceSays.Good);
+            var locations = (response as CheckTestResult)?.Locations ?? [];
+            var passed = locations.Count(location => location.Result == LocationResult.Passed);
             var lines = locations.Select(location =>
-                $"{location.Node}: {CheckTableWriter.FormatResult(location.Says)}  {CheckTableWriter.FormatLocationReason(location)}");
+                $"{location.Node}: {CheckTableWriter.FormatResult(location.Result)}  {CheckTableWriter.FormatLocationReason(location)}");
             var summary = $"{name} passed from {passed} of {Quantity.Say(locations.Count, "{location}")}";
-            ShowResult(state, response is CheckTried, summary, response is CheckTried ? string.Join('\n', lines) : GetError(response));
+            var isResult = response is CheckTestResult;
+            ShowResult(state, isResult, summary, isResult ? string.Join('\n', lines) : GetError(response));
         });
     }
 

@@ -7,8 +7,8 @@ internal sealed class MaintenanceSubjects(string owner)
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PageInterval = TimeSpan.FromMilliseconds(200);
 
-    private readonly List<ServiceInfo> _loading = [];
-    private List<ServiceInfo>? _checks;
+    private readonly List<CheckInfo> _loading = [];
+    private List<CheckInfo>? _checks;
     private string _page = "";
 
     public bool IsLoaded => _checks is not null;
@@ -21,7 +21,7 @@ internal sealed class MaintenanceSubjects(string owner)
         string? error = null;
         foreach (var subject in subjects)
         {
-            var request = new SetMaintenance { Node = subject.Name, IsCheck = subject.IsCheck, ForMs = durationMs, Why = reason };
+            var request = new SetMaintenance { Node = subject.Name, IsCheck = subject.IsCheck, ForMs = durationMs, Reason = reason };
             state.SendCommand(request, (text, succeeded) =>
             {
                 error ??= succeeded ? null : $"{subject.Name}: {text}";
@@ -36,7 +36,7 @@ internal sealed class MaintenanceSubjects(string owner)
     /// <summary>Loads all subjects once. A failure is shown as a notice.</summary>
     public static void Load(AppState state, Action<List<MaintenanceSubject>> onLoaded)
     {
-        List<ServiceInfo> checks = [];
+        List<CheckInfo> checks = [];
         LoadPage("");
 
         void LoadPage(string after) => state.Send(new ChecksPull { After = after }, response =>
@@ -47,7 +47,7 @@ internal sealed class MaintenanceSubjects(string owner)
                 return;
             }
 
-            checks.AddRange(frame.Services);
+            checks.AddRange(frame.Checks);
             if (frame.Next.Length > 0)
             {
                 LoadPage(frame.Next);
@@ -68,7 +68,7 @@ internal sealed class MaintenanceSubjects(string owner)
         $"maintenance checks {owner} {state.CompletedCommandCount}", new ChecksPull { After = _page }, response =>
         {
             var frame = response as ChecksFrame;
-            _loading.AddRange(frame?.Services ?? []);
+            _loading.AddRange(frame?.Checks ?? []);
             _page = frame?.Next ?? "";
             if (_page.Length == 0)
             {

@@ -10,7 +10,7 @@ internal sealed class RenameNodeForm : Form
     private readonly FormField _name;
 
     /// <summary>The dry run whose warnings the form shows.</summary>
-    private (string Name, OperatorDone Result)? _preview;
+    private (string Name, CommandSucceeded Result)? _preview;
 
     public RenameNodeForm(FleetRow node)
     {
@@ -82,9 +82,10 @@ internal sealed class RenameNodeForm : Form
             }
         });
 
-    private void Send(AppState state, RenameNode request, Action<OperatorDone> onDone) => state.Send(state.WithUser(request), response =>
+    private void Send(AppState state, RenameNode request, Action<CommandSucceeded> onDone) =>
+        state.Send(state.WithUser(request), response =>
     {
-        if (response is OperatorDone done)
+        if (response is CommandSucceeded done)
         {
             onDone(done);
             return;

@@ -63,11 +63,11 @@ internal sealed class ActionForm : Form
 
     private ActionForm CreateFromResponse(object response)
     {
-        var allowed = (response as ActionsAllowed)?.Actions.Where(MatchesTarget).ToList() ?? [];
+        var allowed = (response as AllowedActions)?.Actions.Where(MatchesTarget).ToList() ?? [];
         return allowed.Count > 0 ? new ActionForm(_target, allowed) : new ActionForm(_target, response switch
         {
-            ActionsAllowed { Problem.Length: > 0 } denied => denied.Problem,
-            ActionsAllowed => $"{_target.Node.Name} does not allow any action on {_target.Name}. "
+            AllowedActions { Problem.Length: > 0 } denied => denied.Problem,
+            AllowedActions => $"{_target.Node.Name} does not allow any action on {_target.Name}. "
                 + "Use :actions to list the allowed actions, or edit monitor.agent.actions in the node's agent.conf.",
             QueryRefused refused => refused.Text,
             _ => "no response from the seed",

@@ -12,7 +12,7 @@ internal sealed class ActionsView : IView
 
     private readonly RowList<AllowedAction> _rows = new(static (a, b) => (a.Verb, a.Target) == (b.Verb, b.Target)) { PinsFirstRow = true };
     private readonly ViewTable<AllowedAction> _table;
-    private ActionsAllowed? _allowedActions;
+    private AllowedActions? _allowedActions;
     private AlertInfo? _alert;
     private string _loadedNodeId = "?";
     private string _filter = "";
@@ -131,7 +131,7 @@ internal sealed class ActionsView : IView
         _loadedNodeId = nodeId;
         (_allowedActions, _error) = response switch
         {
-            ActionsAllowed allowed => (allowed, allowed.Problem),
+            AllowedActions allowed => (allowed, allowed.Problem),
             QueryRefused refused => (null, refused.Text),
             _ => (null, "no response from the seed"),
         };

@@ -29,14 +29,14 @@ internal sealed class OutputView : IView
     {
         var view = state.Views.OfType<OutputView>().First();
         view._target = target;
-        view.StartSession(state, new DoAction
+        view.StartSession(state, new RunAction
         {
             Node = target.Node.Id,
             Verb = command,
             Target = target.Process?.Pid.ToString(CultureInfo.InvariantCulture) ?? target.Target,
             StartedMs = target.Process?.StartedMs ?? 0,
             Alert = target.AlertId,
-            Who = state.User,
+            User = state.User,
             Follow = command == LogCommand,
         });
         state.Form = null;
@@ -127,7 +127,7 @@ internal sealed class OutputView : IView
         }
     }
 
-    private void StartSession(AppState state, DoAction action)
+    private void StartSession(AppState state, RunAction action)
     {
         _session = new ActionSession(action, state.Clock.Time);
         _lastLineCount = 0;
@@ -148,9 +148,9 @@ internal sealed class OutputView : IView
         }
     }
 
-    private string? ApplyFilter(AppState state, DoAction action, string text)
+    private string? ApplyFilter(AppState state, RunAction action, string text)
     {
-        StartSession(state, new DoAction(action) { Ticket = 0, Filter = text });
+        StartSession(state, new RunAction(action) { Ticket = 0, Filter = text });
         return null;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class RolloutProgressForm : Form
     {
         _rollout = rollout;
         var blockedCount = rollout.Nodes.Count(node => node.State == Blocked);
-        var start = new RolloutRequest { Operation = RolloutOperation.Start, SkipsBlocked = true, Why = reason, WaitMs = waitMs };
+        var start = new RolloutRequest { Operation = RolloutOperation.Start, SkipsBlocked = true, Reason = reason, WaitMs = waitMs };
 
         // Cancel comes first so that pressing Enter does not run an action by accident.
         Actions = rollout.State switch

@@ -42,7 +42,7 @@ internal static class AlertDetailPanel
 
         if (alert.Actions is [.., var action])
         {
-            DrawLine(ActionWords.Sentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Error));
+            DrawLine(ActionText.FormatSentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Error));
         }
 
         if (alert.Evidence is not null)
@@ -65,7 +65,7 @@ internal static class AlertDetailPanel
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var text =
-            $"{alert.Severity.Word()}, {AlertFormatter.FormatState(alert.State)}{(alert.Id.Length > 0 ? " " + alert.Id : "")}: started "
+            $"{alert.Severity.ToName()}, {AlertFormatter.FormatState(alert.State)}{(alert.Id.Length > 0 ? " " + alert.Id : "")}: started "
                 + $"{state.Clock.FormatLongTime(alert.SinceMs, buffer)}";
         text += alert.FiredMs > 0 ? $", fired {state.Clock.FormatLongTime(alert.FiredMs, buffer)}" : "";
         text += alert.ResolvedMs > 0 ? $", resolved {state.Clock.FormatLongTime(alert.ResolvedMs, buffer)} ({alert.Ended})" : "";
@@ -80,8 +80,8 @@ internal static class AlertDetailPanel
         if (alert.Acknowledged is { } acknowledgment)
         {
             parts.Add(
-                $"acknowledged by {acknowledgment.Who} at {state.Clock.FormatLongTime(acknowledgment.TimeMs, buffer)}"
-                    + $"{(acknowledgment.Why.Length > 0 ? $": {acknowledgment.Why}" : "")}");
+                $"acknowledged by {acknowledgment.User} at {state.Clock.FormatLongTime(acknowledgment.TimeMs, buffer)}"
+                    + $"{(acknowledgment.Reason.Length > 0 ? $": {acknowledgment.Reason}" : "")}");
         }
 
         var suppressions = alert.Suppressions.Count > 0
@@ -92,9 +92,9 @@ internal static class AlertDetailPanel
             parts.Add(suppressions);
         }
 
-        if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { Set.Why.Length: > 0 } silence)
+        if (state.Alerts.Mutes.FirstOrDefault(s => s.Id == alert.MuteId) is { Set.Reason.Length: > 0 } mute)
         {
-            parts.Add($"{silence.Id}: {silence.Set.Why}");
+            parts.Add($"{mute.Id}: {mute.Set.Reason}");
         }
 
         if (alert.DelayReasons.Count > 0)

@@ -24,12 +24,12 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
             IsVisible = HasActiveTarget,
         };
 
-    public KeyboardShortcut Mute => new('m', "mute", 2, BeginSilence) { RequiresOperator = true, IsVisible = HasActiveTarget };
+    public KeyboardShortcut Mute => new('m', "mute", 2, BeginMute) { RequiresOperator = true, IsVisible = HasActiveTarget };
 
-    public KeyboardShortcut Unmute => new('u', "unmute", 2, Unsilence)
+    public KeyboardShortcut Unmute => new('u', "unmute", 2, EndMutes)
     {
         RequiresOperator = true,
-        IsVisible = state => getTargets(state).Any(static alert => alert.SilenceId.Length > 0),
+        IsVisible = state => getTargets(state).Any(static alert => alert.MuteId.Length > 0),
     };
 
     /// <summary>Returns the check that an alert is about, or null. The metrics of a check belong to the node that runs it.</summary>
@@ -69,11 +69,11 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     }
 
     /// <summary>Captures the targets before prompting, because the selection can change while the user types.</summary>
-    public void BeginSilence(AppState state)
+    public void BeginMute(AppState state)
     {
         if (GetActiveTargets(state, "mute") is [_, ..] alerts)
         {
-            var mutes = alerts.ConvertAll(alert => new SetSilence { AlertId = alert.Id });
+            var mutes = alerts.ConvertAll(alert => new SetMute { AlertId = alert.Id });
             MutePrompt.Show(state, Describe(alerts), mutes, FormatOmittedWarning("skipped"));
         }
     }
@@ -127,8 +127,8 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
 
     private static IEnumerable<AlertInfo> GetGroupMembers(AppState state, List<AlertInfo> alerts)
     {
-        var groupIds = alerts.Select(alert => alert.Incident).Where(id => id.Length > 0).ToHashSet(StringComparer.Ordinal);
-        return state.Alerts.Alerts.Where(alert => IsActive(alert) && groupIds.Contains(alert.Incident));
+        var groupIds = alerts.Select(alert => alert.GroupId).Where(id => id.Length > 0).ToHashSet(StringComparer.Ordinal);
+        return state.Alerts.Alerts.Where(alert => IsActive(alert) && groupIds.Contains(alert.GroupId));
     }
 
     private string FormatOmittedWarning(string outcome)
@@ -150,15 +150,15 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
             var sendsGroupIds = includeGroup && state.Alerts.Omitted.Any(group => AlertListState.IsOpen(group.State));
             var ids = (includeGroup ? alerts.Concat(GetGroupMembers(state, alerts)) : alerts)
                 .Where(alert => undo == (alert.Acknowledged is not null))
-                .Select(alert => sendsGroupIds && alert.Incident.Length > 0 ? alert.Incident : alert.Id);
+                .Select(alert => sendsGroupIds && alert.GroupId.Length > 0 ? alert.GroupId : alert.Id);
             var warning = FormatOmittedWarning(includeGroup ? "may be in other groups" : "skipped");
             Send(state, [.. ids.Distinct().Select(id => new AckAlert { Id = id, Undo = undo })], warning);
         }
     }
 
-    private void Unsilence(AppState state)
+    private void EndMutes(AppState state)
     {
-        var ids = getTargets(state).Select(alert => alert.SilenceId).Where(id => id.Length > 0).Distinct().ToList();
+        var ids = getTargets(state).Select(alert => alert.MuteId).Where(id => id.Length > 0).Distinct().ToList();
         if (ids.Count == 0)
         {
             var isTruncated = state.Alerts.Omitted.Any(group => group.Muted);
@@ -166,7 +166,7 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
             return;
         }
 
-        Send(state, [.. ids.Select(id => new EndSilence { Id = id })], FormatOmittedWarning("may still be muted"));
+        Send(state, [.. ids.Select(id => new EndMute { Id = id })], FormatOmittedWarning("may still be muted"));
     }
 
     private List<AlertInfo> GetActiveTargets(AppState state, string operation)

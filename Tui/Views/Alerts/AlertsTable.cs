@@ -98,7 +98,7 @@ internal sealed class AlertsTable
     {
         AlertCategory.Firing => "DELIVERY",
         AlertCategory.Acknowledged => "BY",
-        AlertCategory.Silenced => "REASON",
+        AlertCategory.Muted => "REASON",
         _ => "RESOLVED",
     };
 
@@ -106,15 +106,15 @@ internal sealed class AlertsTable
     {
         return category switch
         {
-            AlertCategory.Acknowledged => alert.Acknowledged?.Who ?? "",
-            AlertCategory.Silenced => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
+            AlertCategory.Acknowledged => alert.Acknowledged?.User ?? "",
+            AlertCategory.Muted => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
             AlertCategory.History when alert.ResolvedMs > 0 =>
-                $"after {Durations.Say(AlertFormatter.GetListedDurationMs(alert))}, {alert.Ended}",
+                $"after {Durations.Format(AlertFormatter.GetListedDurationMs(alert))}, {alert.Ended}",
             _ when alert.State != AlertState.Firing => AlertFormatter.FormatState(alert.State),
             _ when alert.Suppressions.Count > 0 => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
             _ when alert.Flapping => "flapping",
             _ when alert.Deliveries.Count > 0 => DeliveryFormatter.Summarize(DeliveryFormatter.OrderByUrgency(alert)),
-            _ => alert.Told.Count > 0 ? AlertFormatter.FormatReceivers(alert) : "",
+            _ => alert.Notified.Count > 0 ? AlertFormatter.FormatReceivers(alert) : "",
         };
     }
 }

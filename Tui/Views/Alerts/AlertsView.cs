@@ -7,7 +7,7 @@ using Terminal.Gui.Drawing;
 namespace ClusterMonitor.Tui.Views.Alerts;
 
 /// <summary>
-/// Lists firing, acknowledged, muted and resolved alerts. Users can acknowledge or silence an alert and navigate to its node.
+/// Lists firing, acknowledged, muted and resolved alerts. Users can acknowledge or mute an alert and navigate to its node.
 /// </summary>
 internal sealed class AlertsView : IView
 {
@@ -94,7 +94,7 @@ internal sealed class AlertsView : IView
         yield return new SeedRequest(
             "alert history", historyQuery, response =>
             {
-                if (response is AlertsAnswer pastAlerts)
+                if (response is AlertsResponse pastAlerts)
                 {
                     alertState.ApplyHistory(pastAlerts);
                 }
@@ -105,7 +105,7 @@ internal sealed class AlertsView : IView
             var key = AlertListState.GetKey(alert);
             yield return new SeedRequest($"curve {key}", query, response =>
             {
-                if (response is HistoryAnswer history)
+                if (response is HistoryResponse history)
                 {
                     state.AlertChartData.Load(key, history);
                 }
@@ -288,7 +288,7 @@ internal sealed class AlertsView : IView
         {
             AlertCategory.Firing => (AlertFormatter.CountFiring(counts), counts.Info + counts.Unknown),
             AlertCategory.Acknowledged => (counts.Acknowledged, 0),
-            AlertCategory.Silenced => (counts.Silenced, 0),
+            AlertCategory.Muted => (counts.Muted, 0),
             _ => (0, 0),
         };
         if (otherCount > 0)
@@ -309,10 +309,10 @@ internal sealed class AlertsView : IView
             { ReceiverErrors.Count: > 0 } =>
                 ($"receiver {alertState.ReceiverErrors[0].Receiver} is failing: {alertState.ReceiverErrors[0].Error}", theme.Warning),
 
-            // List the silences here, because a silence that matches no current alert has no row in the table.
-            { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (
+            // List the mutes here, because a mute that matches no current alert has no row in the table.
+            { Mutes.Count: > 0 } when _list.Category == AlertCategory.Muted => (
                 "to unmute, type :unmute and the ID: "
-                    + $"{string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
+                    + $"{string.Join(", ", alertState.Mutes.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
                 theme.Muted),
             _ => ("", 0u),
         };
@@ -325,11 +325,11 @@ internal sealed class AlertsView : IView
             : _list.Filter.Length > 0 ? AlertFilter.FindError(_list.Filter) ?? "no alerts match the filter"
             : _list.Category switch
             {
-                AlertCategory.Firing when state.Alerts.Counts is { Acknowledged: > 0 } or { Silenced: > 0 } =>
+                AlertCategory.Firing when state.Alerts.Counts is { Acknowledged: > 0 } or { Muted: > 0 } =>
                     "all active alerts are acknowledged or muted; press the right arrow key to see them",
                 AlertCategory.Firing => "no active alerts; an alert appears here when one of the :rules fires",
                 AlertCategory.Acknowledged => "no acknowledged alerts; press a on a firing alert to stop its reminders",
-                AlertCategory.Silenced => "no muted alerts; press m on a firing alert to stop its notifications for a while",
+                AlertCategory.Muted => "no muted alerts; press m on a firing alert to stop its notifications for a while",
                 _ => "no alerts in the last 7 days",
             };
         Panel.DrawMessage(screen, body, text, theme);

@@ -7,16 +7,16 @@ internal static class MutePrompt
     public static void Show(AppState state, List<string> names) => Show(
         state,
         names is [var only] ? only : $"{names[0]} and {names.Count - 1} more",
-        names.ConvertAll(name => new SetSilence { Node = name }),
+        names.ConvertAll(name => new SetMute { Node = name }),
         warning: "");
 
     /// <param name="mutes">The commands to send, without their duration and reason.</param>
     /// <param name="warning">The prefix of the result, or an empty string.</param>
-    public static void Show(AppState state, string subject, List<SetSilence> mutes, string warning) => state.ShowPrompt(
+    public static void Show(AppState state, string subject, List<SetMute> mutes, string warning) => state.ShowPrompt(
         new Prompt($"mute {subject} for", "duration and reason: 2h new disk") { OnSubmit = text => Submit(state, mutes, text, warning) });
 
     /// <param name="text">A duration, optionally followed by a reason.</param>
-    private static string? Submit(AppState state, List<SetSilence> mutes, string text, string warning)
+    private static string? Submit(AppState state, List<SetMute> mutes, string text, string warning)
     {
         var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
         if (text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries) is [var number, var unit, .. var rest]
@@ -33,7 +33,7 @@ internal static class MutePrompt
         foreach (var mute in mutes)
         {
             mute.ForMs = (long)duration.TotalMilliseconds;
-            mute.Why = parts.ElementAtOrDefault(1) ?? "";
+            mute.Reason = parts.ElementAtOrDefault(1) ?? "";
         }
 
         AlertKeys.Send(state, [.. mutes], warning);

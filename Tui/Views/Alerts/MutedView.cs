@@ -12,10 +12,10 @@ internal sealed class MutedView : IView
     private const int DetailHeight = 5;
     private const int MinHeightForDetail = 14;
 
-    private readonly RowList<Mute> _list = new(static (a, b) =>
+    private readonly RowList<MuteListEntry> _list = new(static (a, b) =>
         (a.Kind, a.TargetType, a.Target, a.UntilMs) == (b.Kind, b.TargetType, b.Target, b.UntilMs));
 
-    private readonly ViewTable<Mute> _table = new()
+    private readonly ViewTable<MuteListEntry> _table = new()
     {
         { new("SUBJECT", 14, 24, 70, 0), (cell, mute, _) => cell.DrawText(mute.Subject, cell.NameStyle) },
         { new("STATE", 14, 14, 14, 1), (cell, mute, _) => cell.DrawText(MuteKinds.Format(mute.Kind), cell.DefaultStyle) },
@@ -96,21 +96,21 @@ internal sealed class MutedView : IView
         }
     }
 
-    private static string FormatTarget(Mute mute) => $"{(mute.Kind == MuteKinds.Silenced ? "mute" : mute.TargetType)} {mute.Target}";
+    private static string FormatTarget(MuteListEntry mute) => $"{(mute.Kind == MuteKinds.Muted ? "mute" : mute.TargetType)} {mute.Target}";
 
-    private static string FormatEnd(Mute mute, AppState state) => mute.UntilMs > 0
+    private static string FormatEnd(MuteListEntry mute, AppState state) => mute.UntilMs > 0
         ? state.Clock.FormatShortTime(mute.UntilMs, stackalloc char[Quantity.BufferSize]).ToString()
         : mute.EndCondition;
 
-    private static bool CanUnmute(Mute mute) =>
-        mute.Kind is MuteKinds.Silenced or MuteKinds.Acknowledged or MuteKinds.Maintenance or MuteKinds.Paused;
+    private static bool CanUnmute(MuteListEntry mute) =>
+        mute.Kind is MuteKinds.Muted or MuteKinds.Acknowledged or MuteKinds.Maintenance or MuteKinds.Paused;
 
-    private static void Unmute(AppState state, Mute mute)
+    private static void Unmute(AppState state, MuteListEntry mute)
     {
         switch (mute.Kind)
         {
-            case MuteKinds.Silenced:
-                state.SendCommand(new EndSilence { Id = mute.Target });
+            case MuteKinds.Muted:
+                state.SendCommand(new EndMute { Id = mute.Target });
                 break;
             case MuteKinds.Acknowledged:
                 state.SendCommand(new AckAlert { Id = mute.Target, Undo = true });
@@ -126,7 +126,7 @@ internal sealed class MutedView : IView
 
     private void ConfirmUnmute(AppState state)
     {
-        List<Mute> mutes = [.. _list.MarkedOrSelected];
+        List<MuteListEntry> mutes = [.. _list.MarkedOrSelected];
         if (mutes.Find(m => !CanUnmute(m)) is { } other)
         {
             var kind = MuteKinds.Format(other.Kind);
@@ -161,7 +161,7 @@ internal sealed class MutedView : IView
                 state.Show(state.GetView("targets"));
                 state.View.ShowItem(state, mute.Target);
                 break;
-            case { } mute when state.Alerts.Alerts.FirstOrDefault(a => a.Id == mute.Target || a.SilenceId == mute.Target) is { } alert:
+            case { } mute when state.Alerts.Alerts.FirstOrDefault(a => a.Id == mute.Target || a.MuteId == mute.Target) is { } alert:
                 ((AlertsView)state.GetView("alerts")).Open(state, alert, filter: "");
                 break;
             case not null:
@@ -178,7 +178,7 @@ internal sealed class MutedView : IView
         _filter = text;
         _list.SetRows([.. _mutes.Mutes.Where(Matches)]);
 
-        bool Matches(Mute mute) =>
+        bool Matches(MuteListEntry mute) =>
             $"{mute.Subject} {MuteKinds.Format(mute.Kind)} {mute.Reason}".Contains(text, StringComparison.OrdinalIgnoreCase);
     }
 }

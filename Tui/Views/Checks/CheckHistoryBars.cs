@@ -24,7 +24,7 @@ internal sealed class CheckHistoryBars
             FromMs = nowMs - (Hours * TimeSpan.MillisecondsPerHour),
             ToMs = nowMs,
         };
-        var key = $"check history {string.Join(' ', checks.Select(check => $"{check.Name} {check.Standing.SinceMs}"))}";
+        var key = $"check history {string.Join(' ', checks.Select(check => $"{check.Name} {check.Status.SinceMs}"))}";
         return new SeedRequest(key, query, response =>
         {
             if (response is CheckTimelines timelines)
@@ -35,7 +35,7 @@ internal sealed class CheckHistoryBars
         { Interval = PollInterval, QueueName = "check history" };
     }
 
-    public void Draw(TableCell cell, ServiceInfo check)
+    public void Draw(TableCell cell, CheckInfo check)
     {
         IsVisible = true;
         var states = _statesByCheck.GetValueOrDefault(check.Name, []);

@@ -14,7 +14,7 @@ internal sealed class CheckLatencyChart
         [("all", "response time"), ("dns", "DNS lookup"), ("connect", "connect"), ("tls", "TLS handshake"), ("first_byte", "TTFB")];
 
     private readonly Dictionary<(string Service, string Node, string Phase), LatencySeries> _series = [];
-    private ServiceInfo _checkHistory = new();
+    private CheckInfo _checkHistory = new();
     private int _phaseIndex;
 
     /// <summary>Splits the area between the list and the chart. The chart area is empty if there is not enough room for both.</summary>
@@ -28,17 +28,17 @@ internal sealed class CheckLatencyChart
 
     public void CyclePhase(int offset) => _phaseIndex = (_phaseIndex + offset + Phases.Length) % Phases.Length;
 
-    public bool IsReady(ServiceInfo check) =>
+    public bool IsReady(CheckInfo check) =>
         _checkHistory.Name == check.Name && GetChartedLocations(check).All(p => GetOrAddSeries(check, p).IsLoaded);
 
-    public IEnumerable<SeedRequest> GetRequests(ServiceInfo check, AppState state)
+    public IEnumerable<SeedRequest> GetRequests(CheckInfo check, AppState state)
     {
         yield return new SeedRequest(
             $"outages of {check.Name}",
             new ChecksPull { Check = check.Name },
             response =>
             {
-                if (response is ChecksFrame { Services: [var history] })
+                if (response is ChecksFrame { Checks: [var history] })
                 {
                     _checkHistory = history;
                 }
@@ -56,7 +56,7 @@ internal sealed class CheckLatencyChart
         }
     }
 
-    public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
+    public void Draw(Screen screen, Rect area, CheckInfo check, AppState state, Theme theme)
     {
         var lines = new List<ChartLine>();
         foreach (var (i, location) in GetChartedLocations(check).Index())
@@ -82,10 +82,10 @@ internal sealed class CheckLatencyChart
         DrawOutages(screen, area, check, state, theme);
     }
 
-    private static IEnumerable<PlaceSeen> GetChartedLocations(ServiceInfo check) =>
-        check.Places.Where(p => p.Says != PlaceSays.NotDone).Take(LineChart.MaxLines);
+    private static IEnumerable<LocationStatus> GetChartedLocations(CheckInfo check) =>
+        check.Locations.Where(p => p.Result != LocationResult.NotRun).Take(LineChart.MaxLines);
 
-    private static void DrawLegend(Screen screen, Rect area, ServiceInfo check, Theme theme)
+    private static void DrawLegend(Screen screen, Rect area, CheckInfo check, Theme theme)
     {
         var x = area.Right - 2;
         foreach (var (i, location) in GetChartedLocations(check).Index().Reverse())
@@ -99,7 +99,7 @@ internal sealed class CheckLatencyChart
         }
     }
 
-    private void DrawOutages(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
+    private void DrawOutages(Screen screen, Rect area, CheckInfo check, AppState state, Theme theme)
     {
         var (spanMs, endMs, columns) = ((long)state.Node.Range.Span.TotalMilliseconds, state.Clock.ViewTimeMs,
             AreaChart.GetColumnCount(area.Width)
@@ -119,7 +119,7 @@ internal sealed class CheckLatencyChart
         }
     }
 
-    private LatencySeries GetOrAddSeries(ServiceInfo check, PlaceSeen location)
+    private LatencySeries GetOrAddSeries(CheckInfo check, LocationStatus location)
     {
         var key = (check.Name, location.NodeId, Phases[_phaseIndex].Phase);
         if (!_series.TryGetValue(key, out var series))

@@ -4,13 +4,13 @@ using ClusterMonitor.Tui.Views.Alerts;
 namespace ClusterMonitor.Tui.Views.Checks;
 
 /// <summary>A selectable list of checks, built from the seed's frames, with failing checks first.</summary>
-internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.Name == b.Name)
+internal sealed class CheckRowList() : RowList<CheckInfo>(static (a, b) => a.Name == b.Name)
 {
     private const string ImportLabel = "imported-from";
 
-    private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CheckInfo> _byName = new(StringComparer.Ordinal);
     private readonly HistoricalChecks _past = new();
-    private List<ServiceInfo> _paused = [];
+    private List<CheckInfo> _paused = [];
     private HashSet<string> _alertingNames = [];
     private int _alertsVersion = -1;
     private ulong _incarnation;
@@ -41,13 +41,13 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     public bool HasGroupsOrLabels { get; private set; }
 
     /// <summary>Only the name of a deleted check is known.</summary>
-    private IEnumerable<ServiceInfo> AllChecks => _byName.Values
+    private IEnumerable<CheckInfo> AllChecks => _byName.Values
         .Concat(_paused)
-        .Concat((_past.StoppedChecks ?? []).Select(name => new ServiceInfo { Name = name }))
+        .Concat((_past.StoppedChecks ?? []).Select(name => new CheckInfo { Name = name }))
         .DistinctBy(check => check.Name);
 
     /// <summary>Omits the labels that an import adds to every check, to leave room for user-defined labels.</summary>
-    public static IEnumerable<string> GetListedLabels(ServiceInfo check) => check.Labels
+    public static IEnumerable<string> GetListedLabels(CheckInfo check) => check.Labels
         .Where(label => !check.Labels.ContainsKey(ImportLabel)
             || !(label.Key == ImportLabel || label.Key.StartsWith("notify-", StringComparison.Ordinal)))
         .Select(label => $"{label.Key}={label.Value}");
@@ -95,7 +95,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
             _byName.Remove(name);
         }
 
-        foreach (var check in frame.Services)
+        foreach (var check in frame.Checks)
         {
             _byName[check.Name] = check;
         }
@@ -151,7 +151,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     public bool Select(string name)
     {
         _pendingSelection = IsLoaded ? "" : name;
-        return !IsLoaded || TrySelect(new ServiceInfo { Name = name });
+        return !IsLoaded || TrySelect(new CheckInfo { Name = name });
     }
 
     /// <summary>Clears the filter and selects a check as soon as it is listed. The list is out of date while the view is closed.</summary>
@@ -164,19 +164,19 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private void UpdateRows()
     {
         var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
-        var checks = (_past.TimeMs is null ? AllChecks : AllChecks.Select(_past.Find).OfType<ServiceInfo>()).ToList();
+        var checks = (_past.TimeMs is null ? AllChecks : AllChecks.Select(_past.Find).OfType<CheckInfo>()).ToList();
         var filter = CheckFilter.Parse(Filter);
         var matches = checks.Where(filter.Matches);
         FilterError = filter.FindError(checks);
         SetRows([.. matches.OrderBy(GetSortRank).ThenBy(s => s.Group, nameComparer).ThenBy(s => s.Name, nameComparer)]);
         HasGroupsOrLabels = Rows.Any(check => check.Group.Length > 0 || GetListedLabels(check).Any());
-        if (_pendingSelection.Length > 0 && TrySelect(new ServiceInfo { Name = _pendingSelection }))
+        if (_pendingSelection.Length > 0 && TrySelect(new CheckInfo { Name = _pendingSelection }))
         {
             _pendingSelection = "";
         }
     }
 
-    private int GetSortRank(ServiceInfo check) => check.Standing.State switch
+    private int GetSortRank(CheckInfo check) => check.Status.State switch
     {
         _ when CheckFilter.IsPaused(check) => 4,
         AvailabilityDown => 0,

@@ -17,7 +17,7 @@ internal sealed class ChecksView : IView, IEntryList
     private readonly CheckHistoryBars _history = new();
     private readonly CheckLatencyChart _chart = new();
     private readonly LocationsTable _locations = new();
-    private readonly Dictionary<(bool WithGroups, bool IsLive), ViewTable<ServiceInfo>> _tables = [];
+    private readonly Dictionary<(bool WithGroups, bool IsLive), ViewTable<CheckInfo>> _tables = [];
     private string _addedName = "";
     private bool _isChartRequested;
 
@@ -84,7 +84,7 @@ internal sealed class ChecksView : IView, IEntryList
     public IEnumerable<(string Name, bool IsEnabled)> MarkedEntries =>
         _list.Marked.Select(check => (check.Name, !CheckFilter.IsPaused(check)));
 
-    private ServiceInfo? ActiveCheck => _list.Selected is { } check && !CheckFilter.IsPaused(check) ? check : null;
+    private CheckInfo? ActiveCheck => _list.Selected is { } check && !CheckFilter.IsPaused(check) ? check : null;
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
@@ -94,7 +94,7 @@ internal sealed class ChecksView : IView, IEntryList
             ? null
             : $"unknown check \"{argument}\"{SpellingSuggester.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
 
-    public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(_list.Selected?.Machine ?? "")?.Id;
+    public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(_list.Selected?.HostNode ?? "")?.Id;
 
     public void ShowItem(AppState state, string name)
     {
@@ -236,13 +236,13 @@ internal sealed class ChecksView : IView, IEntryList
     /// <summary>Returns the selected check's reason if it is unhealthy, followed by any error in the checks file.</summary>
     private string FormatFullText()
     {
-        var reason = ActiveCheck is { } check && (check.Standing.State != AvailabilityUp || check.HasWarning)
-            ? $"{check.Name}: {check.Standing.Reason}"
+        var reason = ActiveCheck is { } check && (check.Status.State != AvailabilityUp || check.HasWarning)
+            ? $"{check.Name}: {check.Status.Reason}"
             : "";
         return $"{reason}\n{_list.ConfigError}".Trim();
     }
 
-    private static void DrawState(TableCell cell, ServiceInfo check)
+    private static void DrawState(TableCell cell, CheckInfo check)
     {
         if (CheckFilter.IsPaused(check))
         {
@@ -250,20 +250,20 @@ internal sealed class ChecksView : IView, IEntryList
         }
         else
         {
-            var state = check.Standing.State;
+            var state = check.Status.State;
             cell.DrawLabel(cell.Theme.GetStateGlyph(state), CheckFilter.FormatState(check), cell.Theme.GetStateColor(state));
         }
     }
 
-    private static void DrawLocationCount(TableCell cell, ServiceInfo check)
+    private static void DrawLocationCount(TableCell cell, CheckInfo check)
     {
         if (check.Kind == CheckKind.Push)
         {
             return;
         }
 
-        var okCount = check.Places.Count(p => p.Says == PlaceSays.Good);
-        var count = check.Places.Count(p => p.Says != PlaceSays.NotDone);
+        var okCount = check.Locations.Count(p => p.Result == LocationResult.Passed);
+        var count = check.Locations.Count(p => p.Result != LocationResult.NotRun);
         cell.DrawNumber($"{okCount}/{count}", okCount == count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warning));
     }
 
@@ -281,9 +281,9 @@ internal sealed class ChecksView : IView, IEntryList
         }
     });
 
-    private ViewTable<ServiceInfo> CreateTable(bool withGroups, bool isLive)
+    private ViewTable<CheckInfo> CreateTable(bool withGroups, bool isLive)
     {
-        ViewTable<ServiceInfo> table = new()
+        ViewTable<CheckInfo> table = new()
         {
             { new("CHECK", withGroups ? 16 : 10, 20, 40, 0), (cell, check, _) => DrawName(cell, check), GetDisplayName },
             { new("STATE", 14, 14, 14, 0), (cell, check, _) => DrawState(cell, check) },
@@ -291,13 +291,13 @@ internal sealed class ChecksView : IView, IEntryList
         if (isLive)
         {
             table.Add(new("SINCE", 6, 8, 12, 3, MinTableWidth: 86), (cell, check, state) => cell.DrawText(
-                CheckFilter.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.GetStartMs()), cell.Buffer),
+                CheckFilter.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Status.GetStartMs()), cell.Buffer),
                 cell.MutedStyle));
             table.Add(CheckHistoryBars.Layout, (cell, check, _) => _history.Draw(cell, check));
         }
 
         table.Add(new("24h", 7, 7, 8, 2, RightAligned: true), (cell, check, _) =>
-            cell.DrawNumber(AvailabilityRatio.GetLastDay(check.Standing).FormatShort(cell.Buffer), cell.MutedStyle));
+            cell.DrawNumber(AvailabilityRatio.GetLastDay(check.Status).FormatShort(cell.Buffer), cell.MutedStyle));
         if (isLive)
         {
             table.Add(new("RESPONSE TIME", 13, 13, 13, 4, RightAligned: true), (cell, check, _) =>
@@ -312,13 +312,13 @@ internal sealed class ChecksView : IView, IEntryList
                 cell.MutedStyle));
         }
 
-        table.Add(new("REASON", 16, 60, 400, 1), (cell, check, _) => cell.DrawText(check.Standing.Reason, cell.DefaultStyle));
+        table.Add(new("REASON", 16, 60, 400, 1), (cell, check, _) => cell.DrawText(check.Status.Reason, cell.DefaultStyle));
         return table;
     }
 
-    private static string GetDisplayName(ServiceInfo check) => check.Title.Length > 0 ? check.Title : check.Name;
+    private static string GetDisplayName(CheckInfo check) => check.Title.Length > 0 ? check.Title : check.Name;
 
-    private static void DrawName(TableCell cell, ServiceInfo check) => cell.DrawName(GetDisplayName(check), cell.DefaultStyle.Bold);
+    private static void DrawName(TableCell cell, CheckInfo check) => cell.DrawName(GetDisplayName(check), cell.DefaultStyle.Bold);
 
     private string? GetSelectedName(bool isPush) =>
         _list.Selected is { } check && (check.Kind == CheckKind.Push) == isPush ? check.Name : null;

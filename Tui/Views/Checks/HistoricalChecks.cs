@@ -7,7 +7,7 @@ internal sealed class HistoricalChecks
     public const int MaxChecksPerRequest = 100;
 
     /// <summary>The value is null for a check that did not exist or was paused.</summary>
-    private readonly Dictionary<string, NodeStanding?> _statusByName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeStatus?> _statusByName = new(StringComparer.Ordinal);
 
     /// <summary>The selected time, or null if live data is shown.</summary>
     public long? TimeMs { get; private set; }
@@ -25,10 +25,10 @@ internal sealed class HistoricalChecks
         _statusByName.Clear();
     }
 
-    public bool IsLoaded(ServiceInfo check) => _statusByName.ContainsKey(check.Name);
+    public bool IsLoaded(CheckInfo check) => _statusByName.ContainsKey(check.Name);
 
     /// <summary>Returns the check with its past state, or null if it was not running or has not been loaded.</summary>
-    public ServiceInfo? Find(ServiceInfo check)
+    public CheckInfo? Find(CheckInfo check)
     {
         if (_statusByName.GetValueOrDefault(check.Name) is not { } status)
         {
@@ -36,17 +36,17 @@ internal sealed class HistoricalChecks
         }
 
         // The locations are needed for the chart, but their results are current.
-        var past = new ServiceInfo(check) { Standing = status, HasWarning = false };
-        foreach (var location in past.Places.Where(location => location.Says != PlaceSays.NotDone))
+        var past = new CheckInfo(check) { Status = status, HasWarning = false };
+        foreach (var location in past.Locations.Where(location => location.Result != LocationResult.NotRun))
         {
-            location.Says = default;
+            location.Result = default;
         }
 
         return past;
     }
 
     /// <summary>Returns the request for the next checks, or null if all have been loaded.</summary>
-    public SeedRequest? CreateRequest(IEnumerable<ServiceInfo> checks, Action onLoaded)
+    public SeedRequest? CreateRequest(IEnumerable<CheckInfo> checks, Action onLoaded)
     {
         if (TimeMs is not { } timeMs)
         {
@@ -94,7 +94,7 @@ internal sealed class HistoricalChecks
         {
             if (timeline.Periods is [.., { State: not AvailabilityLeft } period] && period.ToMs >= query.ToMs)
             {
-                _statusByName[timeline.Check] = new NodeStanding
+                _statusByName[timeline.Check] = new NodeStatus
                 {
                     State = period.State,
                     Reason = period.Reason,

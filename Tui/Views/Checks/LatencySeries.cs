@@ -40,7 +40,7 @@ internal sealed class LatencySeries
             _series.Reset(range.Step);
         }
 
-        var series = response is HistoryAnswer { Series: [var first, ..] } ? first : new HistorySeries();
+        var series = response is HistoryResponse { Series: [var first, ..] } ? first : new HistorySeries();
         _series.Load(series, keepLivePoints: atMs is null);
     }
 }

@@ -36,13 +36,13 @@ internal static class PaletteCommands
         },
         new("unack", "ALERT", "unacknowledge an alert", (state, text) =>
             Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
-        new("mute", "TARGET DURATION REASON", "mute by node, check, rule, alert ID or label", SilencePaletteCommand.Run)
+        new("mute", "TARGET DURATION REASON", "mute by node, check, rule, alert ID or label", MutePaletteCommand.Run)
         {
-            GetCompletions = SilencePaletteCommand.GetCompletions,
+            GetCompletions = MutePaletteCommand.GetCompletions,
         },
-        new("unmute", "ID", "unmute by ID, such as s3", EndSilence)
+        new("unmute", "ID", "unmute by ID, such as s3", EndMute)
         {
-            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Alerts.Silences.Select(s => s.Id) : [],
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Alerts.Mutes.Select(s => s.Id) : [],
         },
         new(
             "maintenance",
@@ -189,7 +189,7 @@ internal static class PaletteCommands
         completedArgs.Length == 0
             ? state.Alerts.Alerts
                 .Where(a => a.Id.Length > 0 && a.State != AlertState.Resolved)
-                .SelectMany(a => new[] { a.Id, a.Incident })
+                .SelectMany(a => new[] { a.Id, a.GroupId })
                 .Where(id => id.Length > 0)
                 .Distinct()
                 .Order()
@@ -203,18 +203,18 @@ internal static class PaletteCommands
             return "expected an alert ID (a17), group ID (i3) or range (i3:a7-a9)";
         }
 
-        state.SendCommand(new AckAlert { Id = id, Why = reason, Undo = undo });
+        state.SendCommand(new AckAlert { Id = id, Reason = reason, Undo = undo });
         return null;
     }
 
-    private static string? EndSilence(AppState state, string id)
+    private static string? EndMute(AppState state, string id)
     {
         if (id.Length == 0)
         {
             return "expected the ID of a mute, such as s3; see :muted";
         }
 
-        state.SendCommand(new EndSilence { Id = id });
+        state.SendCommand(new EndMute { Id = id });
         return null;
     }
 

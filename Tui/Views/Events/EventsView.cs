@@ -44,7 +44,7 @@ internal sealed class EventsView : IView
         };
         yield return new SeedRequest("events", query, response =>
         {
-            if (response is EventsAnswer events)
+            if (response is EventsResponse events)
             {
                 log.Append(events);
                 log.AppendCommands(events);
@@ -53,7 +53,7 @@ internal sealed class EventsView : IView
         { Interval = PollInterval, Timeout = RequestTimeout };
         yield return new SeedRequest("actions of all nodes", log.CreateActionsQuery(nowMs - HistoryWindowMs, query.ToMs), response =>
         {
-            if (response is AlertsAnswer actions)
+            if (response is AlertsResponse actions)
             {
                 log.Append(actions);
                 log.AppendCommands(actions);
@@ -64,7 +64,7 @@ internal sealed class EventsView : IView
         var alertsQuery = log.CreateAlertsQuery(nowMs - HistoryWindowMs, query.ToMs);
         yield return new SeedRequest("alert events", alertsQuery, response =>
         {
-            if (response is AlertsAnswer alerts)
+            if (response is AlertsResponse alerts)
             {
                 log.AppendAlerts(alertsQuery, alerts);
             }

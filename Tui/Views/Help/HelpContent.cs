@@ -83,12 +83,12 @@ internal static class HelpContent
 
     private static IEnumerable<HelpLine> DescribeWebUi(SeedInfo seed)
     {
-        if (seed.Pages.Length == 0)
+        if (seed.WebUrl.Length == 0)
         {
             yield break;
         }
 
-        yield return new("address", seed.Pages);
+        yield return new("address", seed.WebUrl);
         yield return new("sign-in link", "clustermonitor user invite NAME");
 
         // Half of a fingerprint fits on a line at 80 columns.

@@ -173,7 +173,7 @@ internal sealed class LogsView : IView
             FromMs = Math.Max(0, endMs - _rangeMs),
             ToMs = endMs,
             Limit = LogResultBuilder.DefaultLimit,
-            Who = state.User,
+            User = state.User,
         });
         _sessionCount++;
         _panel.Reset();

@@ -89,7 +89,7 @@ internal static class NodeAlertLines
     private static string FormatNote(AlertInfo alert, AppState state) => AlertListState.GetCategory(alert) switch
     {
         AlertCategory.Acknowledged => "acknowledged",
-        AlertCategory.Silenced => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
+        AlertCategory.Muted => AlertFormatter.SummarizeSuppressions(alert, state.Clock),
         _ => $"started {state.Clock.FormatShortTime(alert.SinceMs, stackalloc char[Quantity.BufferSize])}",
     };
 }

@@ -52,8 +52,8 @@ internal static class NodeDiagnosticsPanel
             lines.Add(
                 ("maintenance",
                     $"{FormatTimestampWithAge(maintenance.FromMs, state)} until {FormatTimestampWithAge(maintenance.ToMs, state)}, "
-                        + $"{maintenance.Who}: "
-                        + $"{maintenance.Why}"));
+                        + $"{maintenance.User}: "
+                        + $"{maintenance.Reason}"));
         }
 
         AddTransitions(lines, detail.Transitions, state);

@@ -16,12 +16,12 @@ internal static class SampleAge
         }
 
         // After a seed restart, only the node details contain the last sample.
-        return state.Node.Id == row.Id && state.Node.Detail?.Node.Vitals is { TimeMs: > 0 } vitals ? vitals.TimeMs : null;
+        return state.Node.Id == row.Id && state.Node.Detail?.Node.Summary is { TimeMs: > 0 } summary ? summary.TimeMs : null;
     }
 
     /// <summary>Returns text such as "3m ago", or null if the sample is not stale.</summary>
     public static string? Format(FleetRow? row, AppState state) => row is not null && GetStaleTimeMs(row, state) is { } timeMs
-        ? $"{Durations.Say(Math.Max(0, state.Clock.SeedNowMs + row.Status.ClockSkewMs - timeMs))} ago"
+        ? $"{Durations.Format(Math.Max(0, state.Clock.SeedNowMs + row.Status.ClockSkewMs - timeMs))} ago"
         : null;
 
     /// <summary>Returns text such as "until 18:01" if the charts end at the last sample of a stopped node, or null otherwise.</summary>

@@ -119,9 +119,9 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
             State = AlertState.Firing,
             Rule = problem.Cause,
             Node = problem.Count == 1 ? problem.Names[0] : "",
-            Incident = problem.GroupIdsByAlert.GetValueOrDefault(id, ""),
-            Acknowledged = problem.AcknowledgedBy.Length > 0 ? new AlertWord { Who = problem.AcknowledgedBy } : null,
-            SilenceId = alerts.Silences.FirstOrDefault(silence => silence.AlertId == id)?.Id ?? "",
+            GroupId = problem.GroupIdsByAlert.GetValueOrDefault(id, ""),
+            Acknowledged = problem.AcknowledgedBy.Length > 0 ? new Attribution { User = problem.AcknowledgedBy } : null,
+            MuteId = alerts.Mutes.FirstOrDefault(mute => mute.AlertId == id)?.Id ?? "",
         };
     }
 
@@ -168,7 +168,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
     {
         if (state.TimeTravel.IsActive || GetAlerts(state).Any())
         {
-            alertKeys.BeginSilence(state);
+            alertKeys.BeginMute(state);
             return;
         }
 

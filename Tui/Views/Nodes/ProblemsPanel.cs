@@ -258,7 +258,7 @@ internal sealed class ProblemsPanel
         public (ProblemKind, string, string) Key => (Problem.Kind, Problem.Cause, Problem.Names[0]);
 
         public string Note { get; } =
-            Problem.AcknowledgedBy.Length > 0 ? $"ack: {Problem.AcknowledgedBy}" : Problem.Silenced ? "muted" : "";
+            Problem.AcknowledgedBy.Length > 0 ? $"ack: {Problem.AcknowledgedBy}" : Problem.Muted ? "muted" : "";
 
         public bool IsKubernetes => Problem.NodeId.Length == 0 && Problem.Cause.StartsWith(KubernetesRulePrefix, StringComparison.Ordinal);
 

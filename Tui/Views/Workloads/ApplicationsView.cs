@@ -112,7 +112,7 @@ internal sealed class ApplicationsView : WorkloadsView
         cell.Screen.DrawField(x, cell.Y, line.Application?.Message, Math.Max(0, right - x), cell.DefaultStyle);
     }
 
-    private static uint GetStateColor(WorkloadLine line, Theme theme) => line.InTrouble ? theme.Error : line.Application?.State switch
+    private static uint GetStateColor(WorkloadLine line, Theme theme) => line.HasProblem ? theme.Error : line.Application?.State switch
     {
         ApplicationState.ApplicationOk => theme.Success,
         ApplicationState.ApplicationNeedsSetup => theme.Warning,

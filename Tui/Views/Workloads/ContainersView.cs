@@ -53,7 +53,7 @@ internal static class WorkloadColumns
         {
             { Health: "unhealthy" } => ("unhealthy", cell.Theme.Error),
             { State: "failed" or "restarting" or "dead" } => (workload.State, cell.Theme.Error),
-            { InTrouble: true } => (workload.State, cell.Theme.Error),
+            { HasProblem: true } => (workload.State, cell.Theme.Error),
             { State: "running" } => (workload.Health.Length > 0 ? workload.Health : workload.State, cell.Theme.Success),
             _ => (workload.State, cell.Theme.Muted),
         };

@@ -10,7 +10,7 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
 
     protected override string EmptyHint => "agents detect systemd timers, and `clustermonitor agent job` monitors a cron job";
 
-    private string? SelectedPushCheck => Rows.Selected is { } job && job.Engine == CheckKind.Push.Word() ? job.Name : null;
+    private string? SelectedPushCheck => Rows.Selected is { } job && job.Engine == CheckKind.Push.ToName() ? job.Name : null;
 
     protected override void Open(AppState state)
     {

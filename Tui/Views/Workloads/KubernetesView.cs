@@ -111,7 +111,7 @@ internal sealed class KubernetesView : WorkloadsView
 
     private static uint GetStateColor(WorkloadLine line, Theme theme) => line switch
     {
-        { InTrouble: true } => theme.Error,
+        { HasProblem: true } => theme.Error,
         { State: "available" or "ready" or "running" } => theme.Success,
         _ => theme.Muted,
     };

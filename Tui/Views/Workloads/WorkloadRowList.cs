@@ -139,7 +139,7 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
 
         // The sort is stable, so Kubernetes objects keep the order in which the seed listed them.
         return order != 0 || a.Kubernetes is not null ? order
-            : a.InTrouble != b.InTrouble ? b.InTrouble.CompareTo(a.InTrouble)
+            : a.HasProblem != b.HasProblem ? b.HasProblem.CompareTo(a.HasProblem)
             : a.Name != b.Name ? NaturalOrder.Comparer.Compare(a.Name, b.Name)
             : string.CompareOrdinal(a.Node + a.Id, b.Node + b.Id);
     }

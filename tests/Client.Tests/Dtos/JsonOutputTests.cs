@@ -42,7 +42,7 @@ public sealed class JsonOutputTests
     public void History_JSON_points_contain_time_min_avg_and_max()
     {
         var series = CreateSeries();
-        var response = new HistoryAnswer { Node = "web-1", StepMs = 10_000 };
+        var response = new HistoryResponse { Node = "web-1", StepMs = 10_000 };
         var text = Json.Serialize(new SeriesDto(response, series));
         Assert.Equal(
             "{\"node\":\"web-1\",\"metric\":\"system.network.io\",\"attributes\":{\"device\":\"eth0\",\"direction\":\"receive\"},"
@@ -96,7 +96,7 @@ public sealed class JsonOutputTests
     public void Top_results_serialize_as_one_JSON_object()
     {
         var query = new TopQuery { Selector = CreateSeries().Selector, By = TopBy.Max };
-        var response = new TopAnswer { FromMs = 1000, ToMs = 61_000, StepMs = 1000, Unit = "By/s", Nodes = 3, NodesWithout = 1 };
+        var response = new TopResponse { FromMs = 1000, ToMs = 61_000, StepMs = 1000, Unit = "By/s", Nodes = 3, NodesWithout = 1 };
         response.Entries.Add(new TopEntry { NodeId = "id-1", Node = "web-1", Mean = 1.5, Min = 1, Max = 2, Last = 1, MaxMs = 5000 });
         var text = Json.Serialize(new TopDto(query, response));
         Assert.Equal(
@@ -122,10 +122,10 @@ public sealed class JsonOutputTests
     [Fact]
     public void Check_events_are_merged_with_node_events_and_flagged()
     {
-        var response = new EventsAnswer
+        var response = new EventsResponse
         {
             Transitions = { new StateChanged { NodeId = "id", Name = "web", TimeMs = 2_000, To = AvailabilityUp } },
-            Services =
+            Checks =
             {
                 new StateChanged
                 {

@@ -31,7 +31,7 @@ public sealed class EventPagerTests
     }
 
     /// <summary>Mimics the seed by returning the newest matching events in ascending time order.</summary>
-    private Task<EventsAnswer> QueryAsync(EventsQuery query) => Task.FromResult(new EventsAnswer
+    private Task<EventsResponse> QueryAsync(EventsQuery query) => Task.FromResult(new EventsResponse
     {
         Transitions = { _events.Where(e => e.TimeMs >= query.FromMs && e.TimeMs < query.ToMs).TakeLast(query.Limit) },
     });

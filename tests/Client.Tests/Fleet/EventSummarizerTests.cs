@@ -5,8 +5,8 @@ namespace ClusterMonitor.Client.Tests.Fleet;
 
 public sealed class EventSummarizerTests
 {
-    private readonly EventsAnswer _events = new();
-    private readonly AlertsAnswer _alerts = new();
+    private readonly EventsResponse _events = new();
+    private readonly AlertsResponse _alerts = new();
 
     [Fact]
     public void A_crash_has_one_row_for_the_failure_and_one_for_the_recovery()
@@ -53,7 +53,7 @@ public sealed class EventSummarizerTests
     public void A_gap_in_monitoring_has_no_end_until_one_of_its_nodes_has_a_state()
     {
         AddStates(AvailabilityUp, AvailabilityUnknown, AvailabilityJoining);
-        _events.Services.Add(new StateChanged { NodeId = "shop", TimeMs = 15_000, From = AvailabilityUp, To = AvailabilityDown });
+        _events.Checks.Add(new StateChanged { NodeId = "shop", TimeMs = 15_000, From = AvailabilityUp, To = AvailabilityDown });
         Assert.Empty(CreateLog().Summary[^1].Reason);
     }
 
@@ -68,7 +68,8 @@ public sealed class EventSummarizerTests
     [Fact]
     public void A_mute_is_listed_once_with_its_operator()
     {
-        _alerts.Deeds.Add(new AlertDeed { What = "muted x for 2h (s1)", Word = new() { Who = "ann", Why = "deploy", TimeMs = 5 } });
+        _alerts.OperatorEvents.Add(
+            new OperatorEvent { Description = "muted x for 2h (s1)", Attribution = new() { User = "ann", Reason = "deploy", TimeMs = 5 } });
         var log = new EventLog();
         log.AppendCommands(_alerts);
         log.AppendCommands(_alerts);
@@ -81,7 +82,7 @@ public sealed class EventSummarizerTests
     public void A_check_and_a_node_with_the_same_ID_have_their_own_rows()
     {
         AddStates(AvailabilityUp, AvailabilityDown);
-        _events.Services.Add(new StateChanged(_events.Transitions[0]) { TimeMs = 15_000 });
+        _events.Checks.Add(new StateChanged(_events.Transitions[0]) { TimeMs = 15_000 });
         AddAlert("a1", firedSecond: 15, resolvedSecond: 0, metric: "").NodeId = "service:n1";
 
         Assert.Equal(["10 down", "15 down"], Summarize());
@@ -94,7 +95,7 @@ public sealed class EventSummarizerTests
     {
         AddStates(AvailabilityUp, AvailabilityDown);
         var log = CreateLog();
-        log.AppendCommands(new EventsAnswer { Removals = { new NodeForgotten { NodeId = "n1", TimeMs = 60_000, Retired = isRetired } } });
+        log.AppendCommands(new EventsResponse { Removals = { new NodeForgotten { NodeId = "n1", TimeMs = 60_000, Retired = isRetired } } });
 
         Assert.Equal(expected.Split(' '), log.Summary.Select(line => line.ToLabel));
     }
@@ -107,7 +108,7 @@ public sealed class EventSummarizerTests
         AddStates(AvailabilityUp, AvailabilityDown);
         AddAlert("a1", firedSecond: 25, resolvedSecond: 60, metric).SinceMs = 10_000;
         var log = CreateLog();
-        log.AppendCommands(new EventsAnswer { Removals = { new NodeForgotten { NodeId = "n1", TimeMs = 60_000 } } });
+        log.AppendCommands(new EventsResponse { Removals = { new NodeForgotten { NodeId = "n1", TimeMs = 60_000 } } });
 
         Assert.Equal((expectedMs, isOutage), (log.Summary[^1].TimeMs, log.Summary[^1].Alert!.IsOutage));
     }

@@ -18,7 +18,7 @@ public sealed class FleetCountsTests
                     break;
                 case 1:
                     var state = random.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
-                    node.Standing = new NodeStanding { State = state, SinceMs = random.Next(3) };
+                    node.Status = new NodeStatus { State = state, SinceMs = random.Next(3) };
                     break;
                 default:
                     frame.Removed.Add(random.Next(5) == 0 ? $"n{random.Next(4)}" : "nobody");
@@ -34,11 +34,11 @@ public sealed class FleetCountsTests
     [Fact]
     public void Metric_updates_do_not_trigger_a_recount()
     {
-        var node = new FleetNode { NodeId = "n", Standing = new NodeStanding { State = AvailabilityUp } };
+        var node = new FleetNode { NodeId = "n", Status = new NodeStatus { State = AvailabilityUp } };
         var fleet = FleetState.From(new FleetFrame { Full = true, Nodes = { node } });
         var before = fleet.Counts;
-        var status = new NodeStanding { State = AvailabilityUp, ClockSkewMs = 300 };
-        var change = new FleetNode { NodeId = "n", Standing = status, Vitals = new NodeVitals { Cpu = 1 } };
+        var status = new NodeStatus { State = AvailabilityUp, ClockSkewMs = 300 };
+        var change = new FleetNode { NodeId = "n", Status = status, Summary = new NodeSummary { Cpu = 1 } };
         fleet.Apply(new FleetFrame { Nodes = { change } });
         Assert.Same(before, fleet.Counts);
     }

@@ -7,10 +7,10 @@ public sealed class FleetRowTests
     [Fact]
     public void Apply_copies_every_metric_including_zero_values()
     {
-        var vitals = new NodeVitals();
-        foreach (var field in NodeVitals.Descriptor.Fields.InFieldNumberOrder())
+        var summary = new NodeSummary();
+        foreach (var field in NodeSummary.Descriptor.Fields.InFieldNumberOrder())
         {
-            field.Accessor.SetValue(vitals, field.FieldType switch
+            field.Accessor.SetValue(summary, field.FieldType switch
             {
                 FieldType.Float => (object)(float)field.FieldNumber,
                 FieldType.Double => (double)field.FieldNumber,
@@ -19,10 +19,10 @@ public sealed class FleetRowTests
             });
         }
 
-        var row = FleetRow.From(new FleetNode { Vitals = vitals });
-        Assert.Equal(vitals, row.Metrics);
-        row.Apply(new FleetNode { Vitals = new NodeVitals() });
-        Assert.Equal(new NodeVitals(), row.Metrics);
+        var row = FleetRow.From(new FleetNode { Summary = summary });
+        Assert.Equal(summary, row.Metrics);
+        row.Apply(new FleetNode { Summary = new NodeSummary() });
+        Assert.Equal(new NodeSummary(), row.Metrics);
         Assert.False(row.Metrics.HasUpdates);
     }
 }

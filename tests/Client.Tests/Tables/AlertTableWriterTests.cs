@@ -72,7 +72,7 @@ public sealed class AlertTableWriterTests
     public void An_alert_from_an_older_seed_lists_its_receivers()
     {
         var alert = CreateAlert("a1");
-        alert.Told.Add("ops");
+        alert.Notified.Add("ops");
 
         Assert.EndsWith("shop is down; notified ops\n", Write(alert), StringComparison.Ordinal);
     }

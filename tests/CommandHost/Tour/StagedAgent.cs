@@ -60,9 +60,9 @@ internal static class StagedAgent
             Check = task.Check,
             Revision = task.Revision,
             TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
-            Outcome = isFailing ? CheckOutcome.Bad : CheckOutcome.Good,
+            Outcome = isFailing ? CheckOutcome.Failed : CheckOutcome.Passed,
             Reason = isFailing ? "HTTP 502 Bad Gateway" : "",
-            Phases = new() { DnsUs = 1200, ConnectUs = 8400, TlsUs = 21_000, FirstByteUs = 48_000, AllUs = 81_000 },
+            Phases = new() { DnsUs = 1200, ConnectUs = 8400, TlsUs = 21_000, FirstByteUs = 48_000, TotalUs = 81_000 },
         };
     }
 }

@@ -40,7 +40,8 @@ internal sealed class StateRecoveryFuzzTarget : IFuzzTarget
                 membership.Load(snapshot);
                 membership.ToSnapshot(0);
                 break;
-            case IMessage e and (StateChanged or NodeRegistered or ClaimRefused or SeedWatched or MaintenanceSet or NodeForgotten):
+            case IMessage e and (StateChanged or NodeRegistered or AdmissionRejected or SeedLivenessMarker or MaintenanceSet
+                or NodeForgotten):
                 new MembershipState().Apply(e);
                 break;
             default:

@@ -55,9 +55,9 @@ public sealed class SeedRosterTests
     {
         var addresses = SeedRoster.Parse([$"seed a {configured}"]).Seeds[0].Addresses;
         var roster = SeedRoster.Create(addresses, SeedRoster.Empty).WithName($"{addresses[0]}", "a");
-        var single = new SeedsKnown { Others = { new SeedPlace { Name = "a", Address = $"{A}" } } };
-        var shared = new SeedsKnown(single) { Together = true, Others = { new SeedPlace { Name = "a", Address = $"{B}" } } };
-        var standby = new SeedsKnown { Others = { new SeedPlace { Name = "b", Address = $"{B}" } } };
+        var single = new KnownSeeds { Others = { new SeedEndpoint { Name = "a", Address = $"{A}" } } };
+        var shared = new KnownSeeds(single) { Together = true, Others = { new SeedEndpoint { Name = "a", Address = $"{B}" } } };
+        var standby = new KnownSeeds { Others = { new SeedEndpoint { Name = "b", Address = $"{B}" } } };
 
         Assert.False(roster.Apply(single).IsMissingTunnels(single));
         Assert.Equal(isMissing, roster.Apply(shared).IsMissingTunnels(shared));
@@ -68,12 +68,12 @@ public sealed class SeedRosterTests
     public void Skips_the_address_of_a_revoked_seed_until_it_is_announced_again()
     {
         var roster = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("a", A), ("a", B)], []);
-        roster = roster.Apply(new SeedsKnown { Others = { CreateLocation(B) }, Revoked = { CreateLocation(A) } });
+        roster = roster.Apply(new KnownSeeds { Others = { CreateLocation(B) }, Revoked = { CreateLocation(A) } });
         Assert.Equal([B], roster.GetAddresses($"{A}"));
         Assert.Equal([B], SeedRoster.Create([A], SeedRoster.Parse(roster.ToLines())).GetAddresses($"{A}"));
-        Assert.Equal([A, B], roster.Apply(new SeedsKnown { Others = { CreateLocation(A), CreateLocation(B) } }).GetAddresses($"{A}"));
+        Assert.Equal([A, B], roster.Apply(new KnownSeeds { Others = { CreateLocation(A), CreateLocation(B) } }).GetAddresses($"{A}"));
 
-        static SeedPlace CreateLocation(HostPort address) => new() { Name = "a", Address = $"{address}" };
+        static SeedEndpoint CreateLocation(HostPort address) => new() { Name = "a", Address = $"{address}" };
     }
 
     [Fact]

@@ -176,13 +176,13 @@ internal sealed class LightSession : ILinkOwner
         {
             HandleAccepted(HelloAccepted.Parser.ParseFrom(payload.Message), sender);
         }
-        else if (Is<HelloWanted>(payload) || payload.Manifest.Contains("DeathWatchNotification", StringComparison.Ordinal))
+        else if (Is<HelloRequest>(payload) || payload.Manifest.Contains("DeathWatchNotification", StringComparison.Ordinal))
         {
             _aggregate = null;
             _helloAttempts = 0;
         }
-        else if (Is<SeedsKnown>(payload)
-            && HostPort.TryParse(SeedsKnown.Parser.ParseFrom(payload.Message).MoveTo, null, out var seed, out _))
+        else if (Is<KnownSeeds>(payload)
+            && HostPort.TryParse(KnownSeeds.Parser.ParseFrom(payload.Message).MoveTo, null, out var seed, out _))
         {
             Redirect = seed;
         }

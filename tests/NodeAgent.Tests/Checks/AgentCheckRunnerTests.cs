@@ -8,7 +8,7 @@ public sealed class AgentCheckRunnerTests : IDisposable
 {
     private readonly ConcurrentQueue<CheckTask> _probedTasks = new();
     private readonly AgentCheckRunner _checks;
-    private CheckOutcome _outcome = CheckOutcome.Good;
+    private CheckOutcome _outcome = CheckOutcome.Passed;
     private Task _probeGate = System.Threading.Tasks.Task.CompletedTask;
 
     public AgentCheckRunnerTests() => _checks = new AgentCheckRunner(ProbeAsync, TimeProvider.System);
@@ -74,13 +74,13 @@ public sealed class AgentCheckRunnerTests : IDisposable
         _checks.Assign("b", [CreateTask("db")]);
         var (a, b) = (0L, 0L);
         var first = await WaitForResultAsync("a", () => _checks.GetUnsentResults("a", ref a));
-        Assert.Equal(("web", 1), (first.Check, first.InARow));
+        Assert.Equal(("web", 1), (first.Check, first.ConsecutiveCount));
         Assert.Equal("db", (await WaitForResultAsync("b", () => _checks.GetUnsentResults("b", ref b))).Check);
-        Assert.Equal(2, (await WaitForResultAsync("a", () => _checks.GetUnsentResults("a", ref a))).InARow);
+        Assert.Equal(2, (await WaitForResultAsync("a", () => _checks.GetUnsentResults("a", ref a))).ConsecutiveCount);
         a = 0;
         Assert.Equal("web", Assert.Single(_checks.GetUnsentResults("a", ref a)).Check);
-        _outcome = CheckOutcome.Bad;
-        await WaitUntilAsync(() => _checks.GetUnsentResults("a", ref a) is [{ Outcome: CheckOutcome.Bad, InARow: 1 }]);
+        _outcome = CheckOutcome.Failed;
+        await WaitUntilAsync(() => _checks.GetUnsentResults("a", ref a) is [{ Outcome: CheckOutcome.Failed, ConsecutiveCount: 1 }]);
     }
 
     [Fact]
@@ -143,9 +143,9 @@ public sealed class AgentCheckRunnerTests : IDisposable
         Assert.Equal([MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing], ReadValues(collector));
         gate.SetResult();
         await WaitUntilAsync(() => ReadValues(collector) is [1, MetricValue.Missing, 70, 100]);
-        _outcome = CheckOutcome.Bad;
+        _outcome = CheckOutcome.Failed;
         await WaitUntilAsync(() => ReadValues(collector) is [0, MetricValue.Missing, MetricValue.Missing, MetricValue.Missing]);
-        _outcome = CheckOutcome.NotDone;
+        _outcome = CheckOutcome.NotRun;
         await WaitUntilAsync(() => ReadValues(collector)[0] == MetricValue.Missing);
         _checks.Assign("a", []);
         collector.Read(default);
@@ -160,7 +160,7 @@ public sealed class AgentCheckRunnerTests : IDisposable
         collector.Read(default);
         Assert.Equal(["ping.round_trip{peer=b}", "check.good{check=web}"], collector.Descriptors.Take(2).Select(d => d.ToString()));
         await WaitUntilAsync(() => ReadValues(collector) is [100, 1, ..]);
-        _outcome = CheckOutcome.Bad;
+        _outcome = CheckOutcome.Failed;
         await WaitUntilAsync(() => ReadValues(collector) is [MetricValue.Missing, 0, ..]);
     }
 
@@ -212,7 +212,7 @@ public sealed class AgentCheckRunnerTests : IDisposable
             Check = task.Check,
             Revision = task.Revision,
             Outcome = _outcome,
-            Phases = new CheckPhases { ConnectUs = 70, AllUs = 100 },
+            Phases = new CheckPhases { ConnectUs = 70, TotalUs = 100 },
         };
     }
 }

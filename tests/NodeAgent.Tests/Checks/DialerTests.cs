@@ -10,7 +10,7 @@ public sealed class DialerTests
     {
         await using var server = new LoopbackServer((_, _) => Task.CompletedTask);
         var result = await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, $"web.test:{server.Port}")).AssertPassedAsync();
-        Assert.InRange(result.Phases.ConnectUs, 1, result.Phases.AllUs);
+        Assert.InRange(result.Phases.ConnectUs, 1, result.Phases.TotalUs);
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class DnsProberTests
         var task = ProbeHelpers.CreateTask(CheckKind.Dns, "web.test", t =>
         {
             t.TimeoutMs = 400;
-            t.Dns = new DnsExpected { Server = $"127.0.0.1:{((IPEndPoint)unresponsiveServer.Client.LocalEndPoint!).Port}" };
+            t.Dns = new DnsOptions { Server = $"127.0.0.1:{((IPEndPoint)unresponsiveServer.Client.LocalEndPoint!).Port}" };
         });
         await ProbeHelpers.ProbeAsync(task).AssertFailedAsync("DNS query timed out after 0.4s");
     }
@@ -42,18 +42,18 @@ public sealed class DnsProberTests
     }
 
     [Theory]
-    [InlineData("TXT", "v=DKIM1; p=aBc", CheckOutcome.Good)]
-    [InlineData("TXT", "\"v=DKIM1; \" \"p=aBc\"", CheckOutcome.Good)]
-    [InlineData("TXT", "v=DKIM1; p=AbC", CheckOutcome.Bad)]
-    [InlineData("MX", "10 MAIL.test.", CheckOutcome.Good)]
-    [InlineData("SRV", "0 5 5060 sip.test.", CheckOutcome.Good)]
-    [InlineData("CAA", "0 issue \"letsencrypt.org\"", CheckOutcome.Good)]
-    [InlineData("CAA", "0 issue letsencrypt.org", CheckOutcome.Good)]
-    [InlineData("CAA", "0 issue \"other.org\"", CheckOutcome.Bad)]
-    [InlineData("SOA", "ns.test. root.test. 7 3600 600 86400 60", CheckOutcome.Good)]
-    [InlineData("TLSA", "3 1 1 abcd ef01", CheckOutcome.Good)]
-    [InlineData("PTR", "host.test.", CheckOutcome.Good, "192.0.2.1")]
-    [InlineData("NS", "ns.test", CheckOutcome.Good)]
+    [InlineData("TXT", "v=DKIM1; p=aBc", CheckOutcome.Passed)]
+    [InlineData("TXT", "\"v=DKIM1; \" \"p=aBc\"", CheckOutcome.Passed)]
+    [InlineData("TXT", "v=DKIM1; p=AbC", CheckOutcome.Failed)]
+    [InlineData("MX", "10 MAIL.test.", CheckOutcome.Passed)]
+    [InlineData("SRV", "0 5 5060 sip.test.", CheckOutcome.Passed)]
+    [InlineData("CAA", "0 issue \"letsencrypt.org\"", CheckOutcome.Passed)]
+    [InlineData("CAA", "0 issue letsencrypt.org", CheckOutcome.Passed)]
+    [InlineData("CAA", "0 issue \"other.org\"", CheckOutcome.Failed)]
+    [InlineData("SOA", "ns.test. root.test. 7 3600 600 86400 60", CheckOutcome.Passed)]
+    [InlineData("TLSA", "3 1 1 abcd ef01", CheckOutcome.Passed)]
+    [InlineData("PTR", "host.test.", CheckOutcome.Passed, "192.0.2.1")]
+    [InlineData("NS", "ns.test", CheckOutcome.Passed)]
     public async Task Expected_values_use_zone_file_syntax(string type, string value, CheckOutcome outcome, string name = "web.test")
     {
         using var server = new FakeDnsServer();
@@ -66,14 +66,14 @@ public sealed class DnsProberTests
     }
 
     [Theory]
-    [InlineData("A", "", "192.0.2.1 192.0.2.2 192.0.2.3", CheckOutcome.Good)]
-    [InlineData("A", "all", "192.0.2.1 192.0.2.2 192.0.2.3", CheckOutcome.Bad)]
-    [InlineData("A", "", "192.0.2.1", CheckOutcome.Bad)]
-    [InlineData("A", "any", "192.0.2.1 192.0.2.9", CheckOutcome.Good)]
-    [InlineData("A", "any", "192.0.2.9", CheckOutcome.Bad)]
-    [InlineData("CAA", "", "0,issue,letsencrypt.org", CheckOutcome.Good)]
-    [InlineData("NAPTR", "any", "0,x", CheckOutcome.Bad)]
-    [InlineData("MX", "", "10,mail.test 20,other.test", CheckOutcome.Bad)]
+    [InlineData("A", "", "192.0.2.1 192.0.2.2 192.0.2.3", CheckOutcome.Passed)]
+    [InlineData("A", "all", "192.0.2.1 192.0.2.2 192.0.2.3", CheckOutcome.Failed)]
+    [InlineData("A", "", "192.0.2.1", CheckOutcome.Failed)]
+    [InlineData("A", "any", "192.0.2.1 192.0.2.9", CheckOutcome.Passed)]
+    [InlineData("A", "any", "192.0.2.9", CheckOutcome.Failed)]
+    [InlineData("CAA", "", "0,issue,letsencrypt.org", CheckOutcome.Passed)]
+    [InlineData("NAPTR", "any", "0,x", CheckOutcome.Failed)]
+    [InlineData("MX", "", "10,mail.test 20,other.test", CheckOutcome.Failed)]
     public async Task Match_mode_controls_how_records_are_compared_with_expected_values(
         string type, string match, string values, CheckOutcome outcome)
     {
@@ -97,10 +97,10 @@ public sealed class DnsProberTests
     }
 
     private static Task<CheckResult> ProbeAsync(
-        FakeDnsServer server, string name, Action<DnsExpected>? configure = null) =>
+        FakeDnsServer server, string name, Action<DnsOptions>? configure = null) =>
             ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Dns, name, t =>
         {
-            t.Dns = new DnsExpected { Server = $"127.0.0.1:{server.Port}" };
+            t.Dns = new DnsOptions { Server = $"127.0.0.1:{server.Port}" };
             configure?.Invoke(t.Dns);
         }));
 

@@ -82,19 +82,19 @@ public sealed class DomainProberTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("404 Not Found", "", "shop.test is not registered according to 127.0.0.1", CheckOutcome.Bad)]
+    [InlineData("404 Not Found", "", "shop.test is not registered according to 127.0.0.1", CheckOutcome.Failed)]
     [InlineData("500 Error", "", "RDAP lookup at 127.0.0.1: status 500 Error")]
     [InlineData("200 OK", "{}", "RDAP lookup at 127.0.0.1: response is not a domain object")]
     [InlineData("200 OK", "<html>", "RDAP lookup at 127.0.0.1: response is not JSON")]
     public async Task Failed_lookup_is_not_repeated_at_once(
-        string status, string body, string reason, CheckOutcome outcome = CheckOutcome.NotDone)
+        string status, string body, string reason, CheckOutcome outcome = CheckOutcome.NotRun)
     {
         _response = (status, body);
         await ProbeAsync("shop.test");
         _time.Advance(TimeSpan.FromMinutes(14));
         var result = await ProbeAsync("shop.test");
 
-        Assert.Equal((outcome, outcome == CheckOutcome.NotDone, 1), (result.Outcome, result.Inconclusive, _registry.Requests.Count));
+        Assert.Equal((outcome, outcome == CheckOutcome.NotRun, 1), (result.Outcome, result.Inconclusive, _registry.Requests.Count));
         Assert.StartsWith(reason, result.Reason, StringComparison.Ordinal);
     }
 

@@ -74,7 +74,7 @@ public sealed class EgressPolicyTests
             ProbeHelpers.CreateHttpTask(server.Url.Replace("127.0.0.1", "web.test", StringComparison.Ordinal)),
             resolver: name => [name == "web.test" ? IPAddress.Loopback : IPAddress.Parse("169.254.0.1")],
             RecordAndConnectAsync);
-        Assert.Equal(CheckOutcome.NotDone, result.Outcome);
+        Assert.Equal(CheckOutcome.NotRun, result.Outcome);
         Assert.StartsWith("secrets.test resolves to 169.254.0.1", result.Reason, StringComparison.Ordinal);
         Assert.Equal([IPAddress.Loopback], _dialedAddresses);
     }

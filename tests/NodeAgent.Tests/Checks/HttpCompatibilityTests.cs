@@ -38,7 +38,7 @@ public sealed class HttpCompatibilityTests
         await ProbeHelpers.ProbeHttpAsync(server.Url, e =>
         {
             (e.Text, e.JsonPath, e.JsonValue) = ("hello", "text", "hello");
-            e.AnswerHeaders["Content-Encoding"] = "";
+            e.ResponseHeaders["Content-Encoding"] = "";
 
             // Size limits apply to the compressed body.
             (e.MinBytes, e.MaxBytes) = (compressed.Length, compressed.Length);

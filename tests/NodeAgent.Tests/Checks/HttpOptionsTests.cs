@@ -62,10 +62,10 @@ public sealed class HttpOptionsTests
     }
 
     [Theory]
-    [InlineData(399, false, CheckOutcome.Bad, "status 500 Error; expected 200-399")]
-    [InlineData(399, true, CheckOutcome.Good, "")]
-    [InlineData(301, true, CheckOutcome.Bad, "status 302 Found; expected 200-301")]
-    [InlineData(500, false, CheckOutcome.Good, "")]
+    [InlineData(399, false, CheckOutcome.Failed, "status 500 Error; expected 200-399")]
+    [InlineData(399, true, CheckOutcome.Passed, "")]
+    [InlineData(301, true, CheckOutcome.Failed, "status 302 Found; expected 200-301")]
+    [InlineData(500, false, CheckOutcome.Passed, "")]
     public async Task Status_range_applies_after_redirects_unless_they_are_disabled(
         int max, bool disableRedirects, CheckOutcome outcome, string reason)
     {
@@ -87,7 +87,7 @@ public sealed class HttpOptionsTests
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", new string('a', 40_000) + " v12 über");
         await ProbeHttpAsync(server.Url, http => (http.NotText, http.Regex, http.NotRegex) = (notText, regex, notRegex))
-            .AssertOutcomeAsync(reason.Length == 0 ? CheckOutcome.Good : CheckOutcome.Bad, reason);
+            .AssertOutcomeAsync(reason.Length == 0 ? CheckOutcome.Passed : CheckOutcome.Failed, reason);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class HttpOptionsTests
         await using var server = FakeHttpServer.WithResponse("200 OK", Json);
         await ProbeHttpAsync(server.Url, http => http.JsonComparisons.Add(
             [new() { Path = "queue" }, new JsonComparison { Path = path, Operator = op, Value = value }]))
-            .AssertOutcomeAsync(reason.Length == 0 ? CheckOutcome.Good : CheckOutcome.Bad, reason);
+            .AssertOutcomeAsync(reason.Length == 0 ? CheckOutcome.Passed : CheckOutcome.Failed, reason);
     }
 
     [Fact]
@@ -143,5 +143,5 @@ public sealed class HttpOptionsTests
         await ProbeAsync(task).AssertFailedAsync("web.test has no IPv6 address");
     }
 
-    private static void ConfigurePost(HttpExpected http) => (http.Method, http.Body, http.User) = ("POST", "data", "alice");
+    private static void ConfigurePost(HttpOptions http) => (http.Method, http.Body, http.User) = ("POST", "data", "alice");
 }

@@ -13,7 +13,7 @@ public sealed class HttpProberTests
         var result = await ProbeHelpers.ProbeHttpAsync($"http://web.test:{server.Port}/").AssertPassedAsync();
         Assert.Equal(("web", 3UL, 200), (result.Check, result.Revision, result.Status));
         var phases = result.Phases;
-        Assert.All(new[] { phases.DnsUs, phases.ConnectUs, phases.FirstByteUs }, us => Assert.InRange(us, 1, phases.AllUs));
+        Assert.All(new[] { phases.DnsUs, phases.ConnectUs, phases.FirstByteUs }, us => Assert.InRange(us, 1, phases.TotalUs));
         Assert.Equal(0, phases.TlsUs);
     }
 
@@ -38,9 +38,9 @@ public sealed class HttpProberTests
     {
         await using var server = LoopbackServer.RespondWith(_ => OkResponse);
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Statuses.Add(404)).AssertFailedAsync("status 200 OK; expected 404");
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["X-Other"] = "")
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.ResponseHeaders["X-Other"] = "")
             .AssertFailedAsync("missing response header X-Other");
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["Server"] = "x")
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.ResponseHeaders["Server"] = "x")
             .AssertFailedAsync("response header Server is \"test\"; expected \"x\"");
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MinBytes = 6)
             .AssertFailedAsync("response body is 5 bytes; expected at least 6");
@@ -49,7 +49,7 @@ public sealed class HttpProberTests
         await ProbeHelpers.ProbeHttpAsync(server.Url, e =>
         {
             e.Statuses.AddRange([200, 404]);
-            e.AnswerHeaders["server"] = "test";
+            e.ResponseHeaders["server"] = "test";
             (e.MinBytes, e.MaxBytes, e.Text) = (5, 5, "hello");
         }).AssertPassedAsync();
     }
@@ -112,7 +112,7 @@ public sealed class HttpProberTests
             }
         });
         var result = await ProbeHelpers.ProbeHttpAsync(server.Url);
-        Assert.Equal(CheckOutcome.Bad, result.Outcome);
+        Assert.Equal(CheckOutcome.Failed, result.Outcome);
         Assert.StartsWith("HTTP request failed: ", result.Reason, StringComparison.Ordinal);
     }
 
@@ -146,7 +146,7 @@ public sealed class HttpProberTests
         var task = ProbeHelpers.CreateHttpTask(server.Url, e => e.Text = "hello");
         task.TimeoutMs = 300;
         var result = await ProbeHelpers.ProbeAsync(task).AssertFailedAsync("reading the response body timed out after 0.3s");
-        Assert.InRange(result.Phases.AllUs, 1, 5_000_000);
+        Assert.InRange(result.Phases.TotalUs, 1, 5_000_000);
     }
 
     [Fact]
@@ -183,6 +183,6 @@ public sealed class HttpProberTests
     {
         var result = await ProbeHelpers.ProbeHttpAsync("web.test")
             .AssertSkippedAsync("invalid target \"web.test\": must be an http:// or https:// URL");
-        Assert.Equal("0", result.Phases.AllUs.ToString(CultureInfo.InvariantCulture));
+        Assert.Equal("0", result.Phases.TotalUs.ToString(CultureInfo.InvariantCulture));
     }
 }

@@ -37,10 +37,10 @@ public sealed class JsonAssertionTests
     }
 
     [Theory]
-    [InlineData("", 0, CheckOutcome.Bad)]
-    [InlineData("404 page not found", 0, CheckOutcome.Bad)]
-    [InlineData("{\"a\": 1,", 0, CheckOutcome.Bad)]
-    [InlineData("{", HttpBodyValidator.MaxBodyBytes + 1, CheckOutcome.NotDone)]
+    [InlineData("", 0, CheckOutcome.Failed)]
+    [InlineData("404 page not found", 0, CheckOutcome.Failed)]
+    [InlineData("{\"a\": 1,", 0, CheckOutcome.Failed)]
+    [InlineData("{", HttpBodyValidator.MaxBodyBytes + 1, CheckOutcome.NotRun)]
     public async Task Key_does_not_count_as_absent_in_an_invalid_or_truncated_body(string body, int length, CheckOutcome outcome)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", body.PadRight(length));

@@ -16,9 +16,9 @@ public sealed class KumaCompatibilityTests
     {
         await using var server = LoopbackServer.RespondWith(request =>
             request.StartsWith("GET /ok ", StringComparison.Ordinal) ? $"{Ok}\r\n" : $"HTTP/1.1 {status} Moved\r\nLocation: /ok\r\n\r\n");
-        Assert.Equal((Good, Bad), await ProbeAsync(server, new() { Statuses = { 200 } }));
-        Assert.Equal((Bad, Good), await ProbeAsync(server, new() { Statuses = { status } }));
-        Assert.Equal((Bad, Bad), await ProbeAsync(server, new() { Statuses = { 200 }, DisableRedirects = true }));
+        Assert.Equal((Passed, Failed), await ProbeAsync(server, new() { Statuses = { 200 } }));
+        Assert.Equal((Failed, Passed), await ProbeAsync(server, new() { Statuses = { status } }));
+        Assert.Equal((Failed, Failed), await ProbeAsync(server, new() { Statuses = { 200 }, DisableRedirects = true }));
     }
 
     [Fact]
@@ -27,28 +27,28 @@ public sealed class KumaCompatibilityTests
         await using var server = LoopbackServer.RespondWith(request => request.Contains("Cookie: a=b", StringComparison.Ordinal)
             ? $"{Ok}\r\n"
             : "HTTP/1.1 302 Found\r\nLocation: /\r\nSet-Cookie: a=b\r\n\r\n");
-        Assert.Equal((Bad, Good), await ProbeAsync(server, new()));
+        Assert.Equal((Failed, Passed), await ProbeAsync(server, new()));
     }
 
     [Theory]
-    [InlineData(16_380, Good)]
-    [InlineData(16_381, Bad)]
+    [InlineData(16_380, Passed)]
+    [InlineData(16_381, Failed)]
     public async Task Limits_headers_to_16_KiB(int valueLength, CheckOutcome expected)
     {
         await using var server = LoopbackServer.RespondWith(_ => $"{Ok}X: {new string('x', valueLength)}\r\n\r\n");
-        Assert.Equal((expected, Good), await ProbeAsync(server, new()));
+        Assert.Equal((expected, Passed), await ProbeAsync(server, new()));
     }
 
     [Theory]
-    [InlineData("gzip", "gzip", Good, Good)]
-    [InlineData("gzip", "deflate", Good, Bad)]
-    [InlineData("deflate", "deflate", Good, Good)]
-    [InlineData("deflate", "gzip", Good, Bad)]
-    [InlineData("deflate", "raw", Bad, Good)]
-    [InlineData("compress", "gzip", Good, Bad)]
-    [InlineData("x-gzip", "gzip", Bad, Good)]
-    [InlineData("GZIP", "gzip", Bad, Good)]
-    [InlineData("br", "br", Bad, Good)]
+    [InlineData("gzip", "gzip", Passed, Passed)]
+    [InlineData("gzip", "deflate", Passed, Failed)]
+    [InlineData("deflate", "deflate", Passed, Passed)]
+    [InlineData("deflate", "gzip", Passed, Failed)]
+    [InlineData("deflate", "raw", Failed, Passed)]
+    [InlineData("compress", "gzip", Passed, Failed)]
+    [InlineData("x-gzip", "gzip", Failed, Passed)]
+    [InlineData("GZIP", "gzip", Failed, Passed)]
+    [InlineData("br", "br", Failed, Passed)]
     public async Task Decodes_only_gzip_and_zlib(string header, string format, CheckOutcome expected, CheckOutcome expectedByDefault)
     {
         await using var server = CreateCompressingServer(header, format);
@@ -59,7 +59,7 @@ public sealed class KumaCompatibilityTests
     public async Task Does_not_find_unwanted_text_in_a_Brotli_body()
     {
         await using var server = CreateCompressingServer("br", "br");
-        Assert.Equal((Good, Bad), await ProbeAsync(server, new() { NotText = "hellohello" }));
+        Assert.Equal((Passed, Failed), await ProbeAsync(server, new() { NotText = "hellohello" }));
     }
 
     [Theory]
@@ -99,7 +99,7 @@ public sealed class KumaCompatibilityTests
         return LoopbackServer.RespondWith(_ => $"{Ok}Content-Encoding: {header}\r\n\r\n{Encoding.Latin1.GetString(body)}");
     }
 
-    private static async Task<(CheckOutcome Compatible, CheckOutcome Default)> ProbeAsync(LoopbackServer server, HttpExpected options)
+    private static async Task<(CheckOutcome Compatible, CheckOutcome Default)> ProbeAsync(LoopbackServer server, HttpOptions options)
     {
         var task = ProbeHelpers.CreateHttpTask(server.Url, http => http.MergeFrom(options));
         var defaultResult = await ProbeHelpers.ProbeAsync(task);

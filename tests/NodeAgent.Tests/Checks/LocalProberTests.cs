@@ -11,22 +11,22 @@ public sealed class LocalProberTests
     {
         var processName = Path.GetFileName(Environment.ProcessPath)!;
         var result = await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, processName));
-        Assert.Equal(CheckOutcome.Good, result.Outcome);
+        Assert.Equal(CheckOutcome.Passed, result.Outcome);
         Assert.Matches(@"^\d+ process(es)?$", result.Reason);
         await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, "no-such-program"))
             .AssertFailedAsync("no running process matches no-such-program");
-        Assert.Equal(CheckOutcome.NotDone, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, ""))).Outcome);
+        Assert.Equal(CheckOutcome.NotRun, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, ""))).Outcome);
     }
 
     [Theory]
-    [InlineData("echo all well; echo more", CheckOutcome.Good, "all well")]
-    [InlineData("echo 3 jobs hang >&2; exit 2", CheckOutcome.Bad, "exit code 2: 3 jobs hang")]
-    [InlineData("echo postgres://me:secret@db token=abc; exit 1", CheckOutcome.Bad, "exit code 1: postgres://***@db token=***")]
-    [InlineData("exit 1", CheckOutcome.Bad, "exit code 1")]
-    [InlineData("cat; printf '\\033[31mred'", CheckOutcome.Good, "\\u001b[31mred")]
-    [InlineData("yes | head -c 3000000", CheckOutcome.Good, "y")]
-    [InlineData("(yes 2>&3 | head -n 1 >/dev/null) 3>&1; echo no broken pipe", CheckOutcome.Good, "no broken pipe")]
-    [InlineData("(while echo; do sleep 0.1; done) & echo started", CheckOutcome.Good, "started")]
+    [InlineData("echo all well; echo more", CheckOutcome.Passed, "all well")]
+    [InlineData("echo 3 jobs hang >&2; exit 2", CheckOutcome.Failed, "exit code 2: 3 jobs hang")]
+    [InlineData("echo postgres://me:secret@db token=abc; exit 1", CheckOutcome.Failed, "exit code 1: postgres://***@db token=***")]
+    [InlineData("exit 1", CheckOutcome.Failed, "exit code 1")]
+    [InlineData("cat; printf '\\033[31mred'", CheckOutcome.Passed, "\\u001b[31mred")]
+    [InlineData("yes | head -c 3000000", CheckOutcome.Passed, "y")]
+    [InlineData("(yes 2>&3 | head -n 1 >/dev/null) 3>&1; echo no broken pipe", CheckOutcome.Passed, "no broken pipe")]
+    [InlineData("(while echo; do sleep 0.1; done) & echo started", CheckOutcome.Passed, "started")]
     [LinuxOnly]
     public async Task Command_check_reports_the_exit_code_and_first_output_line(string command, CheckOutcome outcome, string reason) =>
         await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand(command))
@@ -39,7 +39,7 @@ public sealed class LocalProberTests
         Environment.SetEnvironmentVariable("CHECK_TEST_SECRET", "swordfish");
         await ProbeHelpers.ProbeAsync(
             ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand("echo ${CHECK_TEST_SECRET-unset} ${PATH:+path}"))
-            .AssertOutcomeAsync(CheckOutcome.Good, "unset path");
+            .AssertOutcomeAsync(CheckOutcome.Passed, "unset path");
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class LocalProberTests
 
     [Fact]
     public async Task Check_is_skipped_when_its_kind_is_unknown() =>
-        Assert.Equal(CheckOutcome.NotDone, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask((CheckKind)99, "x"))).Outcome);
+        Assert.Equal(CheckOutcome.NotRun, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask((CheckKind)99, "x"))).Outcome);
 
     /// <summary>
     /// The expected outcome depends on net.ipv4.ping_group_range. If the range covers only some groups, either outcome is accepted.
@@ -88,13 +88,13 @@ public sealed class LocalProberTests
         var hasRawSockets = (Convert.ToUInt64(capabilities, 16) & (1UL << NetRaw)) != 0;
         var result = await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Ping, "127.0.0.1"));
         Assert.True(
-            result.Outcome == CheckOutcome.Good
-                || (result.Outcome == CheckOutcome.NotDone && !hasRawSockets && groups[..2] is not ["0", "2147483647"]),
+            result.Outcome == CheckOutcome.Passed
+                || (result.Outcome == CheckOutcome.NotRun && !hasRawSockets && groups[..2] is not ["0", "2147483647"]),
             result.Reason);
-        if (result.Outcome == CheckOutcome.Good)
+        if (result.Outcome == CheckOutcome.Passed)
         {
             Assert.True(hasRawSockets || groups[..2] is not ["1", "0"]);
-            Assert.InRange(result.Phases.AllUs, 1, 10_000_000);
+            Assert.InRange(result.Phases.TotalUs, 1, 10_000_000);
         }
         else
         {
@@ -122,8 +122,8 @@ public sealed class LocalProberTests
     {
         var peer = ProbeHelpers.CreateTask(CheckKind.Ping, "127.0.0.1", t => t.Peer = "b");
         var result = await ProbeHelpers.ProbeAsync(peer);
-        Assert.Equal((CheckOutcome.Good, ""), (result.Outcome, result.Reason));
-        Assert.InRange(result.Phases.AllUs, 1, 10_000_000);
+        Assert.Equal((CheckOutcome.Passed, ""), (result.Outcome, result.Reason));
+        Assert.InRange(result.Phases.TotalUs, 1, 10_000_000);
 
         await ProbeHelpers.ProbeAsync(peer, new CheckPermissions(null, new Dictionary<string, string>()))
             .AssertSkippedAsync("checks are disabled on this node (monitor.agent.checks is off)");

@@ -17,9 +17,9 @@ internal static class ProbeHelpers
         return task;
     }
 
-    public static CheckTask CreateHttpTask(string url, Action<HttpExpected>? configure = null) => CreateTask(CheckKind.Http, url, t =>
+    public static CheckTask CreateHttpTask(string url, Action<HttpOptions>? configure = null) => CreateTask(CheckKind.Http, url, t =>
     {
-        t.Http = new HttpExpected();
+        t.Http = new HttpOptions();
         configure?.Invoke(t.Http);
     });
 
@@ -50,17 +50,17 @@ internal static class ProbeHelpers
             ? ProbeDialer.DialAsync(endpoint, cancellationToken)
             : Task.FromException<Socket>(new InvalidOperationException($"Unexpected connection attempt to {endpoint}."));
 
-    public static Task<CheckResult> ProbeHttpAsync(string url, Action<HttpExpected>? configure = null) =>
+    public static Task<CheckResult> ProbeHttpAsync(string url, Action<HttpOptions>? configure = null) =>
         ProbeAsync(CreateHttpTask(url, configure));
 
     public static Task<CheckResult> AssertPassedAsync(this Task<CheckResult> probe, string reason = "") =>
-        probe.AssertOutcomeAsync(CheckOutcome.Good, reason);
+        probe.AssertOutcomeAsync(CheckOutcome.Passed, reason);
 
     public static Task<CheckResult> AssertFailedAsync(this Task<CheckResult> probe, string reason) =>
-        probe.AssertOutcomeAsync(CheckOutcome.Bad, reason);
+        probe.AssertOutcomeAsync(CheckOutcome.Failed, reason);
 
     public static Task<CheckResult> AssertSkippedAsync(this Task<CheckResult> probe, string reason) =>
-        probe.AssertOutcomeAsync(CheckOutcome.NotDone, reason);
+        probe.AssertOutcomeAsync(CheckOutcome.NotRun, reason);
 
     public static async Task<CheckResult> AssertOutcomeAsync(this Task<CheckResult> probe, CheckOutcome outcome, string reason)
     {

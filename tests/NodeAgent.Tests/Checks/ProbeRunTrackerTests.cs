@@ -12,7 +12,7 @@ public sealed class ProbeRunTrackerTests
 
         var run = Assert.Single(Probe("+"));
 
-        Assert.Equal((CheckOutcome.Bad, 2, "refused"), (run.Outcome, run.Count, run.Reason));
+        Assert.Equal((CheckOutcome.Failed, 2, "refused"), (run.Outcome, run.Count, run.Reason));
         Assert.Equal((1_010_000, 1_020_000, 1_040_000), (run.PreviousProbeMs, run.FromMs, run.ToMs));
     }
 
@@ -28,7 +28,7 @@ public sealed class ProbeRunTrackerTests
     [Fact]
     public void Only_the_last_runs_of_the_past_hour_are_kept()
     {
-        Assert.Equal([2, 3, 4], Probe("+x+xx+xxx+xxxx+").Where(run => run.Outcome == CheckOutcome.Bad).Select(run => run.Count));
+        Assert.Equal([2, 3, 4], Probe("+x+xx+xxx+xxxx+").Where(run => run.Outcome == CheckOutcome.Failed).Select(run => run.Count));
         Assert.Empty(Probe(new string('+', 361)));
     }
 
@@ -39,7 +39,7 @@ public sealed class ProbeRunTrackerTests
         foreach (var probe in probes)
         {
             _nowMs += 10_000;
-            var outcome = probe == '+' ? CheckOutcome.Good : CheckOutcome.Bad;
+            var outcome = probe == '+' ? CheckOutcome.Passed : CheckOutcome.Failed;
             result = new CheckResult { TimeMs = _nowMs, Outcome = outcome, Reason = "refused" };
             _runs.Record(result, maxGapMs: 10_000);
         }

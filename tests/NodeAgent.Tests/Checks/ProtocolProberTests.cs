@@ -60,7 +60,7 @@ public sealed class ProtocolProberTests
             await client.SendAsync(command == "PING" ? "NG\r\n" : command[5..]);
         });
         await ProbeAsync(CreateTask(CheckKind.Tcp, $"127.0.0.1:{server.Port}", t => t.Exchange = new() { Send = send, Expect = "+PONG" }))
-            .AssertOutcomeAsync(reason.Length == 0 ? CheckOutcome.Good : CheckOutcome.Bad, reason);
+            .AssertOutcomeAsync(reason.Length == 0 ? CheckOutcome.Passed : CheckOutcome.Failed, reason);
     }
 
     [Theory]
@@ -86,7 +86,7 @@ public sealed class ProtocolProberTests
         });
         var result = await ProbeAsync(
             CreateTask(CheckKind.Websocket, $"ws://127.0.0.1:{server.Port}/", t => t.Exchange = new() { Send = "hi", Expect = expect }));
-        Assert.Equal(reason.Length == 0 ? CheckOutcome.Good : CheckOutcome.Bad, result.Outcome);
+        Assert.Equal(reason.Length == 0 ? CheckOutcome.Passed : CheckOutcome.Failed, result.Outcome);
         Assert.StartsWith(reason, result.Reason, StringComparison.Ordinal);
     }
 
@@ -101,11 +101,11 @@ public sealed class ProtocolProberTests
     }
 
     [Theory]
-    [InlineData(2, "", 3600, CheckOutcome.Bad, "offset +3600.000s from the agent's clock; expected at most 1s")]
-    [InlineData(2, "", -2, CheckOutcome.Bad, "offset -2.000s from the agent's clock; expected at most 1s")]
-    [InlineData(2, "", 1, CheckOutcome.Good, "stratum 2, offset +1.000s")]
-    [InlineData(16, "", 0, CheckOutcome.Bad, "server is not synchronized")]
-    [InlineData(0, "RATE", 0, CheckOutcome.NotDone, "server limits the request rate (RATE); increase the interval")]
+    [InlineData(2, "", 3600, CheckOutcome.Failed, "offset +3600.000s from the agent's clock; expected at most 1s")]
+    [InlineData(2, "", -2, CheckOutcome.Failed, "offset -2.000s from the agent's clock; expected at most 1s")]
+    [InlineData(2, "", 1, CheckOutcome.Passed, "stratum 2, offset +1.000s")]
+    [InlineData(16, "", 0, CheckOutcome.Failed, "server is not synchronized")]
+    [InlineData(0, "RATE", 0, CheckOutcome.NotRun, "server limits the request rate (RATE); increase the interval")]
     public async Task Ntp_check_validates_the_response_across_the_end_of_an_era(
         byte stratum, string referenceId, int offsetSeconds, CheckOutcome outcome, string reason)
     {
@@ -132,8 +132,8 @@ public sealed class ProtocolProberTests
     }
 
     [Theory]
-    [InlineData(0xff, CheckOutcome.Good)]
-    [InlineData(0xfe, CheckOutcome.Bad)]
+    [InlineData(0xff, CheckOutcome.Passed)]
+    [InlineData(0xfe, CheckOutcome.Failed)]
     public async Task Tcp_check_exchanges_bytes(byte sent, CheckOutcome outcome)
     {
         await using var echo = new LoopbackServer(async (stream, cancellationToken) =>

@@ -77,7 +77,7 @@ public sealed class RealServerProbeTests : IDisposable
         using (StartChrony("local stratum 8"))
         {
             var result = await ProbeAsync(task);
-            Assert.Equal(CheckOutcome.Good, result.Outcome);
+            Assert.Equal(CheckOutcome.Passed, result.Outcome);
             Assert.StartsWith("stratum 8, offset ", result.Reason, StringComparison.Ordinal);
         }
 
@@ -141,10 +141,10 @@ public sealed class RealServerProbeTests : IDisposable
             server { listen 127.0.0.1:{{_tlsPort}} ssl; return 200 $ssl_client_verify; }
             """);
         var task = CreateHttpTask($"https://127.0.0.1:{_tlsPort}/", http => http.Text = "SUCCESS");
-        task.Tls = new TlsExpected { CaPem = File.ReadAllText(Certificate) };
+        task.Tls = new TlsOptions { CaPem = File.ReadAllText(Certificate) };
         await ProbeAsync(task).AssertFailedAsync("status 400 Bad Request");
 
-        task.Tls = new TlsExpected(task.Tls)
+        task.Tls = new TlsOptions(task.Tls)
         {
             CertificatePem = File.ReadAllText(_folder.File("client.pem")),
             KeyPem = File.ReadAllText(_folder.File("client.key")),
@@ -153,7 +153,7 @@ public sealed class RealServerProbeTests : IDisposable
         await ProbeAsync(new CheckTask(task) { Target = $"https://127.0.0.1:{_port}/" }).AssertFailedAsync("status 400 Bad Request");
 
         // The private CA replaces the CAs of the host.
-        task.Tls = new TlsExpected(task.Tls) { CaPem = task.Tls.CertificatePem };
+        task.Tls = new TlsOptions(task.Tls) { CaPem = task.Tls.CertificatePem };
         await ProbeAsync(task, caFiles: Certificate).AssertFailedAsync(Untrusted);
     }
 
@@ -165,16 +165,16 @@ public sealed class RealServerProbeTests : IDisposable
             var task = CreateServerTask(kind, port, mode);
             await ProbeAsync(task).AssertPassedAsync();
 
-            (task.AllowWarnings, task.Tls.Days) = (true, 14);
+            (task.AllowWarnings, task.Tls.MinDaysValid) = (true, 14);
             var result = await ProbeAsync(task);
-            Assert.Equal((CheckOutcome.Good, CheckWarningKind.Certificate), (result.Outcome, result.Warning?.Kind));
+            Assert.Equal((CheckOutcome.Passed, CheckWarningKind.Certificate), (result.Outcome, result.Warning?.Kind));
 
             task.Tls = null;
             await ProbeAsync(task).AssertFailedAsync(Untrusted);
         }
 
         var wrongMode = await ProbeAsync(CreateServerTask(kind, _port, TlsMode.Implicit));
-        Assert.Equal(CheckOutcome.Bad, wrongMode.Outcome);
+        Assert.Equal(CheckOutcome.Failed, wrongMode.Outcome);
         Assert.StartsWith("TLS handshake failed", wrongMode.Reason, StringComparison.Ordinal);
     }
 

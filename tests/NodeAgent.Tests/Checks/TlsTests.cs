@@ -57,9 +57,9 @@ public sealed class TlsTests : IDisposable
         await ProbeHelpers.ProbeAsync(task).AssertPassedAsync();
 
         task.DefaultExpiryDays = 0;
-        task.Tls.Days = 7;
+        task.Tls.MinDaysValid = 7;
         var result = await ProbeHelpers.ProbeAsync(task);
-        Assert.Equal(CheckOutcome.Good, result.Outcome);
+        Assert.Equal(CheckOutcome.Passed, result.Outcome);
         Assert.StartsWith("certificate expired 2 days ago", result.Warning.Text, StringComparison.Ordinal);
     }
 
@@ -67,19 +67,19 @@ public sealed class TlsTests : IDisposable
     public async Task Trusted_certificate_passes_only_with_enough_days_remaining()
     {
         await using var server = CreateServer(CreateCertificate(30.5));
-        var result = await ProbeAsync(server, t => t.Days = 30).AssertPassedAsync();
-        Assert.InRange(result.Phases.TlsUs, 1, result.Phases.AllUs);
+        var result = await ProbeAsync(server, t => t.MinDaysValid = 30).AssertPassedAsync();
+        Assert.InRange(result.Phases.TlsUs, 1, result.Phases.TotalUs);
         Assert.Equal(
             DateTimeOffset.UtcNow.AddDays(30.5),
             DateTimeOffset.FromUnixTimeMilliseconds(result.CertificateUntilMs),
             TimeSpan.FromMinutes(5));
-        await ProbeAsync(server, t => t.Days = 31)
+        await ProbeAsync(server, t => t.MinDaysValid = 31)
             .AssertFailedAsync($"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (threshold: 31 days)");
     }
 
     [Theory]
-    [InlineData("200 OK", CheckOutcome.Good)]
-    [InlineData("500 Broken", CheckOutcome.Bad)]
+    [InlineData("200 OK", CheckOutcome.Passed)]
+    [InlineData("500 Broken", CheckOutcome.Failed)]
     public async Task Expiring_certificate_produces_a_warning_and_the_response_is_still_checked(string status, CheckOutcome outcome)
     {
         await using var server = CreateServer(CreateCertificate(10.5), async (stream, cancellationToken) =>
@@ -88,13 +88,13 @@ public sealed class TlsTests : IDisposable
             await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n"), cancellationToken);
         });
         var httpTask = ProbeHelpers.CreateHttpTask($"https://web.test:{server.Port}/");
-        (httpTask.Tls, httpTask.AllowWarnings) = (new TlsExpected { Days = 14 }, true);
+        (httpTask.Tls, httpTask.AllowWarnings) = (new TlsOptions { MinDaysValid = 14 }, true);
 
         var result = await ProbeHelpers.ProbeAsync(httpTask, caFiles: TrustedCaPath);
 
         Assert.Equal((outcome, CheckWarningKind.Certificate), (result.Outcome, result.Warning.Kind));
         Assert.StartsWith("certificate expires in 10 days", result.Warning.Text, StringComparison.Ordinal);
-        Assert.Equal(outcome == CheckOutcome.Good ? result.Warning.Text : "status 500 Broken", result.Reason);
+        Assert.Equal(outcome == CheckOutcome.Passed ? result.Warning.Text : "status 500 Broken", result.Reason);
     }
 
     [Theory]
@@ -112,7 +112,7 @@ public sealed class TlsTests : IDisposable
 
         var result = await ProbeHelpers.ProbeAsync(task, caFiles: TrustedCaPath);
 
-        Assert.Equal((CheckOutcome.Good, shouldWarn), (result.Outcome, result.Warning is { Kind: CheckWarningKind.Certificate }));
+        Assert.Equal((CheckOutcome.Passed, shouldWarn), (result.Outcome, result.Warning is { Kind: CheckWarningKind.Certificate }));
     }
 
     [Theory]
@@ -140,10 +140,10 @@ public sealed class TlsTests : IDisposable
         });
         await using var other = CreateServer(CreateCertificate(30));
 
-        await ProbeAsync(crossSigned, t => t.Days = 14).AssertPassedAsync();
+        await ProbeAsync(crossSigned, t => t.MinDaysValid = 14).AssertPassedAsync();
         var prober = ProbeHelpers.CreateProber(caFiles: TrustedCaPath);
         await prober.ProbeAsync(CreateTask(other)).AssertPassedAsync();
-        await prober.ProbeAsync(CreateTask(crossSigned, t => t.Days = 14)).AssertPassedAsync();
+        await prober.ProbeAsync(CreateTask(crossSigned, t => t.MinDaysValid = 14)).AssertPassedAsync();
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class TlsTests : IDisposable
         {
             await ProbeHelpers.ProbeAsync(CreateTask(server))
                 .AssertFailedAsync(UnknownCaReason);
-            await ProbeHelpers.ProbeAsync(CreateTask(server, t => t.AnyChain = true)).AssertPassedAsync();
+            await ProbeHelpers.ProbeAsync(CreateTask(server, t => t.SkipChainValidation = true)).AssertPassedAsync();
         }
     }
 
@@ -176,15 +176,15 @@ public sealed class TlsTests : IDisposable
             .AssertFailedAsync("certificate has no subjectAltName, which browsers require; reissue it with web.test as a subjectAltName");
 
         // Skipping verification allows older devices whose certificates have no subjectAltName.
-        await ProbeAsync(server, t => t.AnyChain = true).AssertPassedAsync();
+        await ProbeAsync(server, t => t.SkipChainValidation = true).AssertPassedAsync();
     }
 
     [Fact]
     public async Task Minimum_validity_also_applies_to_the_CA_certificate()
     {
         await using var server = CreateServer(CreateCertificate(150));
-        await ProbeAsync(server, t => t.Days = 99).AssertPassedAsync();
-        await ProbeAsync(server, t => t.Days = 120)
+        await ProbeAsync(server, t => t.MinDaysValid = 99).AssertPassedAsync();
+        await ProbeAsync(server, t => t.MinDaysValid = 120)
             .AssertFailedAsync(
                 $"CA certificate \"test CA\" expires in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd} "
                     + "(threshold: 120 days)");
@@ -215,7 +215,7 @@ public sealed class TlsTests : IDisposable
             await stream.WriteAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellationToken);
         });
         var result = await ProbeHelpers.ProbeHttpAsync($"https://web.test:{plain.Port}/");
-        Assert.Equal(CheckOutcome.Bad, result.Outcome);
+        Assert.Equal(CheckOutcome.Failed, result.Outcome);
         Assert.Contains("server sent the plaintext response", result.Reason, StringComparison.Ordinal);
         await ProbeHelpers.ProbeHttpAsync(plain.Url).AssertFailedAsync("status 400 Bad Request");
 
@@ -268,10 +268,10 @@ public sealed class TlsTests : IDisposable
             }
         });
         var httpTask = ProbeHelpers.CreateHttpTask($"https://web.test:{server.Port}/");
-        Assert.Equal(CheckOutcome.Bad, (await ProbeHelpers.ProbeAsync(httpTask)).Outcome);
+        Assert.Equal(CheckOutcome.Failed, (await ProbeHelpers.ProbeAsync(httpTask)).Outcome);
         Assert.Equal(0, requestCount);
         var result = await ProbeHelpers.ProbeAsync(httpTask, caFiles: TrustedCaPath).AssertPassedAsync();
-        Assert.InRange(result.Phases.TlsUs, 1, result.Phases.AllUs);
+        Assert.InRange(result.Phases.TlsUs, 1, result.Phases.TotalUs);
         Assert.Equal(1, requestCount);
     }
 
@@ -281,7 +281,7 @@ public sealed class TlsTests : IDisposable
         await using var server = new LoopbackServer(
             async (stream, cancellationToken) => await stream.WriteAsync("220 mail.test ESMTP\r\n"u8.ToArray(), cancellationToken));
         var result = await ProbeAsync(server);
-        Assert.Equal(CheckOutcome.Bad, result.Outcome);
+        Assert.Equal(CheckOutcome.Failed, result.Outcome);
         Assert.StartsWith("TLS handshake failed: ", result.Reason, StringComparison.Ordinal);
     }
 
@@ -296,7 +296,7 @@ public sealed class TlsTests : IDisposable
         using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
         await using var server = new LoopbackServer(
             (stream, cancellationToken) => AcceptTls12Async(stream, certificate, cipherSuite, cancellationToken));
-        await ProbeAsync(server, t => t.AnyChain = true).AssertPassedAsync();
+        await ProbeAsync(server, t => t.SkipChainValidation = true).AssertPassedAsync();
     }
 
     [Fact]
@@ -332,10 +332,10 @@ public sealed class TlsTests : IDisposable
     }
 
     private static CheckTask CreateTask(
-        LoopbackServer server, Action<TlsExpected>? configure = null) =>
+        LoopbackServer server, Action<TlsOptions>? configure = null) =>
             ProbeHelpers.CreateTask(CheckKind.Tls, $"web.test:{server.Port}", t =>
         {
-            t.Tls = new TlsExpected();
+            t.Tls = new TlsOptions();
             configure?.Invoke(t.Tls);
         });
 
@@ -354,7 +354,7 @@ public sealed class TlsTests : IDisposable
         }
     });
 
-    private Task<CheckResult> ProbeAsync(LoopbackServer server, Action<TlsExpected>? configure = null) =>
+    private Task<CheckResult> ProbeAsync(LoopbackServer server, Action<TlsOptions>? configure = null) =>
         ProbeHelpers.ProbeAsync(CreateTask(server, configure), caFiles: TrustedCaPath);
 
     private X509Certificate2 CreateCertificate(

@@ -3,17 +3,17 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 public sealed class VersionProberTests
 {
     [Theory]
-    [InlineData("2.4.1", "", "", CheckOutcome.Good, "2.4.1 is the latest version")]
-    [InlineData("2.4", "", "", CheckOutcome.Bad, "version 2.4.1 is available; running 2.4")]
-    [InlineData("v2.10", "", "", CheckOutcome.Good, "2.10 is the latest version")]
-    [InlineData("2.4.1", "stable", "", CheckOutcome.Bad, "version 3.0 is available; running 2.4.1")]
-    [InlineData("2.4.1", "", "tag", CheckOutcome.Bad, "version 15 is available; running 2.4.1")]
-    [InlineData("2.4.1", "", "none", CheckOutcome.NotDone, "JSON path none not found in the response body")]
-    [InlineData("new", "", "", CheckOutcome.NotDone, "invalid current version \"new\": must contain a version number")]
-    [InlineData("2.4.1", "", "next", CheckOutcome.Good, "2.4.1 is the latest stable version; prerelease 3.1.0-rc.2 is available")]
-    [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Bad, "version 3.1.0-rc.2 is available; running 3.1.0-rc1")]
-    [InlineData("3.0-beta", "stable", "", CheckOutcome.Bad, "version 3.0 is available; running 3.0-beta")]
-    [InlineData("3.0", "tag", "", CheckOutcome.Good, "3.0 is the latest version")]
+    [InlineData("2.4.1", "", "", CheckOutcome.Passed, "2.4.1 is the latest version")]
+    [InlineData("2.4", "", "", CheckOutcome.Failed, "version 2.4.1 is available; running 2.4")]
+    [InlineData("v2.10", "", "", CheckOutcome.Passed, "2.10 is the latest version")]
+    [InlineData("2.4.1", "stable", "", CheckOutcome.Failed, "version 3.0 is available; running 2.4.1")]
+    [InlineData("2.4.1", "", "tag", CheckOutcome.Failed, "version 15 is available; running 2.4.1")]
+    [InlineData("2.4.1", "", "none", CheckOutcome.NotRun, "JSON path none not found in the response body")]
+    [InlineData("new", "", "", CheckOutcome.NotRun, "invalid current version \"new\": must contain a version number")]
+    [InlineData("2.4.1", "", "next", CheckOutcome.Passed, "2.4.1 is the latest stable version; prerelease 3.1.0-rc.2 is available")]
+    [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Failed, "version 3.1.0-rc.2 is available; running 3.1.0-rc1")]
+    [InlineData("3.0-beta", "stable", "", CheckOutcome.Failed, "version 3.0 is available; running 3.0-beta")]
+    [InlineData("3.0", "tag", "", CheckOutcome.Passed, "3.0 is the latest version")]
     public async Task Compares_the_published_version_with_the_current_version(
         string currentVersion, string text, string path, CheckOutcome outcome, string reason)
     {

@@ -50,7 +50,7 @@ public sealed class NodeActionRunnerTests : IDisposable
             esac
             """);
         await BeginActionAsync((await ListActionsAsync()).Ticket, "restart", "web");
-        Assert.Null((await _runs.HandleRequestAsync(new ActionAsked { Stop = new ActionStop { Id = _lastActionId } })).Output.End);
+        Assert.Null((await _runs.HandleRequestAsync(new AgentActionRequest { Stop = new ActionStop { Id = _lastActionId } })).Output.End);
         await File.WriteAllTextAsync($"{_root}/go", "");
         Assert.Equal(4, (await ReadToEndAsync()).End.ExitCode);
     }
@@ -245,7 +245,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     }
 
     private async Task<ActionOutput> ReadNextAsync(ulong id, long after) =>
-        (await _runs.HandleRequestAsync(new ActionAsked { Next = new ActionNext { Id = id, After = after } })).Output;
+        (await _runs.HandleRequestAsync(new AgentActionRequest { Next = new ActionNext { Id = id, After = after } })).Output;
 
     private static async Task<string> RunProcessAsync(string program, params string[] arguments)
     {
@@ -275,15 +275,16 @@ public sealed class NodeActionRunnerTests : IDisposable
         TestScript.Write(path, $"#!/bin/sh\n{script}\n");
     }
 
-    private async Task<ActionsAllowed> ListActionsAsync() =>
-        (await _runs.HandleRequestAsync(new ActionAsked { List = new ActionsQuery() })).Allowed;
+    private async Task<AllowedActions> ListActionsAsync() =>
+        (await _runs.HandleRequestAsync(new AgentActionRequest { List = new ActionsQuery() })).Allowed;
 
-    private Task<ActionAnswered> BeginActionAsync(ulong ticket, string command, string target) => _runs.HandleRequestAsync(new ActionAsked
+    private Task<AgentActionResponse> BeginActionAsync(ulong ticket, string command, string target) =>
+        _runs.HandleRequestAsync(new AgentActionRequest
     {
         Begin = new ActionBegin
         {
             Ticket = ticket,
-            Action = new DoAction { Ticket = ++_lastActionId, Verb = command, Target = target, Who = "ann" },
+            Action = new RunAction { Ticket = ++_lastActionId, Verb = command, Target = target, User = "ann" },
         },
     });
 
@@ -301,7 +302,7 @@ public sealed class NodeActionRunnerTests : IDisposable
         {
             all.MergeFrom(
                 (await _runs.HandleRequestAsync(
-                    new ActionAsked { Next = new ActionNext { Id = _lastActionId, After = all.Next } })).Output);
+                    new AgentActionRequest { Next = new ActionNext { Id = _lastActionId, After = all.Next } })).Output);
         }
 
         return all;

@@ -162,7 +162,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         var uplink = StartAcceptedUplink(state);
         ExpectFirstLiveSample();
         ExpectBlocks(3);
-        uplink.Tell(new HelloWanted(), _aggregate.Ref);
+        uplink.Tell(new HelloRequest(), _aggregate.Ref);
         AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         AdvanceTime(TimeSpan.FromMilliseconds(500));
         Assert.Equal(1, _registry.ExpectMsg<NodeHello>().OldestUnackedSequence);
@@ -236,7 +236,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         var uplink = StartUplink(Samples.CreateAgentState());
         _registry.ExpectMsg<NodeHello>();
         Accept(uplink, seedIncarnation: 1);
-        uplink.Tell(new HelloWanted { SeedIncarnation = 2 }, _aggregate.Ref);
+        uplink.Tell(new HelloRequest { SeedIncarnation = 2 }, _aggregate.Ref);
         AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         Accept(uplink, seedIncarnation: 2);
         AwaitAssert(() => Assert.Equal([UplinkReport.Accepted, UplinkReport.ConnectionLost, UplinkReport.SeedReplaced], _reports));
@@ -343,7 +343,7 @@ public sealed class UplinkActorTests : AkkaTestKit
             task =>
             {
                 probed.Set();
-                return Task.FromResult(new CheckResult { Check = task.Check, Outcome = CheckOutcome.Good });
+                return Task.FromResult(new CheckResult { Check = task.Check, Outcome = CheckOutcome.Passed });
             },
             TimeProvider.System);
         var state = Samples.CreateAgentState(checks: checks);
@@ -356,16 +356,16 @@ public sealed class UplinkActorTests : AkkaTestKit
         var sample = state.LatestSample = new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(1, 1));
         uplink.Tell(sample);
         ExpectFirstLiveSample();
-        var results = _aggregate.ExpectMsg<ChecksSeen>();
+        var results = _aggregate.ExpectMsg<CheckResults>();
         Assert.Equal((state.Profile.NodeId, 7UL, "web"), (results.NodeId, results.Incarnation, Assert.Single(results.Results).Check));
         uplink.Tell(sample);
         _aggregate.ExpectMsg<LiveSample>();
 
-        uplink.Tell(new HelloWanted { SeedIncarnation = 1 }, _aggregate.Ref);
+        uplink.Tell(new HelloRequest { SeedIncarnation = 1 }, _aggregate.Ref);
         AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         Accept(uplink);
         ExpectFirstLiveSample();
-        Assert.Equal(results, _aggregate.ExpectMsg<ChecksSeen>());
+        Assert.Equal(results, _aggregate.ExpectMsg<CheckResults>());
     }
 
     [Fact]

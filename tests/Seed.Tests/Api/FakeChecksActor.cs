@@ -7,7 +7,7 @@ internal sealed class FakeChecksActor : ReceiveActor
 {
     public FakeChecksActor()
     {
-        Receive<EventsQuery>(query => query.Node.Length == 0, _ => Sender.Tell(new EventsAnswer()));
+        Receive<EventsQuery>(query => query.Node.Length == 0, _ => Sender.Tell(new EventsResponse()));
         Receive<EventsQuery>(query => Sender.Tell(MembershipQueries.CreateUnknownNodeError(query.Node)));
         Receive<SetMaintenance>(request => Sender.Tell(MembershipQueries.CreateUnknownNodeError(request.Node)));
         Receive<WorkloadsQuery>(_ => Sender.Tell(new WorkloadList()));

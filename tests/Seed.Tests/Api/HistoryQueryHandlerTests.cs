@@ -27,8 +27,8 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     [Fact]
     public void Fleet_snapshot_combines_node_status_with_historical_metrics()
     {
-        _history.Vitals["a"] = new NodeVitals { TimeMs = BaseTimeMs - 300, Cpu = 0.5f };
-        _history.Vitals["down"] = new NodeVitals { TimeMs = BaseTimeMs - 300, Cpu = 0.9f };
+        _history.Summary["a"] = new NodeSummary { TimeMs = BaseTimeMs - 300, Cpu = 0.5f };
+        _history.Summary["down"] = new NodeSummary { TimeMs = BaseTimeMs - 300, Cpu = 0.9f };
         _handler.Tell(new FleetAtQuery { TimeMs = BaseTimeMs }, TestActor);
         Assert.Equal(BaseTimeMs, _membership.ExpectMsg<FleetStatusQuery>().TimeMs);
         _membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("silent"), CreateNode("down", AvailabilityDown)]));
@@ -36,10 +36,10 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
 
         Assert.Equal((BaseTimeMs, "seed-1"), (snapshot.TimeMs, snapshot.Seed.Name));
         Assert.Equal(["a", "silent", "down"], snapshot.Nodes.Select(n => n.Identity.Name));
-        Assert.Equal(0.5f, snapshot.Nodes[0].Vitals.Cpu);
+        Assert.Equal(0.5f, snapshot.Nodes[0].Summary.Cpu);
         Assert.Equal([7], snapshot.Nodes[0].CpuTrail.ToByteArray());
-        Assert.Null(snapshot.Nodes[1].Vitals);
-        Assert.Null(snapshot.Nodes[2].Vitals);
+        Assert.Null(snapshot.Nodes[1].Summary);
+        Assert.Null(snapshot.Nodes[2].Summary);
         Assert.Equal(["a", "silent"], _history.RequestedNodeIds);
     }
 
@@ -91,7 +91,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _history.Points["a"] = [[0.1, 0.1, 0.9], [0.1, 0.2, 0.3]];
         _history.Points["b"] = [[0.5, 0.5, 0.5], [0.7, 0.7, 0.7]];
         _history.Points["c"] = [[0.4, 0.4, 0.4]];
-        var response = QueryTop<TopAnswer>(
+        var response = QueryTop<TopResponse>(
             new TopQuery { FromMs = 1, ToMs = BaseTimeMs, By = by, Lowest = lowest, Count = 2, Selector = CpuSelector });
 
         Assert.Equal(names, string.Join(' ', response.Entries.Select(e => e.Node)));
@@ -105,7 +105,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _history.Points["a"] = [[0.5, 0.5, 0.5]];
         _history.Warnings.Add("corrupt data was skipped");
 
-        var response = QueryTop<TopAnswer>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector });
+        var response = QueryTop<TopResponse>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector });
 
         Assert.Equal(("a", 1), (Assert.Single(response.Entries).Node, response.NodesFailed));
     }
@@ -116,7 +116,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _history.Points["a"] = [[0.5, 0.5, 0.9]];
         _history.PeakOffsetMs = 1_234_000;
 
-        var entry = Assert.Single(QueryTop<TopAnswer>(new TopQuery { FromMs = 0, ToMs = BaseTimeMs, Selector = CpuSelector }).Entries);
+        var entry = Assert.Single(QueryTop<TopResponse>(new TopQuery { FromMs = 0, ToMs = BaseTimeMs, Selector = CpuSelector }).Entries);
 
         Assert.InRange(entry.MaxMs, 1_234_000, 1_234_999);
         Assert.Equal("a", entry.Node);
@@ -149,7 +149,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         Assert.Contains("expired", ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
         _history.ReadGate.SetResult();
 
-        Assert.Equal([false, true, true, false], clients.Select(client => client.ExpectMsg<IMessage>() is TopAnswer));
+        Assert.Equal([false, true, true, false], clients.Select(client => client.ExpectMsg<IMessage>() is TopResponse));
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _membership.ExpectMsg<FleetStatusQuery>();
         _membership.Reply(new FleetStatus([CreateNode("a", AvailabilityDown), CreateNode("b")]));
         _membership.ExpectMsg<EventsQuery>();
-        _membership.Reply(new EventsAnswer
+        _membership.Reply(new EventsResponse
         {
             Transitions =
             {
@@ -176,7 +176,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
             },
         });
 
-        var response = ExpectMsg<ReplayAnswer>();
+        var response = ExpectMsg<ReplayResponse>();
         Assert.Equal(
             [("a", BaseTimeMs + 10_000, BaseTimeMs + 30_000), ("c", BaseTimeMs + 60_000, 0L)],
             response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
@@ -205,9 +205,9 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _membership.ExpectMsg<FleetStatusQuery>();
         _membership.Reply(new FleetStatus([.. "bcd".Select(id => CreateNode($"{id}", AvailabilityDown))]));
         _membership.ExpectMsg<EventsQuery>();
-        _membership.Reply(new EventsAnswer());
+        _membership.Reply(new EventsResponse());
 
-        var response = ExpectMsg<ReplayAnswer>();
+        var response = ExpectMsg<ReplayResponse>();
         Assert.Equal((4, 2, 2), (response.Nodes, response.NodesFired, response.Total));
         Assert.Equal(
             [("e", false, null), ("b", true, 60_000), ("d", false, 10_000)],
@@ -227,9 +227,9 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _checks.ExpectMsg<FleetStatusQuery>(q => Assert.Equal(BaseTimeMs, q.TimeMs));
         _checks.Reply(new FleetStatus([CreateNode("shop"), CreateNode("mail")]));
         _checks.ExpectMsg<EventsQuery>();
-        _checks.Reply(new EventsAnswer
+        _checks.Reply(new EventsResponse
         {
-            Services =
+            Checks =
             {
                 CreateTransition("mail", AvailabilityDown, 10),
                 CreateTransition("shop", AvailabilityDown, 30),
@@ -237,7 +237,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
             },
         });
 
-        var response = ExpectMsg<ReplayAnswer>();
+        var response = ExpectMsg<ReplayResponse>();
         Assert.Equal([("shop", BaseTimeMs + 30_000, BaseTimeMs + 50_000)], response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
         Assert.Equal(1, response.Nodes);
     }
@@ -248,15 +248,15 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _history.Points["a"] = [[1, 1, 1], [2, 2, 2]];
         _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
         var first = ExpectMsg<HistoryPart>();
-        Assert.Equal(1, first.Answer.Series[0].Avg[0]);
+        Assert.Equal(1, first.Response.Series[0].Avg[0]);
         Assert.Equal(1, _history.PartsProduced);
 
         _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
-        Assert.Equal(2, ExpectMsg<HistoryPart>().Answer.Series[0].Avg[0]);
+        Assert.Equal(2, ExpectMsg<HistoryPart>().Response.Series[0].Avg[0]);
         _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
         var last = ExpectMsg<HistoryPart>();
         Assert.True(last.Last);
-        Assert.Null(last.Answer);
+        Assert.Null(last.Response);
 
         _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
         Assert.Contains("not found; it has ended or expired", ExpectMsg<QueryRefused>().Text);
@@ -287,7 +287,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     private static MetricSelector CpuSelector => new() { Metric = "system.cpu.utilization" };
 
     private static FleetNode CreateNode(string id, AvailabilityState state = AvailabilityUp) =>
-        new() { NodeId = id, Identity = new NodeIdentity { Name = id }, Standing = new NodeStanding { State = state } };
+        new() { NodeId = id, Identity = new NodeIdentity { Name = id }, Status = new NodeStatus { State = state } };
 
     private static StateChanged CreateTransition(string id, AvailabilityState to, int second) =>
         new() { NodeId = id, To = to, TimeMs = BaseTimeMs + (second * 1000) };
@@ -308,7 +308,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     /// <summary>An in-memory history that returns each point as a separate part.</summary>
     private sealed class FakeHistory : INodeHistory
     {
-        public Dictionary<string, NodeVitals> Vitals { get; } = [];
+        public Dictionary<string, NodeSummary> Summary { get; } = [];
         public Dictionary<string, double[][]> Points { get; } = [];
         public IReadOnlyCollection<string> RequestedNodeIds { get; set; } = [];
 
@@ -330,7 +330,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
             CancellationToken cancellationToken = default)
             where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
 
-        public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
+        public async IAsyncEnumerable<HistoryResponse> ReadAsync(
             HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
         {
             Token = cancellationToken;
@@ -348,7 +348,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
                     PartsProduced++;
                     var series = new HistorySeries { Unit = "1" };
                     series.Add(query.FromMs + PartsProduced + (query.StepMs == 1000 ? PeakOffsetMs : 0), point[0], point[1], point[2]);
-                    var response = new HistoryAnswer { Node = query.Node, Warnings = { Warnings } };
+                    var response = new HistoryResponse { Node = query.Node, Warnings = { Warnings } };
                     response.Series.Add(series);
                     yield return response;
                 }
@@ -364,7 +364,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         {
             RequestedNodeIds = nodeIds;
             return Task.FromResult<IReadOnlyDictionary<string, HistoricalNodeSummary>>(
-                Vitals.Where(v => nodeIds.Contains(v.Key)).ToDictionary(
+                Summary.Where(v => nodeIds.Contains(v.Key)).ToDictionary(
                     v => v.Key, v => new HistoricalNodeSummary(v.Value, [7])));
         }
     }

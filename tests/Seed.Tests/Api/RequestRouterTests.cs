@@ -36,12 +36,12 @@ public sealed class RequestRouterTests : AkkaTestKit
     }
 
     private static NodeStatusChanged CreateStatusChange(string id, string name) =>
-        new(id, new NodeIdentity { Name = name }, new NodeStanding { State = AvailabilityUp });
+        new(id, new NodeIdentity { Name = name }, new NodeStatus { State = AvailabilityUp });
 
     [Fact]
     public void Welcomes_a_dashboard_and_counts_it_as_connected()
     {
-        _router.Tell(new DashboardHello { Who = "ann@laptop" }, TestActor);
+        _router.Tell(new DashboardHello { User = "ann@laptop" }, TestActor);
         var welcome = ExpectMsg<DashboardWelcome>();
         Assert.Equal(99ul, welcome.SeedIncarnation);
         Assert.Equal(1, welcome.Seed.DashboardsConnected);
@@ -80,18 +80,18 @@ public sealed class RequestRouterTests : AkkaTestKit
         var router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
         var reason = new string('x', 498) + string.Concat(Enumerable.Repeat("🙂", 7_000));
         var expected = new string('x', 498) + "…";
-        router.Tell(new AckAlert { Id = "a1", Why = reason }, TestActor);
-        Assert.Equal(expected, alerts.ExpectMsg<AckAlert>().Why);
-        router.Tell(new SetSilence { Rule = "*", Why = reason }, TestActor);
-        Assert.Equal(expected, alerts.ExpectMsg<SetSilence>().Why);
-        router.Tell(new SetMaintenance { Node = "b", Why = reason }, TestActor);
-        Assert.Equal(expected, _membership.FishForMessage<SetMaintenance>(_ => true).Why);
+        router.Tell(new AckAlert { Id = "a1", Reason = reason }, TestActor);
+        Assert.Equal(expected, alerts.ExpectMsg<AckAlert>().Reason);
+        router.Tell(new SetMute { Rule = "*", Reason = reason }, TestActor);
+        Assert.Equal(expected, alerts.ExpectMsg<SetMute>().Reason);
+        router.Tell(new SetMaintenance { Node = "b", Reason = reason }, TestActor);
+        Assert.Equal(expected, _membership.FishForMessage<SetMaintenance>(_ => true).Reason);
     }
 
     [Fact]
     public void Replaces_a_response_that_exceeds_the_frame_size_with_an_error()
     {
-        var response = new AlertsAnswer { Deeds = { new AlertDeed { What = new string('x', 70_000) } } };
+        var response = new AlertsResponse { OperatorEvents = { new OperatorEvent { Description = new string('x', 70_000) } } };
         Assert.Same(response, RequestLimits.EnforceFrameSize(response, 128 << 10));
         Assert.Equal(QueryRefusal.TooLarge, Assert.IsType<QueryRefused>(RequestLimits.EnforceFrameSize(response, 64 << 10)).Reason);
     }
@@ -105,8 +105,8 @@ public sealed class RequestRouterTests : AkkaTestKit
         var forwarded = _nodes.ExpectMsg<HistoryQuery>();
         Assert.Equal("id-b", forwarded.Node);
         Assert.Equal(1_000, forwarded.StepMs);
-        _nodes.Reply(new HistoryAnswer { Node = "b" });
-        ExpectMsg<HistoryAnswer>();
+        _nodes.Reply(new HistoryResponse { Node = "b" });
+        ExpectMsg<HistoryResponse>();
     }
 
     [Fact]
@@ -130,9 +130,9 @@ public sealed class RequestRouterTests : AkkaTestKit
     {
         _router.Tell(new EventsQuery { ToMs = 5 }, TestActor);
         Assert.Equal(5, _membership.ExpectMsg<EventsQuery>().ToMs);
-        var response = new EventsAnswer();
+        var response = new EventsResponse();
         _membership.Reply(response);
-        Assert.Same(response, ExpectMsg<EventsAnswer>());
+        Assert.Same(response, ExpectMsg<EventsResponse>());
     }
 
     [Fact]
@@ -144,11 +144,11 @@ public sealed class RequestRouterTests : AkkaTestKit
         var router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
         router.Tell(new EventsQuery { ToMs = 5 }, TestActor);
         checks.ExpectMsg<EventsQuery>();
-        checks.Reply(new EventsAnswer { Services = { new StateChanged { NodeId = "shop" } } });
+        checks.Reply(new EventsResponse { Checks = { new StateChanged { NodeId = "shop" } } });
         membership.ExpectMsg<EventsQuery>();
-        membership.Reply(new EventsAnswer { Transitions = { new StateChanged { NodeId = "a" } } });
-        var response = ExpectMsg<EventsAnswer>();
-        Assert.Equal(("a", "shop"), (response.Transitions.Single().NodeId, response.Services.Single().NodeId));
+        membership.Reply(new EventsResponse { Transitions = { new StateChanged { NodeId = "a" } } });
+        var response = ExpectMsg<EventsResponse>();
+        Assert.Equal(("a", "shop"), (response.Transitions.Single().NodeId, response.Checks.Single().NodeId));
     }
 
     [Fact]
@@ -184,7 +184,7 @@ public sealed class RequestRouterTests : AkkaTestKit
     [Fact]
     public void Connected_peers_exclude_the_local_agent_and_local_viewers()
     {
-        _router.Tell(new DashboardHello { Who = "me@here" }, TestActor);
+        _router.Tell(new DashboardHello { User = "me@here" }, TestActor);
         ExpectMsg<DashboardWelcome>();
         _router.Tell(new GetConnectedPeers(), TestActor);
         var connected = ExpectMsg<ConnectedPeers>();

@@ -129,7 +129,7 @@ public sealed class ScrapeStatusTests : AkkaTestKit
     public async Task Stopped_node_counts_unless_it_is_ephemeral(bool isEphemeral, string state)
     {
         AddNode("web-2");
-        _nodes[1].Standing = new NodeStanding { State = AvailabilityDown, Ephemeral = isEphemeral };
+        _nodes[1].Status = new NodeStatus { State = AvailabilityDown, Ephemeral = isEphemeral };
 
         Assert.Equal(state, await ReadStateAsync());
     }
@@ -169,7 +169,7 @@ public sealed class ScrapeStatusTests : AkkaTestKit
         {
             NodeId = name,
             Identity = new NodeIdentity { Name = name, Labels = { ["role"] = "web" } },
-            Standing = new NodeStanding { State = AvailabilityUp },
+            Status = new NodeStatus { State = AvailabilityUp },
         });
     }
 

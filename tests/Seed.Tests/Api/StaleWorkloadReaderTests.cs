@@ -18,10 +18,10 @@ public sealed class StaleWorkloadReaderTests : ArchiveTestBase
         Store(schema, samples);
 
         var line = await ReadAsync(state);
-        Assert.Equal(("shop", "redis", "stale", isFailing), (line.Name, line.Application.Type, line.State, line.InTrouble));
+        Assert.Equal(("shop", "redis", "stale", isFailing), (line.Name, line.Application.Type, line.State, line.HasProblem));
         Assert.StartsWith("last seen 3m 20s ago", line.Application.Message, StringComparison.Ordinal);
         var job = await ReadAsync(state, WorkloadKind.WorkloadJobs);
-        Assert.Equal(("backup", "stale", isFailing, line.Application.Message), (job.Name, job.State, job.InTrouble, job.Output));
+        Assert.Equal(("backup", "stale", isFailing, line.Application.Message), (job.Name, job.State, job.HasProblem, job.Output));
         CompactionSchema = schema;
         Assert.True(Compact(NextDayMs) > 0);
         Assert.Equal(line, await ReadAsync(state));
@@ -68,11 +68,11 @@ public sealed class StaleWorkloadReaderTests : ArchiveTestBase
 
         var detail = new NodeDetail { Node = CreateDownNode() };
         await reader.PopulateAsync(detail);
-        Assert.Equal((last.TimeMs, "redis"), (detail.Node.Vitals.TimeMs, Assert.Single(detail.Processes).Name));
+        Assert.Equal((last.TimeMs, "redis"), (detail.Node.Summary.TimeMs, Assert.Single(detail.Processes).Name));
         Assert.Equal(MetricSchema.ToProto(Describe("shop")), Assert.Single(detail.Metrics, m => m.Name == "application.up"));
     }
 
-    private static FleetNode CreateDownNode() => new() { NodeId = "n1", Standing = new NodeStanding { State = AvailabilityDown } };
+    private static FleetNode CreateDownNode() => new() { NodeId = "n1", Status = new NodeStatus { State = AvailabilityDown } };
 
     private NodeHistory Store(MetricSchema schema, Sample[] samples)
     {
@@ -89,7 +89,7 @@ public sealed class StaleWorkloadReaderTests : ArchiveTestBase
     private async Task<WorkloadLine> ReadAsync(AvailabilityState state, WorkloadKind kind = WorkloadKind.WorkloadApplications)
     {
         var reader = new StaleWorkloadReader(new NodeHistory(Harness.Registry, History, Warnings.Add), kind);
-        var node = new FleetNode { NodeId = "n1", Standing = new NodeStanding { State = state } };
+        var node = new FleetNode { NodeId = "n1", Status = new NodeStatus { State = state } };
         var responses = await reader.ReadAsync([node], NodeTestData.T0 + 201_000);
         return Assert.Single(Assert.IsType<WorkloadList>(Assert.Single(responses)).Workloads);
     }

@@ -70,7 +70,7 @@ public sealed class ViewerRedactorTests : WebTestKit
 
     private sealed class LeakingRouter : ReceiveActor
     {
-        public LeakingRouter() => ReceiveAny(_ => Sender.Tell(new AlertsAnswer
+        public LeakingRouter() => ReceiveAny(_ => Sender.Tell(new AlertsResponse
         {
             Alerts = { Reasons.Select(reason => new AlertInfo { Text = reason, TextParts = new() { Summary = reason } }) },
         }));

@@ -23,7 +23,7 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
 
         // Older agents do not send a total.
         nodes.ExpectMsg<AgentRequest>();
-        nodes.Reply(new WorkloadList { Workloads = { new WorkloadLine { Name = "failed", InTrouble = true } } });
+        nodes.Reply(new WorkloadList { Workloads = { new WorkloadLine { Name = "failed", HasProblem = true } } });
 
         var list = ExpectMsg<WorkloadList>();
         Assert.Equal((7001, 5000, "failed"), (list.Total, list.Workloads.Count, list.Workloads[^1].Name));
@@ -43,7 +43,7 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
         Assert.True(request.IsSupported(new NodeHello { ListsApplications = true }));
         nodes.Reply(new WorkloadList
         {
-            Workloads = { new WorkloadLine { Name = "ok" }, new WorkloadLine { Name = "down", InTrouble = true } },
+            Workloads = { new WorkloadLine { Name = "ok" }, new WorkloadLine { Name = "down", HasProblem = true } },
         });
 
         Assert.Equal(["down", "ok"], ExpectMsg<WorkloadList>().Workloads.Select(w => w.Name));
@@ -86,7 +86,7 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
             {
                 new WorkloadLine { Name = "cart", Kubernetes = new() { Namespace = "shop" } },
                 new WorkloadLine { Name = "blog", Kubernetes = new() { Namespace = "news" } },
-                new WorkloadLine { Name = "db", InTrouble = true, Kubernetes = new() { Namespace = "shop" } },
+                new WorkloadLine { Name = "db", HasProblem = true, Kubernetes = new() { Namespace = "shop" } },
                 new WorkloadLine { Name = "prod", Kubernetes = new() { Kind = "Cluster" } },
             },
         };
@@ -98,7 +98,7 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
         Assert.Equal(["news", "shop"], list.Namespaces);
     }
 
-    private static FleetNode CreateNode(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
+    private static FleetNode CreateNode(string id) => new() { NodeId = id, Status = new NodeStatus { State = AvailabilityUp } };
 
     private IActorRef CreateHandler(IActorRef nodes, IActorRef membership)
     {

@@ -67,7 +67,8 @@ public sealed class CertificateRevocationTests : TrustTestBase
         var rejections = new JoinRejectionTracker(Seed.Store, time);
         var handler = new EnrollmentHandler(
             authority, Seed.Store, new(ActorRefs.Nobody), new(time, _ => { }), rejections, time, () => true, _ => { }, (_, _, _) => { });
-        var request = new CertificateWanted { CertificateRequest = ByteString.CopyFrom(CertificateNames.CreateSigningRequest(key, "a")) };
+        var request =
+            new CertificateRenewalRequest { CertificateRequest = ByteString.CopyFrom(CertificateNames.CreateSigningRequest(key, "a")) };
         var response = await handler.RenewAsync(peer, request);
         using var certificate = X509CertificateLoader.LoadCertificate(response.Certificate.ToByteArray());
         return PeerIdentity.FromCertificate(certificate, null);

@@ -60,7 +60,8 @@ public sealed class ClockCorrectionJoinTests
         var handler = new EnrollmentHandler(
             authority, seed.Store, new(ActorRefs.Nobody), new(clock, _ => { }), rejections, clock, () => true, _ => { }, (_, _, _) => { });
         var peer = PeerIdentity.FromCertificate(joined.Certificate, null);
-        var request = new CertificateWanted { CertificateRequest = ByteString.CopyFrom(CertificateNames.CreateSigningRequest(key, "a")) };
+        var request =
+            new CertificateRenewalRequest { CertificateRequest = ByteString.CopyFrom(CertificateNames.CreateSigningRequest(key, "a")) };
 
         Assert.Contains("not due", (await handler.RenewAsync(peer, request)).Refusal, StringComparison.Ordinal);
         _system.Offset = TimeSpan.FromDays(250);

@@ -53,7 +53,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         var foreignPeer = other.StartPeer(other.Folder.DashboardCertificate, PeerRoles.Dashboard);
         var errors = TlsTestSeed.CollectLinkErrors<AssociationErrorEvent>(foreignPeer);
         foreignPeer.ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards))
-            .Tell(new DashboardHello { Who = "stranger" }, ActorRefs.NoSender);
+            .Tell(new DashboardHello { User = "stranger" }, ActorRefs.NoSender);
         await TlsTestSeed.WaitAsync(
             () => errors.Where(e =>
                 e.Contains("TLS certificate verification failed: certificate not signed by this cluster's CA", StringComparison.Ordinal)));

@@ -221,7 +221,7 @@ public sealed class FleetTokenTests : IAsyncLifetime
 
     private void SetState(string nodeId, AvailabilityState state) => _seed.Nodes[nodeId] = new NodeDetail
     {
-        Node = new FleetNode { NodeId = nodeId, Identity = new NodeIdentity(), Standing = new NodeStanding { State = state } },
+        Node = new FleetNode { NodeId = nodeId, Identity = new NodeIdentity(), Status = new NodeStatus { State = state } },
         Evidence = new Evidence { LastHeartbeatMs = _time.GetUtcNow().ToUnixTimeMilliseconds() },
     };
 

@@ -85,7 +85,7 @@ public sealed class RoleTests : TrustTestBase
     {
         var dashboard = await Seed.JoinAndStartPeerAsync("ada", "", PeerRoles.Dashboard);
         var endpoint = dashboard.ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards));
-        Assert.Equal("ada", (await endpoint.Ask<DashboardWelcome>(new DashboardHello { Who = "ada" }, Timeout)).Seed.Name);
+        Assert.Equal("ada", (await endpoint.Ask<DashboardWelcome>(new DashboardHello { User = "ada" }, Timeout)).Seed.Name);
         var response = await endpoint.Ask<QueryRefused>(new SetMaintenance { Node = "web-1" }, Timeout);
         Assert.Equal(QueryRefusal.NotAuthorized, response.Reason);
         Assert.Contains("--role operator", response.Text, StringComparison.Ordinal);
@@ -107,7 +107,7 @@ public sealed class RoleTests : TrustTestBase
         await Seed.SendHelloAsync(agent, "web-1", "id-1");
         var local = await Seed.System
             .ActorSelection("/user/" + SeedPaths.Dashboards)
-            .Ask<DashboardWelcome>(new DashboardHello { Who = "me" }, Timeout);
+            .Ask<DashboardWelcome>(new DashboardHello { User = "me" }, Timeout);
         Assert.Equal("me", local.Seed.Name);
     }
 
@@ -184,7 +184,7 @@ public sealed class RoleTests : TrustTestBase
         endpoint.Tell(new AlertsQuery(), ActorRefs.NoSender);
         await Seed.WaitForMessageAsync<AlertsPull>();
         await Seed.WaitForMessageAsync<AlertsQuery>();
-        object[] commands = [new SetMaintenance(), new AckAlert(), new SetSilence(), new EndSilence()];
+        object[] commands = [new SetMaintenance(), new AckAlert(), new SetMute(), new EndMute()];
         foreach (var command in commands)
         {
             if (role == PeerRoles.Operator)

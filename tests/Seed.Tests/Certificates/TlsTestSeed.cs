@@ -225,10 +225,10 @@ internal sealed class TlsTestSeed : IAsyncDisposable
                         Sender.Tell(new HelloAccepted { SeedName = "north" });
                         break;
                     case DashboardHello hello:
-                        Sender.Tell(new DashboardWelcome { Seed = new SeedInfo { Name = hello.Who } });
+                        Sender.Tell(new DashboardWelcome { Seed = new SeedInfo { Name = hello.User } });
                         break;
                     case SetMaintenance:
-                        Sender.Tell(new OperatorDone { Text = "done" });
+                        Sender.Tell(new CommandSucceeded { Text = "done" });
                         break;
                 }
             });

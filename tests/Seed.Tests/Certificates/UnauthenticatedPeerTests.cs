@@ -94,7 +94,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
         await using var connection = await Seed.ConnectTlsAsync();
         await ReadFrameAsync(connection);
         await connection.WriteAsync(new byte[] { 5, 0, 0, 0, 7, 255, 255, 255, 255 });
-        var response = EnrolmentAnswer.Parser.ParseFrom((await ReadFrameAsync(connection)).AsSpan(1));
+        var response = EnrollmentResponse.Parser.ParseFrom((await ReadFrameAsync(connection)).AsSpan(1));
         Assert.Contains("cannot parse the request", response.Refusal, StringComparison.Ordinal);
     }
 
@@ -127,7 +127,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
             var dashboard = Seed.StartPeer(Seed.Folder.DashboardCertificate, PeerRoles.Dashboard);
             var welcome = await dashboard
                 .ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards))
-                .Ask<DashboardWelcome>(new DashboardHello { Who = "me" }, Timeout);
+                .Ask<DashboardWelcome>(new DashboardHello { User = "me" }, Timeout);
             Assert.Equal("me", welcome.Seed.Name);
 
             var readCounts = await Task.WhenAll(reads).WaitAsync(Timeout);
@@ -190,7 +190,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
                 {
                     using var authority = CertificateAuthorityStore.LoadOrCreate(
                         forgedCaFolder, new ClockMonitor(TimeProvider.System), _ => { });
-                    var forged = EnrolmentGreeting.Parser.ParseFrom(greeting.AsSpan(1));
+                    var forged = EnrollmentGreeting.Parser.ParseFrom(greeting.AsSpan(1));
                     forged.Authority = Google.Protobuf.ByteString.CopyFrom(authority.Certificate.RawData);
                     greeting = [7, .. Google.Protobuf.MessageExtensions.ToByteArray(forged)];
                 }

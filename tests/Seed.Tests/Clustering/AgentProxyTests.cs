@@ -22,7 +22,7 @@ public sealed class AgentProxyTests : AkkaTestKit
         var (singleton, region, moves) = (CreateTestProbe().Ref, _region.Ref, _moves);
         _proxy = Sys.ActorOf(Props.Create(() => new AgentProxy("web", new SeedIdentity("a", "", "", 0, 1), singleton, region, moves)));
         _proxy.Tell(new NodeHello(), _agent);
-        _proxy.Tell(new SeedsKnown { Together = true });
+        _proxy.Tell(new KnownSeeds { Together = true });
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class AgentProxyTests : AkkaTestKit
         _proxy.Tell("end");
         Assert.IsType<LiveSample>(_region.ExpectMsg<ShardingEnvelope>(WaitTimeout).Message);
         _agent.ExpectMsg<BlockAcked>(WaitTimeout);
-        if (_agent.ExpectMsg<object>(WaitTimeout) is not SeedsKnown known)
+        if (_agent.ExpectMsg<object>(WaitTimeout) is not KnownSeeds known)
         {
             return null;
         }

@@ -21,15 +21,15 @@ public sealed class AlertMessageChunkerTests
     public void A_large_snapshot_is_delivered_only_if_all_chunks_arrive()
     {
         var message = CreateSnapshot(1000);
-        var chunks = _chunker.Split(message).Cast<AlertsSaid>().ToList();
+        var chunks = _chunker.Split(message).Cast<AlertsUpdate>().ToList();
         Assert.All(chunks, chunk => Assert.InRange(chunk.CalculateSize(), 1, FrameBytes));
 
-        AlertsSaid[] received = [chunks[0], .. chunks.Skip(2), .. chunks.Take(2), .. chunks];
-        Assert.Equal(message, Assert.Single(received.Select(chunk => _chunker.Reassemble("a", chunk)).OfType<AlertsSaid>().ToList()));
+        AlertsUpdate[] received = [chunks[0], .. chunks.Skip(2), .. chunks.Take(2), .. chunks];
+        Assert.Equal(message, Assert.Single(received.Select(chunk => _chunker.Reassemble("a", chunk)).OfType<AlertsUpdate>().ToList()));
     }
 
-    private static AlertsSaid CreateSnapshot(int count) => new()
+    private static AlertsUpdate CreateSnapshot(int count) => new()
     {
-        All = new AlertsSnapshot { Alerts = { Enumerable.Range(0, count).Select(i => new AlertInfo { Text = $"{i,400}" }) } },
+        Full = new AlertsSnapshot { Alerts = { Enumerable.Range(0, count).Select(i => new AlertInfo { Text = $"{i,400}" }) } },
     };
 }

@@ -109,7 +109,7 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     public void Grants_local_agents_a_grace_period_when_all_other_seeds_are_silent()
     {
         _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
-        _evidence.RecordReport(new RemoteActorRefStub(), new SeedSight { Address = "b:4053" });
+        _evidence.RecordReport(new RemoteActorRefStub(), new SeedReport { Address = "b:4053" });
         _clock.Advance(TimeSpan.FromSeconds(6));
         ReceiveLocalReport(new AgentSilence { Address = AgentAddress.ToString(), Ms = 6_000 });
         Assert.Equal(1_000, _evidence.GetIdleMs(AgentAddress));
@@ -289,8 +289,8 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     [Fact]
     public void Combines_warnings_and_history_sizes_of_all_seeds()
     {
-        _evidence.RecordReport(_localReporter, new SeedSight { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
-        _evidence.RecordReport(new RemoteActorRefStub(), new SeedSight
+        _evidence.RecordReport(_localReporter, new SeedReport { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
+        _evidence.RecordReport(new RemoteActorRefStub(), new SeedReport
         {
             Address = "b:1",
             HistoryBytes = 101,
@@ -304,12 +304,12 @@ public sealed class ClusterLinkTrackerTests : IDisposable
             _evidence.Problems);
     }
 
-    private static SeedSight CreateReport(params (Address Agent, long Ms)[] silentAgents) =>
+    private static SeedReport CreateReport(params (Address Agent, long Ms)[] silentAgents) =>
         new() { Address = "b:4053", Silent = { silentAgents.Select(s => new AgentSilence { Address = s.Agent.ToString(), Ms = s.Ms }) } };
 
     private void ReceiveLocalReport(params AgentSilence[] silentAgents)
     {
-        var report = new SeedSight { Address = "a:4053" };
+        var report = new SeedReport { Address = "a:4053" };
         report.Silent.Add(silentAgents);
         _evidence.RecordReport(_localReporter, report);
     }

@@ -33,12 +33,13 @@ public sealed class NodeMessageMapperTests
         };
         var knownSchemas = SchemaLog.Create([Schema]);
 
-        var first = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 1, ToMs = long.MaxValue }, context);
+        var first = NodeMessageMapper.ToProto(new HistoryIndexRequest { RequestId = 1, ToMs = long.MaxValue }, context);
         Assert.Equal(Schema.Hash, Assert.Single(first.Schemas).Hash);
-        var second = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 2, ToMs = long.MaxValue, Schemas = { Schema.Hash } }, context);
+        var second =
+            NodeMessageMapper.ToProto(new HistoryIndexRequest { RequestId = 2, ToMs = long.MaxValue, Schemas = { Schema.Hash } }, context);
         Assert.Empty(second.Schemas);
 
-        var actual = NodeMessageMapper.FromProto("n1", HistoryPlaces.Parser.ParseFrom(second.ToByteArray()), knownSchemas);
+        var actual = NodeMessageMapper.FromProto("n1", HistoryIndexResponse.Parser.ParseFrom(second.ToByteArray()), knownSchemas);
         Assert.Equal(
             (context.NodeId, context.Name, context.LatestSchema, context.OldestTimestampMs, context.NewestTimestampMs, context.NowMs),
             (actual.NodeId, actual.Name, actual.LatestSchema, actual.OldestTimestampMs, actual.NewestTimestampMs, actual.NowMs));
@@ -51,8 +52,9 @@ public sealed class NodeMessageMapperTests
     [Fact]
     public void A_rejected_query_includes_the_reason()
     {
-        var response = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 4 }, new QueryRefused { Text = "failed to read the journal" });
-        Assert.Equal((4, "failed to read the journal"), (response.Ask, response.Refusal));
+        var response =
+            NodeMessageMapper.ToProto(new HistoryIndexRequest { RequestId = 4 }, new QueryRefused { Text = "failed to read the journal" });
+        Assert.Equal((4, "failed to read the journal"), (response.RequestId, response.Refusal));
     }
 
     private static void AssertSamplesEqual(Sample expected, Sample actual)

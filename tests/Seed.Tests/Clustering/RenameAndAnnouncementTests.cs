@@ -19,7 +19,7 @@ public sealed class RenameAndAnnouncementTests : MultiSeedTestBase
     }
 
     private static async Task<bool> IsUpAsync(SeedHost seed, string node) =>
-        await seed.RequestRouter.Ask<object>(new NodeQuery { Node = node }, Timeout) is NodeDetail { Node.Standing.State: AvailabilityUp };
+        await seed.RequestRouter.Ask<object>(new NodeQuery { Node = node }, Timeout) is NodeDetail { Node.Status.State: AvailabilityUp };
 
     private async Task RunScenarioAsync(bool isShared, params (string Key, string Value)[] environment)
     {

@@ -12,9 +12,9 @@ public sealed class SampleSenderTests : AkkaTestKit
         var (readers, schemas) = (new SampleConsumers(fleet.Ref, ActorRefs.Nobody, ActorRefs.Nobody, checks.Ref), new SchemaPool());
         var (receiver, random) = (Sys.ActorOf(Props.Create(() => new SampleReceiver(readers, schemas))), new Random(1));
         var sender = Sys.ActorOf(Props.Create(() => new SampleSender(receiver, 1 << 20, random, () => true)));
-        sender.Tell(new ChecksSeen { NodeId = "a", RoundTripUs = 250 });
-        Assert.Equal(250, checks.ExpectMsg<ChecksSeen>().RoundTripUs);
-        sender.Tell(NodeSampledFactory.FromVitals("b", new NodeVitals { TimeMs = 1_000 }));
+        sender.Tell(new CheckResults { NodeId = "a", RoundTripUs = 250 });
+        Assert.Equal(250, checks.ExpectMsg<CheckResults>().RoundTripUs);
+        sender.Tell(NodeSampledFactory.FromSummary("b", new NodeSummary { TimeMs = 1_000 }));
         Assert.Equal("b", fleet.ExpectMsg<NodeSampleReceived>().NodeId);
     }
 

@@ -21,7 +21,7 @@ public sealed class SampleStreamTests
         for (var i = 0; i < 20 * BatchesPerNode; i++)
         {
             var id = $"n{i / BatchesPerNode}";
-            writer.Add(new NodeSampleReceived(id, 1, Schemas[1], new Sample(i * 1000, [i], []), new NodeVitals()));
+            writer.Add(new NodeSampleReceived(id, 1, Schemas[1], new Sample(i * 1000, [i], []), new NodeSummary()));
             var batch = writer.CompleteBatch();
 
             var received = Assert.Single(_reader.Read(batch)!);
@@ -46,11 +46,11 @@ public sealed class SampleStreamTests
                 long[] values = [.. schema.Descriptors.Select(
                     _ => random.GetItems([0, long.MinValue, long.MaxValue, random.Next()], 1)[0])];
                 var sample = new Sample(1_800_000_000_000 + (second * 1000), values, [], (SampleFlags)random.Next(2));
-                var vitals = NodeSummaryReader.ForSchema(schema).Read(sample, previous?.Sample);
-                vitals.TakenToSeedMs = random.Next(-50, 50);
-                sent.Add(latestByNode[id] = new NodeSampleReceived(id, previous?.Incarnation ?? (ulong)second, schema, sample, vitals)
+                var summary = NodeSummaryReader.ForSchema(schema).Read(sample, previous?.Sample);
+                summary.LatencyMs = random.Next(-50, 50);
+                sent.Add(latestByNode[id] = new NodeSampleReceived(id, previous?.Incarnation ?? (ulong)second, schema, sample, summary)
                 {
-                    ReceivedAtMs = sample.TimeMs + vitals.TakenToSeedMs,
+                    ReceivedAtMs = sample.TimeMs + summary.LatencyMs,
                     ClockSkewMs = random.Next(-9, 9),
                     RoundTripMs = random.Next(3) == 0 ? null : random.Next(3),
                     DroppedSamples = random.Next(3),

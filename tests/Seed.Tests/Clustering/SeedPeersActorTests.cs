@@ -12,7 +12,7 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly MonitoringHealth _health = new(() => Timeout);
-    private readonly ConcurrentQueue<PageTaken> _deliveries = new();
+    private readonly ConcurrentQueue<NotificationCompleted> _deliveries = new();
 
     [Fact]
     public async Task Alert_events_are_delivered_after_a_heartbeat_timeout()
@@ -25,9 +25,9 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         time.Advance(TimeSpan.FromSeconds(4));
         await alerts.FishForMessageAsync(message => message is PeerDisconnected, Timeout);
 
-        peers.Tell(new AlertsSaid(), alerts);
+        peers.Tell(new AlertsUpdate(), alerts);
 
-        await alerts.FishForMessageAsync(message => message is PeerMessage { Name: "b", Message: AlertsSaid }, Timeout);
+        await alerts.FishForMessageAsync(message => message is PeerMessage { Name: "b", Message: AlertsUpdate }, Timeout);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         system.ActorOf(Akka.TestKit.TestActors.ForwardActor.Props(peer), SeedPaths.Peers);
         StartPeers(system, system.ActorOf(Props.Empty), TimeProvider.System);
         await peer.ExpectMsgAsync<SeedHello>(Timeout);
-        _deliveries.Enqueue(new PageTaken { Key = "delivered" });
+        _deliveries.Enqueue(new NotificationCompleted { Key = "delivered" });
 
         _health.RecordStart([SeedPaths.Alerts]);
         while (!_health.Outage.IsOngoing)
@@ -78,7 +78,7 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         }
 
         var first = await peer.FishForMessageAsync(message => message is not SeedHello { StartedMs: 2 }, Timeout);
-        Assert.Equal(_deliveries, Assert.IsType<AlertsSaid>(first).Steps.Select(step => step.Delivered));
+        Assert.Equal(_deliveries, Assert.IsType<AlertsUpdate>(first).Events.Select(step => step.Delivered));
     }
 
     private async Task<ActorSystem> StartSystemAsync()

@@ -35,7 +35,7 @@ public sealed class ShardedNodeProxyTests : AkkaTestKit
         ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(500));
         Assert.Equal("web", ExpectCommand().Named);
 
-        _proxy.Tell(new NodeNews { Here = true }, CreateTestProbe());
+        _proxy.Tell(new NodeUpdate { Here = true }, CreateTestProbe());
         Assert.Equal(1UL, ExpectCommand().Gone);
         Assert.Equal(2UL, ExpectCommand().Admitted.Hello.Incarnation);
 
@@ -49,10 +49,10 @@ public sealed class ShardedNodeProxyTests : AkkaTestKit
     {
         var node = CreateTestProbe();
         Watch(_proxy);
-        _proxy.Tell(new NodeNews { Here = true }, node);
+        _proxy.Tell(new NodeUpdate { Here = true }, node);
         Sys.Stop(node);
         ExpectTerminated(_proxy, Timeout);
     }
 
-    private NodeOrder ExpectCommand() => (NodeOrder)_region.ExpectMsg<ShardingEnvelope>(Timeout).Message;
+    private NodeCommand ExpectCommand() => (NodeCommand)_region.ExpectMsg<ShardingEnvelope>(Timeout).Message;
 }

@@ -43,18 +43,18 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     public void Removes_a_maintenance_schedule_from_the_store_or_the_file()
     {
         File.WriteAllText(Folder.RulesFile, "maintenance.weekly.days = sunday\n");
-        Handler.Save(new KeepMaintenance { Name = "monthly", Maintenance = "days = 15, why = updates" }, Operator);
+        Handler.Save(new SaveMaintenance { Name = "monthly", Maintenance = "days = 15, why = updates" }, Operator);
         Assert.Equal(["updates", ""], CreateRulesFile().Read().MaintenanceSchedules.Select(schedule => schedule.Reason));
 
-        Handler.Save(new KeepMaintenance { Name = "monthly" }, Operator);
-        Handler.Save(new KeepMaintenance { Name = "weekly", Who = "otto" }, Operator);
+        Handler.Save(new SaveMaintenance { Name = "monthly" }, Operator);
+        Handler.Save(new SaveMaintenance { Name = "weekly", User = "otto" }, Operator);
         Assert.Empty(CreateRulesFile().Read().MaintenanceSchedules);
         Assert.EndsWith("removed by otto\nmaintenance.weekly = null\n", File.ReadAllText(Folder.RulesFile), StringComparison.Ordinal);
         Assert.Equal(
             QueryRefusal.Unspecified,
-            Assert.Throws<ConfigError>(() => Handler.Save(new KeepMaintenance { Name = "weekly" }, Operator)).Reason);
+            Assert.Throws<ConfigError>(() => Handler.Save(new SaveMaintenance { Name = "weekly" }, Operator)).Reason);
 
-        Handler.Save(new KeepMaintenance { Name = "weekly", Maintenance = "days = monday" }, Operator);
+        Handler.Save(new SaveMaintenance { Name = "weekly", Maintenance = "days = monday" }, Operator);
         Assert.Single(CreateRulesFile().Read().MaintenanceSchedules);
     }
 
@@ -83,7 +83,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
         var sms = $"type = twilio, url = \"{server.Url}\", account = AC{new string('a', 32)}, token = s3cret, from = monitor";
 
         var error = await GetTestErrorAsync("sms", $"{sms}, to = [\"+4930111\", \"+4930222\"]");
-        var done = (OperatorDone)await TestAsync("sms", $"{sms}, to = \"+4930111\"", Operator);
+        var done = (CommandSucceeded)await TestAsync("sms", $"{sms}, to = \"+4930111\"", Operator);
 
         Assert.EndsWith("): +4930222: server returned HTTP 400; accepted for +4930111", error, StringComparison.Ordinal);
         Assert.Equal($"Test notification accepted: SMS to +4930111 via {server.Url}", done.Text);
@@ -171,8 +171,8 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
         var error = await Assert.ThrowsAsync(errorType, () =>
-            new MakeTokenHandler(Folder, settings, new ClockMonitor(TimeProvider.System))
-                .CreateAsync(new MakeToken { Role = role, ForMs = lifetimeMs }, ApiAdmin));
+            new CreateJoinTokenHandler(Folder, settings, new ClockMonitor(TimeProvider.System))
+                .CreateAsync(new CreateJoinToken { Role = role, ForMs = lifetimeMs }, ApiAdmin));
         Assert.Contains(text, error.Message, StringComparison.Ordinal);
     }
 
@@ -185,10 +185,10 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
             Folder.SeedListFile,
             SeedRoster.Empty with { Seeds = [new KnownSeed("alpha", [new HostPort("alpha.example", 4053)])] },
             FileModes.GroupFile);
-        var handler = new MakeTokenHandler(
+        var handler = new CreateJoinTokenHandler(
             Folder, SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), new ClockMonitor(TimeProvider.System));
 
-        var error = await Assert.ThrowsAsync<ConfigError>(() => handler.CreateAsync(new MakeToken { ForMs = 1000 }, ApiAdmin));
+        var error = await Assert.ThrowsAsync<ConfigError>(() => handler.CreateAsync(new CreateJoinToken { ForMs = 1000 }, ApiAdmin));
 
         Assert.Equal(QueryRefusal.Conflict, error.Reason);
         Assert.StartsWith("only seed alpha ", error.Message, StringComparison.Ordinal);

@@ -52,7 +52,7 @@ public sealed class AssignedNamesTests
     {
         Assign(("n-1", "shop"));
 
-        var events = Assert.IsType<EventsAnswer>(new MembershipQueries(_tracker).GetEvents(new EventsQuery { ToMs = 2_000 }));
+        var events = Assert.IsType<EventsResponse>(new MembershipQueries(_tracker).GetEvents(new EventsQuery { ToMs = 2_000 }));
         Assert.Equal("shop", Assert.Single(events.Transitions).Name);
     }
 

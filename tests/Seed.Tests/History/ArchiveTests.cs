@@ -140,7 +140,7 @@ public sealed class ArchiveTests : ArchiveTestBase
 
         var query = NodeTestData.CreateQuery(
             T0, T0 + 7_200_000, 1000, NodeTestData.CreateSelector("system.disk.io_time", ("device", "sda")));
-        Assert.InRange((await Harness.AskAsync<HistoryAnswer>(query)).Series[0].TimeMs.Count, 100, 6900);
+        Assert.InRange((await Harness.AskAsync<HistoryResponse>(query)).Series[0].TimeMs.Count, 100, 6900);
     }
 
     [Fact]

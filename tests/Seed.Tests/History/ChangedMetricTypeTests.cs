@@ -21,7 +21,7 @@ public sealed class ChangedMetricTypeTests : ArchiveTestBase
             second => agentKeepsOldColumn ? [MetricValue.Missing, second * 2] : [second * 2]);
 
         var query = NodeTestData.CreateQuery(NodeTestData.T0, NodeTestData.T0 + 20_000, 1_000, NodeTestData.CreateSelector("orders"));
-        var series = Assert.Single(Assert.IsType<HistoryAnswer>(await Harness.AskAsync<object>(query)).Series);
+        var series = Assert.Single(Assert.IsType<HistoryResponse>(await Harness.AskAsync<object>(query)).Series);
         Assert.Equal("/s", series.Unit);
         Assert.Equal(Enumerable.Repeat(2.0, 9), series.Avg);
 

@@ -33,7 +33,7 @@ public sealed class HistoryReaderTests
 
     private async Task<HistorySeries> QuerySeriesAsync(
         MetricSelector selector, long fromMs = T0, long toMs = T0 + 60_000, long stepMs = 0) =>
-            Assert.Single(Assert.IsType<HistoryAnswer>(await QueryAsync(selector, fromMs, toMs, stepMs)).Series);
+            Assert.Single(Assert.IsType<HistoryResponse>(await QueryAsync(selector, fromMs, toMs, stepMs)).Series);
 
     private static IEnumerable<long> GetSeconds(HistorySeries series) => series.TimeMs.Select(t => (t - T0) / 1000);
 
@@ -243,9 +243,9 @@ public sealed class HistoryReaderTests
 
         var snapshot = new PointInTimeReader(_warnings.Add).Read(_journal.Open(), CreateContext(), T0 + offsetMs, CancellationToken.None)!;
 
-        Assert.Equal(cpu, snapshot.Vitals.Cpu, 5);
-        Assert.Equal(1500, snapshot.Vitals.RxBytesPerS);
-        Assert.Equal(T0 + (offsetMs / 1000 * 1000), snapshot.Vitals.TimeMs);
+        Assert.Equal(cpu, snapshot.Summary.Cpu, 5);
+        Assert.Equal(1500, snapshot.Summary.RxBytesPerS);
+        Assert.Equal(T0 + (offsetMs / 1000 * 1000), snapshot.Summary.TimeMs);
         Assert.Equal(
             [.. Enumerable.Range(0, (int)(offsetMs / 1000) + 1).Select(n => (byte)(2 * (n + 2)))],
             snapshot.CpuHistory[^((int)(offsetMs / 1000) + 1)..]);

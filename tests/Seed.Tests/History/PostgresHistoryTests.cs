@@ -159,7 +159,7 @@ public sealed class PostgresHistoryTests
         Assert.Equal(expected, await ReadInstantsAsync());
         Assert.Empty(warnings);
 
-        static string Format(HistoricalNodeSummary? node) => node is null ? "" : node.Vitals + Convert.ToHexString(node.CpuHistory);
+        static string Format(HistoricalNodeSummary? node) => node is null ? "" : node.Summary + Convert.ToHexString(node.CpuHistory);
 
         async Task<List<string>> ReadInstantsAsync()
         {

@@ -44,7 +44,7 @@ public sealed class SchemaLogTests
             var removed = log.Hashes.Where(_ => random.Next(40) == 0).ToHashSet();
             log = log.Retain(hash => !removed.Contains(hash)).Add(schema);
             var context = new HistoryContext("n1", "web", log, schema, [], []) { OldestTimestampMs = 0, NewestTimestampMs = 0, NowMs = 0 };
-            var request = new HistoryNeeded { Schemas = { remote.Hashes }, SupportsSchemaDeltas = round % 5 > 0 };
+            var request = new HistoryIndexRequest { Schemas = { remote.Hashes }, SupportsSchemaDeltas = round % 5 > 0 };
             var response = NodeMessageMapper.ToProto(request, context);
             remote = NodeMessageMapper.FromProto("n1", response, remote).Schemas;
 

@@ -80,7 +80,7 @@ public sealed class SeriesChurnTests : ArchiveTestBase
             Assert.Single(session.GetSchemaHashesByNames("n1", 0));
         }
 
-        var ended = await Harness.AskAsync<HistoryAnswer>(NodeTestData.CreateQuery(lastMs, lastMs + BlockMs, 0, SelectContainer(0)));
+        var ended = await Harness.AskAsync<HistoryResponse>(NodeTestData.CreateQuery(lastMs, lastMs + BlockMs, 0, SelectContainer(0)));
         Assert.Empty(Assert.Single(ended.Series).TimeMs);
         var unknown = await Harness.AskAsync<QueryRefused>(NodeTestData.CreateQuery(lastMs, lastMs + BlockMs, 0, SelectContainer(99)));
         Assert.Equal(QueryRefusal.UnknownMetric, unknown.Reason);
@@ -129,7 +129,7 @@ public sealed class SeriesChurnTests : ArchiveTestBase
         var aggregate = Harness.ConnectAgent();
         aggregate.Tell(SchemaDelta.Create(CreateSchema(0), CreateSchema(1)).ToProto(), Harness.Agent.Ref);
         aggregate.Tell(CreateBlock(1), Harness.Agent.Ref);
-        Harness.Agent.FishForMessage<HelloWanted>(_ => true, TimeSpan.FromMinutes(1));
+        Harness.Agent.FishForMessage<HelloRequest>(_ => true, TimeSpan.FromMinutes(1));
     }
 
     private static MetricSelector SelectContainer(int id) => NodeTestData.CreateSelector("container.disk.io", ("container", $"{id}"));
@@ -212,7 +212,7 @@ public sealed class SeriesChurnTests : ArchiveTestBase
         foreach (var stepMs in new[] { SampleMs, 60_000, HourMs })
         {
             var query = NodeTestData.CreateQuery(StartMs, StartMs + (6 * HourMs), stepMs, selector);
-            var series = Assert.Single((await Harness.AskAsync<HistoryAnswer>(query)).Series);
+            var series = Assert.Single((await Harness.AskAsync<HistoryResponse>(query)).Series);
             Assert.Equal(
                 times.GroupBy(timeMs => ArchiveIntervals.Floor(timeMs, stepMs), timeMs => (double)getValue(timeMs))
                     .Select(step => (step.Key, step.Min(), Math.Round(step.Average(), 9), step.Max())),

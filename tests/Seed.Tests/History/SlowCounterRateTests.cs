@@ -75,7 +75,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     public void Live_values_include_the_rate_and_total_but_no_rate_columns()
     {
         var buffer = new LiveSampleBuffer(tailBudget: null);
-        var detail = new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } };
+        var detail = new NodeDetail { Node = new FleetNode { Identity = new(), Status = new() } };
         buffer.Add(new LiveSample { TimeMs = CreateSample(7).TimeMs }, CreateSample(7).Values, Schema, NodeSummaryReader.ForSchema(Schema));
         buffer.PopulateDetail(detail);
         Assert.Equal(
@@ -107,7 +107,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         var now = new ClockReading(NodeTestData.T0, NodeTestData.T0);
         var engine = new AlertEngine(new AlertsState(), now, TestFailureLog.Strict, new Random(1));
         engine.Evaluator.SetRules(AlertScenario.ParseRules(rules), now);
-        engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, new NodeStanding { State = AvailabilityUp }), now);
+        engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, new NodeStatus { State = AvailabilityUp }), now);
         foreach (var (schema, sample) in samples)
         {
             now = new ClockReading(sample.TimeMs, sample.TimeMs);
@@ -126,7 +126,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
             stepMs,
             NodeTestData.CreateSelector(DiskIoMetric, ("container", "db"), ("direction", "read")),
             NodeTestData.CreateSelector(DiskIoMetric, ("container", "db")));
-        var response = Assert.IsType<HistoryAnswer>(await Harness.AskAsync<object>(query));
+        var response = Assert.IsType<HistoryResponse>(await Harness.AskAsync<object>(query));
         foreach (var (series, rate) in response.Series.Zip([10.0, 40.0]))
         {
             Assert.Equal("By/s", series.Unit);

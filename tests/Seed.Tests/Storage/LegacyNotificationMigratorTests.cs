@@ -15,9 +15,10 @@ public sealed class LegacyNotificationMigratorTests : AlertsActorTestBase
             var notification = legacy.FireDiskAlert();
             key = notification.Key;
             legacy.ConfirmDelivery(notification);
-            WriteLegacyJournal(legacy, new NotificationsSnapshot { Settled = { new PageSettled { Key = "old", Delivered = true } } });
             WriteLegacyJournal(
-                legacy, CreateQueuedEvent(key), CreateQueuedEvent("done"), new PageSettled { Key = "done", Delivered = true });
+                legacy, new NotificationsSnapshot { Settled = { new NotificationSettled { Key = "old", Delivered = true } } });
+            WriteLegacyJournal(
+                legacy, CreateQueuedEvent(key), CreateQueuedEvent("done"), new NotificationSettled { Key = "done", Delivered = true });
         }
 
         using (var upgraded = new AlertsTestKit(Folder))
@@ -39,7 +40,7 @@ public sealed class LegacyNotificationMigratorTests : AlertsActorTestBase
         Assert.NotEqual(key, resolved.Key);
     }
 
-    private static PageQueued CreateQueuedEvent(string key) => new()
+    private static NotificationQueued CreateQueuedEvent(string key) => new()
     {
         Key = key,
         Receiver = "ops",
@@ -48,7 +49,7 @@ public sealed class LegacyNotificationMigratorTests : AlertsActorTestBase
         Title = "critical: web-1: / is 95 % full",
         Alerts = { new QueuedAlert { Id = "a1", Rule = "disk", Node = "web-1" } },
         AtMs = 1_700_000_000_000,
-        Incident = "i1",
+        GroupId = "i1",
     };
 
     private static void WriteLegacyJournal(AlertsTestKit kit, params object[] rows)
@@ -78,8 +79,8 @@ public sealed class LegacyNotificationMigratorTests : AlertsActorTestBase
                 SaveSnapshot(state);
             });
             Command<SaveSnapshotSuccess>(_ => _replyTo!.Tell("written"));
-            Command<PageQueued>(PersistAndReply);
-            Command<PageSettled>(PersistAndReply);
+            Command<NotificationQueued>(PersistAndReply);
+            Command<NotificationSettled>(PersistAndReply);
         }
 
         public override string PersistenceId => "notifications";

@@ -24,8 +24,8 @@ public sealed class LegacyStatusPageTests() : WebTestKit(new ManualTimeProvider(
             [
                 new(
                     "Shop",
-                    [new("Website", new() { Nodes = "role=web", Needs = 1 }), new("Orders", new() { Nodes = "role=db", Needs = 2 })]),
-                new("Inside", [new("Search", new() { Check = "search", Needs = 1 })]),
+                    [new("Website", new() { Nodes = "role=web", MinUp = 1 }), new("Orders", new() { Nodes = "role=db", MinUp = 2 })]),
+                new("Inside", [new("Search", new() { Check = "search", MinUp = 1 })]),
             ]);
         await StartAsync(Sys.ActorOf(Props.Create(() => new FakeRouter())), settings);
         var expected = JsonNode.Parse(await File.ReadAllTextAsync(GetFixturePath("status.json")))!.ToJsonString();
@@ -50,8 +50,8 @@ public sealed class LegacyStatusPageTests() : WebTestKit(new ManualTimeProvider(
                 CreateTimeline("db-2", "db", (3_000_000, AvailabilityDown)),
             ];
             StateTimeline[] checks = [CreateTimeline("search", "", (30, AvailabilityDown))];
-            Receive<ServicesQuery>(query => Sender.Tell(ComponentUptimeCalculator.Calculate(query, nodes, checks, [], SecondsAgo(0))));
-            Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
+            Receive<ComponentsQuery>(query => Sender.Tell(ComponentUptimeCalculator.Calculate(query, nodes, checks, [], SecondsAgo(0))));
+            Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
             Receive<MaintenanceQuery>(_ => Sender.Tell(new PlannedMaintenances()));
         }
 

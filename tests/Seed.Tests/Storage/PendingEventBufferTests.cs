@@ -4,9 +4,11 @@ namespace ClusterMonitor.Seed.Tests.Storage;
 
 public sealed class PendingEventBufferTests
 {
-    private static IReadOnlyList<IMessage> CreateEvents(params int[] times) => [.. times.Select(t => new SeedWatched { TimeMs = t })];
+    private static IReadOnlyList<IMessage> CreateEvents(params int[] times) =>
+        [.. times.Select(t => new SeedLivenessMarker { TimeMs = t })];
 
-    private static IEnumerable<long> GetTimestamps(PendingEventBuffer pending) => pending.All.Cast<SeedWatched>().Select(e => e.TimeMs);
+    private static IEnumerable<long> GetTimestamps(PendingEventBuffer pending) =>
+        pending.All.Cast<SeedLivenessMarker>().Select(e => e.TimeMs);
 
     [Fact]
     public void Continues_with_the_lower_sequence_numbers_of_a_journal_that_was_rolled_back()
@@ -14,7 +16,7 @@ public sealed class PendingEventBufferTests
         var pending = new PendingEventBuffer(10);
         var isCommitted = false;
         pending.ContinueAfter(156);
-        pending.Add([new SeedWatched()], () => isCommitted = true);
+        pending.Add([new SeedLivenessMarker()], () => isCommitted = true);
 
         pending.ContinueAfter(45);
         Assert.Equal((46, false), (pending.FirstSequenceNr, isCommitted));

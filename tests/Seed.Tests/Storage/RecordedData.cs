@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Tests.Storage;
 
 /// <summary>
 /// A copy of the data directories written by an earlier release (created by <c>Fixtures/record-data.py</c>). The clock resumes at the end
-/// of the recording, so samples, silences and notifications have the same age in every test run.
+/// of the recording, so samples, mutes and notifications have the same age in every test run.
 /// </summary>
 internal sealed class RecordedData : TimeProvider, IDisposable
 {

@@ -111,7 +111,7 @@ public sealed partial class RecordedDataTests : IDisposable
             }
         }
 
-        // Both alerts and the silence on one of them must be restored even though their nodes are not reporting.
+        // Both alerts and the mute on one of them must be restored even though their nodes are not reporting.
         Assert.Equal(
             GetPersistedAlerts(_data.ReadExpected("alerts.jsonl")), GetPersistedAlerts(await QueryAsync(seed, "alerts", "--json")));
     }

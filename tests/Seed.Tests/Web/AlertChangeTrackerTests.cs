@@ -2,10 +2,10 @@ using ClusterMonitor.Seed.Web.Live;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-/// <summary>There can be thousands of silences, so they are sent to a client once instead of every second.</summary>
+/// <summary>There can be thousands of mutes, so they are sent to a client once instead of every second.</summary>
 public sealed class AlertChangeTrackerTests
 {
-    private static readonly SilenceInfo Silence = new() { Id = "s1", Node = "web-*", Labels = { ["rack"] = "a5" } };
+    private static readonly MuteInfo Mute = new() { Id = "s1", Node = "web-*", Labels = { ["rack"] = "a5" } };
 
     private readonly AlertChangeTracker _deltas = new();
 
@@ -20,7 +20,7 @@ public sealed class AlertChangeTrackerTests
         _deltas.Apply(CreateFrame(new AlertInfo { Id = "a2" }), 3);
         Assert.Equal(["alerts", "troubles"], GetPropertyNames(2));
         var changed = CreateFrame();
-        changed.Silences.Add(new SilenceInfo { Id = "s2" });
+        changed.Mutes.Add(new MuteInfo { Id = "s2" });
         _deltas.Apply(changed, 4);
         Assert.Equal(["silences"], GetPropertyNames(3));
         Assert.Equal(["alerts", "troubles", "silences"], GetPropertyNames(0));
@@ -31,7 +31,7 @@ public sealed class AlertChangeTrackerTests
     {
         _deltas.Apply(CreateFrame(new AlertInfo { Id = "a1" }), 2);
         Assert.Empty(GetPropertyNames(1));
-        _deltas.Apply(new AlertsFrame { SeedIncarnation = 1, Full = true, Silences = { Silence } }, 3);
+        _deltas.Apply(new AlertsFrame { SeedIncarnation = 1, Full = true, Mutes = { Mute } }, 3);
         Assert.Equal(["alerts", "troubles"], GetPropertyNames(2));
     }
 
@@ -45,7 +45,7 @@ public sealed class AlertChangeTrackerTests
     }
 
     private static AlertsFrame CreateFrame(params AlertInfo[] alerts) =>
-        new() { SeedIncarnation = 1, Full = alerts.Length > 0, Alerts = { alerts }, Silences = { Silence } };
+        new() { SeedIncarnation = 1, Full = alerts.Length > 0, Alerts = { alerts }, Mutes = { Mute } };
 
     private string[] GetPropertyNames(long clientVersion)
     {

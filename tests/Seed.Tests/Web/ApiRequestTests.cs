@@ -18,7 +18,7 @@ public sealed class ApiRequestTests : AkkaTestKit
         context.Features.Set<CurrentScopeReader>(() => new([currentName], []));
         var router = CreateTestProbe();
 
-        var response = new ApiRequest(context, router.Ref, TimeProvider.System).AskAsync<OperatorDone>(new AlertsPull());
+        var response = new ApiRequest(context, router.Ref, TimeProvider.System).AskAsync<CommandSucceeded>(new AlertsPull());
         await ReplyWithScopeAsync();
         if (isRepeated)
         {
@@ -30,7 +30,7 @@ public sealed class ApiRequestTests : AkkaTestKit
         async Task ReplyWithScopeAsync()
         {
             var request = await router.ExpectMsgAsync<CallerRequest>();
-            router.Reply(new OperatorDone { Text = request.Caller.Scope!.Describe() });
+            router.Reply(new CommandSucceeded { Text = request.Caller.Scope!.Describe() });
         }
     }
 }

@@ -234,7 +234,7 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
     [InlineData("""{"for": 2, "why": {}, "text": 5, "title": []}""")]
     public async Task Returns_400_with_an_error_message_for_an_invalid_body(string body)
     {
-        // Ending a silence, a session or a recurring maintenance window, or testing a check, does not require a body.
+        // Ending a mute, a session or a recurring maintenance window, or testing a check, does not require a body.
         // The fake seed accepts any object as a config entry.
         var routes = GetRoutes(await GetOpenApiDocumentAsync())
             .Where(r => r.Body is not null

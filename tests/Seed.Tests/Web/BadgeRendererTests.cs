@@ -15,9 +15,9 @@ public sealed class BadgeRendererTests : WebTestKit
             [new ComponentGroup(
                 "Shop",
                 [
-                    new StatusComponent("Website", new() { Nodes = "role=web", Needs = 1 }),
-                    new StatusComponent("Orders & \"bills\" \u0001数", new() { Node = "secret-db", Needs = 1 }),
-                    new StatusComponent("Later", new() { Node = "secret-d", Needs = 1 }),
+                    new StatusComponent("Website", new() { Nodes = "role=web", MinUp = 1 }),
+                    new StatusComponent("Orders & \"bills\" \u0001数", new() { Node = "secret-db", MinUp = 1 }),
+                    new StatusComponent("Later", new() { Node = "secret-d", MinUp = 1 }),
                 ])]);
         return StartAsync(Sys.ActorOf(Props.Create(() => new FakeRouter())), settings, new Uri("https://status.example:8443/monitor/"));
     }
@@ -81,8 +81,8 @@ public sealed class BadgeRendererTests : WebTestKit
         public FakeRouter()
         {
             var nodes = new[] { CreateNode("secret-web", "web", AvailabilityUp), CreateNode("secret-db", "db", AvailabilityDown) };
-            Receive<ServicesQuery>(query => Sender.Tell(CreateComponentHistory(query, DateTimeOffset.UtcNow, nodes)));
-            Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
+            Receive<ComponentsQuery>(query => Sender.Tell(CreateComponentHistory(query, DateTimeOffset.UtcNow, nodes)));
+            Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
             Receive<MaintenanceQuery>(_ => Sender.Tell(new PlannedMaintenances()));
         }
     }

@@ -16,7 +16,7 @@ public sealed class BrowserParityTests
     [InlineData("", "", "device", "sda", true)]
     [InlineData("", "", "device", "server", false)]
     [InlineData("", "", "rack", "?*", false)]
-    public void Silence_previews_agree(string rule, string node, string key, string pattern, bool expected)
+    public void Mute_previews_agree(string rule, string node, string key, string pattern, bool expected)
     {
         var alert = new AlertInfo
         {
@@ -25,12 +25,12 @@ public sealed class BrowserParityTests
             Labels = { ["role"] = "web", ["device"] = "server" },
             Attributes = { ["device"] = "sda" },
         };
-        var silence = new SilenceInfo { Rule = rule, Node = node, Labels = { [key] = pattern } };
+        var mute = new MuteInfo { Rule = rule, Node = node, Labels = { [key] = pattern } };
 
-        Assert.Equal(expected, new Silence(silence, default).Matches(alert));
+        Assert.Equal(expected, new Mute(mute, default).Matches(alert));
         Assert.Equal(expected, bool.Parse(EmbeddedModuleLoader.Evaluate($$"""
             import { matchesSilence } from './js/alerts/model.js';
-            export const result = String(matchesSilence({{silence}}, {{alert}}));
+            export const result = String(matchesSilence({{mute}}, {{alert}}));
             """)));
     }
 
@@ -40,7 +40,7 @@ public sealed class BrowserParityTests
         AlertInfo[] alerts =
         [
             new() { Id = "inhibited", State = AlertState.Firing, Severity = Severity.Critical, Cause = "new" },
-            new() { Id = "acknowledged", State = AlertState.Firing, Severity = Severity.Critical, Acknowledged = new AlertWord() },
+            new() { Id = "acknowledged", State = AlertState.Firing, Severity = Severity.Critical, Acknowledged = new Attribution() },
             new() { Id = "pending", State = AlertState.Pending, Severity = Severity.Critical },
             new() { Id = "warning", State = AlertState.Firing, Severity = Severity.Warning },
             new() { Id = "unknown", State = AlertState.Unknown, Severity = Severity.Critical, SinceMs = 3000 },
@@ -48,7 +48,7 @@ public sealed class BrowserParityTests
             new() { Id = "new", State = AlertState.Firing, Severity = Severity.Critical, SinceMs = 2000 },
         ];
         var objects = alerts.Select(alert => $$"""
-            { id: '{{alert.Id}}', state: '{{alert.State.Word()}}', severity: '{{alert.Severity.Word()}}', cause: '{{alert.Cause}}',
+            { id: '{{alert.Id}}', state: '{{alert.State.ToName()}}', severity: '{{alert.Severity.ToName()}}', cause: '{{alert.Cause}}',
               acknowledged: {{alert.Acknowledged?.ToString() ?? "null"}}, since: new Date({{alert.SinceMs}}).toISOString() }
             """);
         const string Expected = "new,old,unknown,warning,acknowledged,inhibited";

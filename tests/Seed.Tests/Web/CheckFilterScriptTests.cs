@@ -15,21 +15,21 @@ public sealed class CheckFilterScriptTests : IDisposable
         export const compare = (...flags) => compareChecks(...flags.map(flag => ({ state: 'up', has_warning: flag, places: [] })));
         """;
 
-    private static readonly ServiceInfo[] Checks =
+    private static readonly CheckInfo[] Checks =
     [
-        new() { Name = "c1", Kind = CheckKind.Http, Group = "Web shop", Title = "Front page", Standing = new() { State = AvailabilityUp } },
+        new() { Name = "c1", Kind = CheckKind.Http, Group = "Web shop", Title = "Front page", Status = new() { State = AvailabilityUp } },
         new()
         {
             Name = "c2",
             Kind = CheckKind.Tcp,
             Group = "Web blog",
-            Standing = new() { State = AvailabilityUp },
-            Places = { new PlaceSeen { Says = PlaceSays.Bad } },
+            Status = new() { State = AvailabilityUp },
+            Locations = { new LocationStatus { Result = LocationResult.Failed } },
         },
-        new() { Name = "c3", Kind = CheckKind.Ping, Group = "19\" rack", Standing = new() { State = AvailabilityDown, Reason = "lost" } },
-        new() { Name = "c4", Kind = CheckKind.Push, Labels = { ["group"] = "jobs" }, Standing = new() { State = AvailabilityJoining } },
-        new() { Name = "c5", Kind = CheckKind.Dns, Labels = { ["type"] = "mx" }, Standing = new() { State = AvailabilityExpectedOff } },
-        new() { Name = "c6", Kind = CheckKind.Http, Target = "https://old.example/", Standing = CheckFilter.PausedStatus },
+        new() { Name = "c3", Kind = CheckKind.Ping, Group = "19\" rack", Status = new() { State = AvailabilityDown, Reason = "lost" } },
+        new() { Name = "c4", Kind = CheckKind.Push, Labels = { ["group"] = "jobs" }, Status = new() { State = AvailabilityJoining } },
+        new() { Name = "c5", Kind = CheckKind.Dns, Labels = { ["type"] = "mx" }, Status = new() { State = AvailabilityExpectedOff } },
+        new() { Name = "c6", Kind = CheckKind.Http, Target = "https://old.example/", Status = CheckFilter.PausedStatus },
     ];
 
     private readonly Engine _engine = new();

@@ -23,15 +23,15 @@ public sealed class ColumnarFleetSerializerTests
         {
             NodeId = $"n-{i}",
             Identity = new NodeIdentity { Name = $"web-{i:0000}", Labels = { ["rack"] = $"r{i % 20}" } },
-            Standing = new NodeStanding { State = AvailabilityUp, SinceMs = Now - _random.Next(), Availability24H = 1 },
-            Vitals = CreateVitals(),
+            Status = new NodeStatus { State = AvailabilityUp, SinceMs = Now - _random.Next(), Availability24H = 1 },
+            Summary = CreateSummary(),
         }));
     }
 
     [Fact]
     public void A_delta_is_under_10_kB_when_all_values_of_1000_nodes_change()
     {
-        ApplyFrame(_fleet.Rows.Select(r => new FleetNode { NodeId = r.Id, Vitals = CreateVitals() }));
+        ApplyFrame(_fleet.Rows.Select(r => new FleetNode { NodeId = r.Id, Summary = CreateSummary() }));
         var (full, delta) = (WriteFrame(0).Bytes, WriteFrame(1).Bytes);
         _output.WriteLine($"whole {full} bytes, changes {delta} bytes");
         Assert.InRange(delta, 1_000, 10_000);
@@ -42,7 +42,7 @@ public sealed class ColumnarFleetSerializerTests
     public void A_late_sample_produces_a_delta_with_only_its_changed_values()
     {
         var late = _fleet.Find("n-3")!;
-        ApplyFrame([new FleetNode { NodeId = late.Id, Vitals = new NodeVitals(late.Metrics) { Load1 = 17.04f } }]);
+        ApplyFrame([new FleetNode { NodeId = late.Id, Summary = new NodeSummary(late.Metrics) { Load1 = 17.04f } }]);
         var (bytes, frame) = WriteFrame(1);
         Assert.InRange(bytes, 1, 400);
         Assert.False(frame.TryGetProperty("cpu", out _));
@@ -54,8 +54,8 @@ public sealed class ColumnarFleetSerializerTests
     [InlineData(0.6f, 0.99f, "disk_shows_metadata")]
     public void Marks_a_disk_value_that_is_not_disk_space(float inodes, float metadata, string column)
     {
-        var vitals = new NodeVitals(CreateVitals()) { Disk = 0.1f, Inodes = inodes, DiskMetadata = metadata };
-        ApplyFrame([new FleetNode { NodeId = "n-1", Vitals = vitals }]);
+        var summary = new NodeSummary(CreateSummary()) { Disk = 0.1f, Inodes = inodes, DiskMetadata = metadata };
+        ApplyFrame([new FleetNode { NodeId = "n-1", Summary = summary }]);
 
         Assert.Equal("99", GetColumnValues(WriteFrame(0).Json, "disk")[1]);
         Assert.Equal(["0", "1", "0"], GetColumnValues(WriteFrame(0).Json, column).Take(3));
@@ -65,8 +65,8 @@ public sealed class ColumnarFleetSerializerTests
     public void A_client_that_missed_frames_receives_all_accumulated_changes()
     {
         ApplyFrame(
-            [new FleetNode { NodeId = "n-1", Standing = new NodeStanding { State = AvailabilityDown, SinceMs = Now, Reason = "silent" } }]);
-        ApplyFrame([new FleetNode { NodeId = "n-2", Standing = new NodeStanding { State = AvailabilityLeft, SinceMs = Now } }]);
+            [new FleetNode { NodeId = "n-1", Status = new NodeStatus { State = AvailabilityDown, SinceMs = Now, Reason = "silent" } }]);
+        ApplyFrame([new FleetNode { NodeId = "n-2", Status = new NodeStatus { State = AvailabilityLeft, SinceMs = Now } }]);
         Assert.Equal(["-1", "down", "left", "-1"], GetColumnValues(WriteFrame(1).Json, "state").Take(4));
         Assert.Equal(["-1", "-1", "left", "-1"], GetColumnValues(WriteFrame(2).Json, "state").Take(4));
         Assert.Equal("silent", GetColumnValues(WriteFrame(1).Json, "reason")[1]);
@@ -84,7 +84,7 @@ public sealed class ColumnarFleetSerializerTests
     [Fact]
     public void Marks_each_node_with_its_most_severe_unacknowledged_alert_and_counts_unavailable_nodes()
     {
-        ApplyFrame([new FleetNode { NodeId = "n-5", Standing = new NodeStanding { State = AvailabilityDown } }]);
+        ApplyFrame([new FleetNode { NodeId = "n-5", Status = new NodeStatus { State = AvailabilityDown } }]);
         var alerts = new AlertListState();
         var frame = new AlertsFrame { Full = true };
         frame.Alerts.Add(
@@ -129,9 +129,9 @@ public sealed class ColumnarFleetSerializerTests
         return (bytes.Length, JsonSerializer.Deserialize<JsonElement>(decompressed));
     }
 
-    private NodeVitals CreateVitals()
+    private NodeSummary CreateSummary()
     {
-        return new NodeVitals
+        return new NodeSummary
         {
             TimeMs = Now,
             Cpu = NextRatio(),

@@ -69,6 +69,6 @@ public sealed class ErrorPageTests : WebTestKit
     /// <summary>Responds with the wrong message type, which is an internal error.</summary>
     private sealed class FailingRouter : ReceiveActor
     {
-        public FailingRouter() => ReceiveAny(_ => Sender.Tell(new EventsAnswer()));
+        public FailingRouter() => ReceiveAny(_ => Sender.Tell(new EventsResponse()));
     }
 }

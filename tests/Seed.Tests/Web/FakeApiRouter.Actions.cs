@@ -4,7 +4,7 @@ internal sealed partial class FakeApiRouter
 {
     private void AnswerActions()
     {
-        ReplyTo<ActionsQuery>(new ActionsAllowed
+        ReplyTo<ActionsQuery>(new AllowedActions
         {
             Ticket = ulong.MaxValue,
             Actions = { new AllowedAction { Verb = "restart", Target = "nginx.service", State = "active (running)" } },
@@ -17,7 +17,7 @@ internal sealed partial class FakeApiRouter
             Cursor = "5f0c",
         });
         ReplyTo<LogPoll>(new LogResults { Cursor = "9a41" });
-        ReplyTo<DoAction>(new ActionOutput { Id = ulong.MaxValue });
+        ReplyTo<RunAction>(new ActionOutput { Id = ulong.MaxValue });
         ReplyTo<ActionNext>(new ActionOutput
         {
             Id = ulong.MaxValue,
@@ -33,13 +33,13 @@ internal sealed partial class FakeApiRouter
             BatchSize = 1,
             Nodes = { new RolloutNode { Name = "web-1", State = "ready", Text = "active (running)" } },
         });
-        ReplyTo<RemoveNodes>(new OperatorDone { Text = "Retired web-1" });
+        ReplyTo<RemoveNodes>(new CommandSucceeded { Text = "Retired web-1" });
         ReplyTo<ListRetiredNodes>(new RetiredNodeList
         {
             Total = 1,
             Nodes = { new RetiredNode { NodeId = "id-9", Name = "web-9", FirstSeenMs = 1_000, LastSeenMs = 2_000, RetiredMs = 3_000 } },
         });
-        ReplyTo<RenameNode>(new OperatorDone { Text = "Renamed web-1 to db-1", Warnings = { "users/ann selects web-1 but not db-1" } });
-        ReplyTo<LabelNodes>(new OperatorDone { Text = "Updated the labels of 1 node: web-1" });
+        ReplyTo<RenameNode>(new CommandSucceeded { Text = "Renamed web-1 to db-1", Warnings = { "users/ann selects web-1 but not db-1" } });
+        ReplyTo<LabelNodes>(new CommandSucceeded { Text = "Updated the labels of 1 node: web-1" });
     }
 }

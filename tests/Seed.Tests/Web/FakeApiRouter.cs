@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Web;
 internal sealed partial class FakeApiRouter : ReceiveActor
 {
     public const long NowMs = 1_766_094_540_123;
-    private static readonly NodeStanding EmptyStatus = new()
+    private static readonly NodeStatus EmptyStatus = new()
     {
         Availability1H = double.NaN,
         Availability24H = double.NaN,
@@ -12,7 +12,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         Availability30D = double.NaN,
     };
 
-    private static readonly NodeStanding UpStatus = new()
+    private static readonly NodeStatus UpStatus = new()
     {
         State = AvailabilityUp,
         SinceMs = NowMs,
@@ -40,8 +40,8 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                 BootedMs = NowMs - 1,
                 Labels = { ["role"] = "web", ["rack"] = "a5" },
             },
-            Standing = UpStatus,
-            Vitals = new NodeVitals
+            Status = UpStatus,
+            Summary = new NodeSummary
             {
                 TimeMs = NowMs + 1,
                 Cpu = 0.1f,
@@ -55,7 +55,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                 WriteBytesPerS = 1e9,
             },
         };
-        var minimal = new FleetNode { NodeId = "n-2 \"a\\b\"", Standing = EmptyStatus };
+        var minimal = new FleetNode { NodeId = "n-2 \"a\\b\"", Status = EmptyStatus };
         var status = new StatusSummary
         {
             Severity = Severity.Critical,
@@ -127,8 +127,8 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         });
         Receive<HistoryQuery>(
             query => query.Node == "echo",
-            query => Sender.Tell(new HistoryAnswer { Series = { query.Selectors.Select(s => new HistorySeries { Selector = s }) } }));
-        ReplyTo<HistoryQuery>(new HistoryAnswer
+            query => Sender.Tell(new HistoryResponse { Series = { query.Selectors.Select(s => new HistorySeries { Selector = s }) } }));
+        ReplyTo<HistoryQuery>(new HistoryResponse
         {
             Node = "web-1",
             StepMs = 1_500,
@@ -161,7 +161,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Variables = { new BoardVariable { Name = "node", Multiple = true, Options = { "web-1" } } },
             Panels = { new BoardPanel { Type = "line", Title = "CPU", Width = 12, Unit = "1", Data = new() { Series = { line } } } },
         });
-        ReplyTo<TopQuery>(new TopAnswer
+        ReplyTo<TopQuery>(new TopResponse
         {
             FromMs = NowMs - 4,
             ToMs = NowMs,
@@ -176,7 +176,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                 new TopEntry { Node = "db-1", Last = double.NaN },
             },
         });
-        ReplyTo<ReplayQuery>(new ReplayAnswer
+        ReplyTo<ReplayQuery>(new ReplayResponse
         {
             FromMs = NowMs - 4,
             ToMs = NowMs,
@@ -196,13 +196,14 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                 new ReplayedSeries { Node = "db-1", Threshold = double.NaN, ClearThreshold = double.NaN },
             },
         });
-        var orders = new ServicePast { SinceMs = NowMs, Spells = { new ServiceSpell { State = ServiceState.Down, FromMs = NowMs } } };
-        ReplyTo<ServicesQuery>(new ServicesPast { Services = { orders } });
+        var orders =
+            new ComponentHistory { SinceMs = NowMs, Periods = { new ComponentPeriod { State = ComponentState.Down, FromMs = NowMs } } };
+        ReplyTo<ComponentsQuery>(new ComponentHistories { Components = { orders } });
         var down = new StateChanged { TimeMs = NowMs, NodeId = "n-1", Name = "web-1", To = AvailabilityDown, Reason = "no heartbeat" };
-        ReplyTo<EventsQuery>(new EventsAnswer
+        ReplyTo<EventsQuery>(new EventsResponse
         {
             Transitions = { down },
-            Services = { new StateChanged(down) { NodeId = "service:shop", Name = "shop", From = AvailabilityUp } },
+            Checks = { new StateChanged(down) { NodeId = "service:shop", Name = "shop", From = AvailabilityUp } },
             Corrections =
             {
                 new CorrectionEvent
@@ -211,10 +212,10 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                     Correction = new() { TimeMs = NowMs, FromMs = NowMs - 1, ToMs = NowMs, State = AvailabilityDown, Reason = "shut down" },
                 },
             },
-            Refusals = { new ClaimRefused { TimeMs = NowMs, Name = "web-1", ClaimedBy = "10.0.0.9" } },
-            Maintenance = { new MaintenanceSet { NodeId = "n-1", FromMs = NowMs, ToMs = NowMs + 1, Who = "ann" } },
+            Refusals = { new AdmissionRejected { TimeMs = NowMs, Name = "web-1", ClaimedBy = "10.0.0.9" } },
+            Maintenance = { new MaintenanceSet { NodeId = "n-1", FromMs = NowMs, ToMs = NowMs + 1, User = "ann" } },
         });
-        var annotation = new AlertWord { Who = "ann", TimeMs = NowMs, Why = "the disk is being replaced" };
+        var annotation = new Attribution { User = "ann", TimeMs = NowMs, Reason = "the disk is being replaced" };
         var firing = new AlertInfo
         {
             Id = "a17",
@@ -231,14 +232,14 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             FiredMs = NowMs - 1,
             ResolvedMs = NowMs,
             Ended = "cleared",
-            SilencedUntilMs = NowMs + 1,
-            SilenceId = "s3",
+            MutedUntilMs = NowMs + 1,
+            MuteId = "s3",
             Held = true,
             Cause = "a16",
-            Incident = "i12",
+            GroupId = "i12",
             Flapping = true,
             Acknowledged = annotation,
-            Told = { "oncall" },
+            Notified = { "oncall" },
             DelayReasons = { "muted by ann (s2)" },
             RecoveryDeliveries = { new AlertDelivery { Receiver = "oncall", State = DeliveryState.Waiting, IsRecovery = true } },
             Deliveries =
@@ -256,10 +257,10 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Labels = { ["role"] = "db" },
             Attributes = { ["mountpoint"] = "/var" },
         };
-        var restart = new MachineAction
+        var restart = new ActionRecord
         {
             Id = 7,
-            Word = annotation,
+            Attribution = annotation,
             Node = "web-1",
             Verb = "restart",
             Target = "nginx.service",
@@ -268,24 +269,24 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Outcome = "active (running)",
         };
         firing.Actions.Add(restart);
-        ReplyTo<AlertsQuery>(new AlertsAnswer
+        ReplyTo<AlertsQuery>(new AlertsResponse
         {
             Alerts = { firing },
-            Deeds =
+            OperatorEvents =
             {
-                new AlertDeed { Word = annotation, What = "acknowledged a17" },
-                new AlertDeed { Word = annotation, What = ActionWords.Say(restart), Action = restart },
+                new OperatorEvent { Attribution = annotation, Description = "acknowledged a17" },
+                new OperatorEvent { Attribution = annotation, Description = ActionText.Format(restart), Action = restart },
             },
         });
-        var silence = new SilenceInfo { Id = "s3", Rule = "disk-*", Node = "db-*", AlertId = "a17", UntilMs = NowMs, Set = annotation };
-        silence.Labels.Add("role", "db");
+        var mute = new MuteInfo { Id = "s3", Rule = "disk-*", Node = "db-*", AlertId = "a17", UntilMs = NowMs, Set = annotation };
+        mute.Labels.Add("role", "db");
         ReplyTo<AlertsPull>(new AlertsFrame
         {
             TimeMs = NowMs,
             Counts = new AlertCounts { Critical = 2, Warning = 1, Acknowledged = 4 },
             Alerts = { firing, new AlertInfo { State = AlertState.Pending, Value = double.NaN } },
-            Silences = { silence, new SilenceInfo { Id = "s4", UntilMs = NowMs } },
-            Troubles = { new ReceiverTrouble { Receiver = "oncall", Error = "connection refused" } },
+            Mutes = { mute, new MuteInfo { Id = "s4", UntilMs = NowMs } },
+            ReceiverErrors = { new ReceiverError { Receiver = "oncall", Error = "connection refused" } },
             RulesProblem = "rules.conf:1:1: expected a key",
         });
         var checkResult = new CheckResult
@@ -294,7 +295,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Status = 200,
             Reason = "slow",
             CertificateUntilMs = NowMs + 1,
-            Phases = new CheckPhases { DnsUs = 1, ConnectUs = 20, TlsUs = 300, FirstByteUs = 4_000, AllUs = 51_234 },
+            Phases = new CheckPhases { DnsUs = 1, ConnectUs = 20, TlsUs = 300, FirstByteUs = 4_000, TotalUs = 51_234 },
         };
         ReplyTo<DiskUsageQuery>(DiskUsage.Parser.ParseJson("""
             {
@@ -374,25 +375,27 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             Backups = { new BackupInfo { Kind = "seed", TimeMs = NowMs, File = "/var/backups/a.backup", Bytes = 4096 } },
         };
         ReplyTo<SeedListQuery>(new SeedList { Seeds = { leader, new SeedStatus { Name = "b", Address = "10.0.0.2:4053" } } });
-        var goodLocation = new PlaceSeen { Node = "oslo", Says = PlaceSays.Good, SinceMs = NowMs - 1, Last = checkResult };
+        var goodLocation = new LocationStatus { Node = "oslo", Result = LocationResult.Passed, SinceMs = NowMs - 1, Last = checkResult };
         ReplyTo<ChecksPull>(new ChecksFrame
         {
             TimeMs = NowMs,
             Problem = "checks.conf:1:1: expected a key",
-            Services =
+            Checks =
             {
-                new ServiceInfo
+                new CheckInfo
                 {
-                    Name = "shop", Kind = CheckKind.Http, Target = "https://shop.example/", Machine = "web-1", Standing = UpStatus,
-                    Places = { goodLocation, new PlaceSeen { Node = "paris" } },
+                    Name = "shop", Kind = CheckKind.Http, Target = "https://shop.example/", HostNode = "web-1", Status = UpStatus,
+                    Locations = { goodLocation, new LocationStatus { Node = "paris" } },
                 },
-                new ServiceInfo { Name = "mail", Standing = EmptyStatus },
+                new CheckInfo { Name = "mail", Status = EmptyStatus },
             },
         });
         ReplyTo<PushUrlQuery>(new PushUrl { Url = "https://monitor.example/api/push/token" });
-        ReplyTo<TestCheckDraft>(new CheckTried { Places = { new PlaceSeen { Node = "oslo", Last = checkResult } } });
-        ReplyTo<MutesQuery>(new MuteList { Total = 1, Mutes = { new Mute { Kind = "maintenance", Reason = "upgrade", UntilMs = 1 } } });
-        ReplyTo<TryCheck>(new CheckTried { Places = { new PlaceSeen { Node = "oslo", Last = checkResult }, new PlaceSeen() } });
+        ReplyTo<TestCheckDraft>(new CheckTestResult { Locations = { new LocationStatus { Node = "oslo", Last = checkResult } } });
+        ReplyTo<MutesQuery>(
+            new MuteList { Total = 1, Mutes = { new MuteListEntry { Kind = "maintenance", Reason = "upgrade", UntilMs = 1 } } });
+        ReplyTo<TestCheck>(
+            new CheckTestResult { Locations = { new LocationStatus { Node = "oslo", Last = checkResult }, new LocationStatus() } });
         var outage = new CheckPeriod { State = AvailabilityState.AvailabilityDown, FromMs = NowMs - 1, ToMs = NowMs, Reason = "timed out" };
         var timeline = new CheckTimeline { Check = "shop", Periods = { outage }, DownMs = 1, OutageCount = 1 };
         timeline.Outages.Add(new OutageSpan { FromMs = outage.FromMs, ToMs = outage.ToMs, Reason = outage.Reason });
@@ -406,7 +409,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                     Name = "updates",
                     Nodes = "web-*",
                     When = "first sunday 02:00 to 04:00, Europe/Berlin",
-                    Why = "kernel upgrade",
+                    Reason = "kernel upgrade",
                     FromMs = NowMs - 1,
                     ToMs = NowMs,
                 },
@@ -458,9 +461,9 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         });
         var fleetToken = new JoinTokenInfo { Id = "0a1b2c3d", Role = "agent", State = "active", NamePattern = "web-*", Fleet = true };
         ReplyTo<ListJoinTokens>(new JoinTokenList { Items = { fleetToken } });
-        ReplyTo<RevokeJoinToken>(new OperatorDone { Text = "revoked token 0a1b2c3d" });
-        ReplyTo<MakeToken>(new OperatorDone { Text = "NodeAgent join 10.0.0.1:4053 --token cm1.example" });
-        ReceiveAny(_ => Sender.Tell(new OperatorDone { Text = "done" }));
+        ReplyTo<RevokeJoinToken>(new CommandSucceeded { Text = "revoked token 0a1b2c3d" });
+        ReplyTo<CreateJoinToken>(new CommandSucceeded { Text = "NodeAgent join 10.0.0.1:4053 --token cm1.example" });
+        ReceiveAny(_ => Sender.Tell(new CommandSucceeded { Text = "done" }));
     }
 
     private static WorkloadList CreateApplications()

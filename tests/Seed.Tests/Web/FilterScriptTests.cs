@@ -91,7 +91,7 @@ public sealed class FilterScriptTests : IDisposable
         [
             "role=web", "!canary=true", "version:9", "nothing", "db.example:5432", "https://shop.example/",
             .. SummaryColumn.All.Select(column => $"{column.FilterWord}>9000000"),
-            .. Enum.GetValues<AvailabilityState>().SelectMany(state => new[] { state.Word(), Client.Formatting.StateNames.Format(state) })
+            .. Enum.GetValues<AvailabilityState>().SelectMany(state => new[] { state.ToName(), Client.Formatting.StateNames.Format(state) })
                 .Select(state => $"state:{state}"),
         ];
         Assert.All(filters, filter => Assert.Null(NodeFilter.Parse(filter).FindError(_fleet.Rows)));
@@ -123,8 +123,8 @@ public sealed class FilterScriptTests : IDisposable
         {
             NodeId = name,
             Identity = identity,
-            Standing = new NodeStanding { State = state },
-            Vitals = !isUp ? null : new NodeVitals
+            Status = new NodeStatus { State = state },
+            Summary = !isUp ? null : new NodeSummary
             {
                 TimeMs = 1,
                 Cpu = 0.5f,

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Tests.Web;
 /// <summary>Passes the seed's node response to the script that formats the hardware table.</summary>
 public sealed class HardwareTableTests
 {
-    private readonly NodeDetail _detail = new() { Node = new() { Identity = new(), Standing = new() } };
+    private readonly NodeDetail _detail = new() { Node = new() { Identity = new(), Status = new() } };
 
     [Fact]
     public void Lists_faulty_components_first()

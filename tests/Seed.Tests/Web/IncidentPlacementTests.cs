@@ -149,10 +149,10 @@ public sealed class IncidentPlacementTests : ConfigTestBase
     }
 
     [Theory]
-    [InlineData("VPN.check = other", ServiceState.Unknown)]
-    [InlineData("VPN.check = vpn", ServiceState.Limited)]
+    [InlineData("VPN.check = other", ComponentState.Unknown)]
+    [InlineData("VPN.check = vpn", ComponentState.Degraded)]
     public void An_incident_of_a_removed_component_affects_only_the_same_component_when_the_name_returns(
-        string component, ServiceState expected)
+        string component, ComponentState expected)
     {
         Open(pages: "", "VPN");
 
@@ -163,7 +163,7 @@ public sealed class IncidentPlacementTests : ConfigTestBase
         var page = pages.Single(candidate => candidate.Name == "bigcorp");
         var incidents = _incidents.Current.ForPage(page, pages);
         var now = DateTimeOffset.UnixEpoch.AddYears(1);
-        var snapshot = new StatusPageSnapshot(page, new Dictionary<string, ServicePast>(), incidents, now, TimeZoneInfo.Utc);
+        var snapshot = new StatusPageSnapshot(page, new Dictionary<string, ComponentHistory>(), incidents, now, TimeZoneInfo.Utc);
         Assert.Equal(("bigcorp VPN", expected), (Describe(), snapshot.GetState(page.Components.Single())));
     }
 

@@ -41,7 +41,7 @@ public sealed class LiveFeedTests : AkkaTestKit
         _router.Reply(CreateFrame(1));
         Assert.True(_router.ExpectMsg<FleetPull>() is { KnownVersion: 1, StatusVersion: 5 });
         Assert.False(next.IsCompleted);
-        _router.Reply(CreateFrame(2, new FleetNode { NodeId = "n-2", Vitals = new NodeVitals { TimeMs = _timeMs, Cpu = 0.5f } }));
+        _router.Reply(CreateFrame(2, new FleetNode { NodeId = "n-2", Summary = new NodeSummary { TimeMs = _timeMs, Cpu = 0.5f } }));
         _router.ExpectMsg<AlertsPull>();
         _router.Reply(new QueryRefused { Text = "alerts are still loading" });
         Assert.Equal(["web-2"], (await next).UpdatedNodes);

@@ -13,7 +13,7 @@ public sealed class NodeViewModelTests
         Node = new FleetNode
         {
             Identity = new NodeIdentity { Name = "web-1", Cores = 2, MemoryBytes = 1 << 30 },
-            Standing = new NodeStanding { State = AvailabilityState.AvailabilityUp },
+            Status = new NodeStatus { State = AvailabilityState.AvailabilityUp },
         },
     };
 
@@ -56,7 +56,7 @@ public sealed class NodeViewModelTests
     [InlineData(AvailabilityState.AvailabilityJoining, "")]
     public void A_node_without_current_series_has_the_default_charts_unless_a_sample_is_expected(AvailabilityState state, string expected)
     {
-        _detail.Node.Standing.State = state;
+        _detail.Node.Status.State = state;
 
         Assert.Equal(expected, string.Join(',', Charts.GetOverviewCharts().Select(chart => chart.Title)));
     }

@@ -19,7 +19,7 @@ public sealed class PrometheusApplicationSeriesTests
         AddNode("b", 2, Requests, RateColumns.Describe(Requests), CreateGauge(Application), CreateGauge());
         AddNode("a", 1, Requests, CreateGauge(Application));
         AddNode("down", 3, Requests);
-        _table.Apply(new NodeStatusChanged("id-down", null, new NodeStanding { State = AvailabilityDown }));
+        _table.Apply(new NodeStatusChanged("id-down", null, new NodeStatus { State = AvailabilityDown }));
         Assert.Equal(
             [
                 """nginx_requests_total{node="a",application="x"} 1""",
@@ -66,8 +66,8 @@ public sealed class PrometheusApplicationSeriesTests
     private void AddNode(string name, long value, params MetricDescriptor[] metrics)
     {
         var sample = new Sample(1_000, [.. metrics.Select(_ => value)], []);
-        _table.Apply(new NodeStatusChanged($"id-{name}", new NodeIdentity { Name = name }, new NodeStanding { State = AvailabilityUp }));
-        _table.Apply(new NodeSampleReceived($"id-{name}", 1, new MetricSchema(metrics), sample, new NodeVitals { Applications = 1 }));
+        _table.Apply(new NodeStatusChanged($"id-{name}", new NodeIdentity { Name = name }, new NodeStatus { State = AvailabilityUp }));
+        _table.Apply(new NodeSampleReceived($"id-{name}", 1, new MetricSchema(metrics), sample, new NodeSummary { Applications = 1 }));
     }
 
     private async Task<List<string>> ReadAsync(int maxPageBytes = 1, int maxLength = 10_000, ResolvedScope? scope = null)

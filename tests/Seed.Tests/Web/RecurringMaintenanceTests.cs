@@ -130,7 +130,7 @@ public sealed class RecurringMaintenanceTests : ConfigTestBase
         _windows = AnnouncedWindow.List(plans, _incidents.CanceledWindows, _windows, now.ToUnixTimeMilliseconds());
         var page = StatusPageSettings.ParseAll(_settings.Current).Pages.Single(candidate => candidate.Name == pageName);
         var incidents = _incidents.Current.WithRecurringMaintenance(_windows.Where(window => window.IsOn(pageName)));
-        var snapshot = new StatusPageSnapshot(page, new Dictionary<string, ServicePast>(), incidents, now, TimeZoneInfo.Utc);
+        var snapshot = new StatusPageSnapshot(page, new Dictionary<string, ComponentHistory>(), incidents, now, TimeZoneInfo.Utc);
         using var stream = new MemoryStream(StatusPageFeedWriter.Write(snapshot));
         return
         [

@@ -17,8 +17,8 @@ public sealed class StatusPageServiceTests : WebTestKit
             [new ComponentGroup(
                 "Shop",
                 [
-                    new StatusComponent("Website", new() { Nodes = "role=web", Needs = 1 }),
-                    new StatusComponent("Orders & bills", new() { Nodes = "role=db", Needs = 1 }),
+                    new StatusComponent("Website", new() { Nodes = "role=web", MinUp = 1 }),
+                    new StatusComponent("Orders & bills", new() { Nodes = "role=db", MinUp = 1 }),
                 ])]);
         return StartAsync(Sys.ActorOf(Props.Create(() => new FakeRouter())), settings);
     }
@@ -192,11 +192,11 @@ public sealed class StatusPageServiceTests : WebTestKit
         public FakeRouter()
         {
             var nodes = new[] { CreateNode("secret-web", "web", AvailabilityUp), CreateNode("secret-db", "db", AvailabilityDown) };
-            Receive<ServicesQuery>(query => Sender.Tell(CreateComponentHistory(query, DateTimeOffset.UtcNow, nodes)));
+            Receive<ComponentsQuery>(query => Sender.Tell(CreateComponentHistory(query, DateTimeOffset.UtcNow, nodes)));
             Receive<MaintenanceQuery>(_ => Sender.Tell(new PlannedMaintenances()));
-            Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
+            Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
             Receive<AlertsQuery>(
-                q => Sender.Tell(new AlertsAnswer { Alerts = { new AlertInfo { Id = q.Id, State = AlertState.Resolved } } }));
+                q => Sender.Tell(new AlertsResponse { Alerts = { new AlertInfo { Id = q.Id, State = AlertState.Resolved } } }));
         }
     }
 }

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerting.Notifications.Formatting;
 using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.Web.StatusPage;
-using Past = System.Collections.Immutable.ImmutableDictionary<string, ClusterMonitor.Messages.ServicePast>;
+using Past = System.Collections.Immutable.ImmutableDictionary<string, ClusterMonitor.Messages.ComponentHistory>;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Tests.Web;
 public sealed class StatusPageSnapshotTests
 {
     private static readonly TimeZoneInfo Berlin = TestTimeZones.Find("Europe/Berlin");
-    private static readonly StatusComponent Website = new("Website", new() { Nodes = "role=web", Needs = 1 });
+    private static readonly StatusComponent Website = new("Website", new() { Nodes = "role=web", MinUp = 1 });
     private static readonly Past EmptyHistory = Past.Empty;
     private static readonly StatusPageSettings Settings = new("Nordhafen", [new("Shop", [Website])]);
 
@@ -43,7 +43,7 @@ public sealed class StatusPageSnapshotTests
     {
         var startMs = At("2026-10-20T00:00+02:00").ToUnixTimeMilliseconds();
         var history = CreateOutageHistory(startMs, startMs + (hours * 3_600_000L));
-        history["Website"].Spells[0].State = ServiceState.Unknown;
+        history["Website"].Periods[0].State = ComponentState.Unknown;
         Assert.Contains(expected, RenderHtml(IncidentsDocument.Empty, history), StringComparison.Ordinal);
     }
 
@@ -133,8 +133,8 @@ public sealed class StatusPageSnapshotTests
 
     private static Past CreateOutageHistory(long fromMs, long toMs)
     {
-        var outage = new ServiceSpell { State = ServiceState.Down, FromMs = fromMs, ToMs = toMs };
-        return EmptyHistory.Add("Website", new ServicePast { SinceMs = 1, Spells = { outage } });
+        var outage = new ComponentPeriod { State = ComponentState.Down, FromMs = fromMs, ToMs = toMs };
+        return EmptyHistory.Add("Website", new ComponentHistory { SinceMs = 1, Periods = { outage } });
     }
 
     [Theory]
@@ -169,7 +169,7 @@ public sealed class StatusPageSnapshotTests
         var backup = ComponentUptimeCalculator.CreateUnknownHistory(start.ToUnixTimeMilliseconds());
         backup.IsPaused = isPaused;
         var incidents = hasIncident ? OpenIncident(new Incident(0, "Title", [], "", start, null, null, [])) : IncidentsDocument.Empty;
-        var state = CreateState(incidents, EmptyHistory.Add("Website", new ServicePast()).Add("Backup", backup)) with
+        var state = CreateState(incidents, EmptyHistory.Add("Website", new ComponentHistory()).Add("Backup", backup)) with
         {
             Settings = new("Nordhafen", [new("Shop", [Website, new("Backup", new() { Check = "backup" })])]),
         };
@@ -206,7 +206,7 @@ public sealed class StatusPageSnapshotTests
         long At(int hours) => now.AddHours(hours).ToUnixTimeMilliseconds();
         PlannedMaintenance[] plans =
         [
-            new PlannedMaintenance { Name = "secret", Why = "secret", FromMs = At(1), ToMs = At(2) },
+            new PlannedMaintenance { Name = "secret", Reason = "secret", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "disks", Announcement = "New disks", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "kernels", Announcement = "New kernels", FromMs = At(-1), ToMs = At(1) },
             new PlannedMaintenance { Name = "over", Announcement = "No upcoming window" },

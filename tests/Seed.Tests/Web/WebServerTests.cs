@@ -25,7 +25,7 @@ public sealed class WebServerTests : WebTestKit
         var problems = TestProblems.Create();
         var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(seedIdentity, membership, TimeProvider.System, null, problems)));
         var identity = new NodeIdentity { Name = NodeName, Labels = { ["role"] = "</script><b>\"" } };
-        fleet.Tell(new NodeStatusChanged("id-1", identity, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
+        fleet.Tell(new NodeStatusChanged("id-1", identity, new NodeStatus { State = AvailabilityUp }), ActorRefs.NoSender);
         var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System)
         {
             RetiredNodes = null,

@@ -98,7 +98,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         {
             [c.Selector.Check.Length > 0 ? "check" : c.Selector.Node.Length > 0 ? "node" : "nodes"] =
                 c.Selector.Check + c.Selector.Node + c.Selector.Nodes,
-            ["min-up"] = Math.Max(1, c.Selector.Needs),
+            ["min-up"] = Math.Max(1, c.Selector.MinUp),
         }));
         return new ConfigChange(SharedKinds.StatusPages, page.Name, JsonSerializer.Serialize(new { title = page.Title, groups }));
     }
@@ -145,18 +145,18 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         new() { SeedIncarnation = 1, Version = 1, Full = true, Nodes = { nodes } };
 
     /// <summary>Creates a component history in which every node and check has been in its current state for one minute.</summary>
-    private protected static ServicesPast CreateComponentHistory(
-        ServicesQuery query, DateTimeOffset now, IEnumerable<FleetNode> nodes, params ServiceInfo[] checks)
+    private protected static ComponentHistories CreateComponentHistory(
+        ComponentsQuery query, DateTimeOffset now, IEnumerable<FleetNode> nodes, params CheckInfo[] checks)
     {
         var nowMs = now.ToUnixTimeMilliseconds();
         return ComponentUptimeCalculator.Calculate(
             query,
-            [.. nodes.Select(n => CreateTimeline(n.NodeId, n.Standing) with { Identity = n.Identity })],
-            [.. checks.Select(c => CreateTimeline(c.Name, c.Standing))],
+            [.. nodes.Select(n => CreateTimeline(n.NodeId, n.Status) with { Identity = n.Identity })],
+            [.. checks.Select(c => CreateTimeline(c.Name, c.Status))],
             [],
             nowMs);
 
-        StateTimeline CreateTimeline(string name, NodeStanding status) =>
+        StateTimeline CreateTimeline(string name, NodeStatus status) =>
             new(name, name, [new StateInterval(status.State, nowMs - 60_000, nowMs, "")]);
     }
 
@@ -165,6 +165,6 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     {
         NodeId = name,
         Identity = new NodeIdentity { Name = name, Address = "10.9.8.7:1", Labels = { ["role"] = role } },
-        Standing = new NodeStanding { State = state, Reason = "the secret switch" },
+        Status = new NodeStatus { State = state, Reason = "the secret switch" },
     };
 }

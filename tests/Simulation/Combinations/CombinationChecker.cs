@@ -49,7 +49,7 @@ internal sealed class CombinationChecker(Combination combination, CombinationRun
             foreach (var violation in violations.OfType<string>())
             {
                 var startMs = (run.Fleet.Time.GetUtcNow() - run.Fleet.Time.Elapsed).ToUnixTimeMilliseconds();
-                var history = spans.Select(span => $"{(span.FromMs - startMs) / 1000.0:0.0} {span.State.Word()}");
+                var history = spans.Select(span => $"{(span.FromMs - startMs) / 1000.0:0.0} {span.State.ToName()}");
                 yield return $"{name} {violation}; history: {string.Join(", ", history)}";
             }
         }

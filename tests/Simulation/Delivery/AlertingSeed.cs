@@ -60,7 +60,7 @@ internal sealed class AlertingSeed(string name, SimulatedTime time, Random rando
         var target = peer._alerts;
         Tell(new PeerConnected(peer.Name, new CallbackRef(message =>
         {
-            var copy = AlertsSaid.Parser.ParseFrom(Google.Protobuf.MessageExtensions.ToByteArray((AlertsSaid)message));
+            var copy = AlertsUpdate.Parser.ParseFrom(Google.Protobuf.MessageExtensions.ToByteArray((AlertsUpdate)message));
             time.After(TimeSpan.FromMilliseconds(1), () => target.Tell(new PeerMessage(name, copy), ActorRefs.NoSender));
         })));
     }

@@ -43,7 +43,8 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
         foreach (var alert in alerts)
         {
             var delivered = alert.Deliveries.Where(delivery => delivery.State == DeliveryState.Delivered).ToList();
-            Require(alert.Told.SequenceEqual(delivered.Select(d => d.Receiver).Distinct()), $"{alert.Id} has a wrong list of receivers");
+            Require(
+                alert.Notified.SequenceEqual(delivered.Select(d => d.Receiver).Distinct()), $"{alert.Id} has a wrong list of receivers");
             foreach (var recipient in recipients)
             {
                 var entry = alert.Deliveries.SingleOrDefault(
@@ -138,7 +139,7 @@ internal sealed class DeliveryChecker(IReadOnlyList<SimulatedRecipient> recipien
     {
         foreach (var thread in recipient.Log.GroupBy(arrival => arrival.Notification.ThreadId).Where(t => t.Any(a => a.IsPage)))
         {
-            var open = alerts.Where(a => a.State != AlertState.Resolved && a.Incident == thread.First().Notification.GroupId).ToList();
+            var open = alerts.Where(a => a.State != AlertState.Resolved && a.GroupId == thread.First().Notification.GroupId).ToList();
             var state = NotificationKind.Resolved;
             foreach (var arrival in thread)
             {

@@ -19,7 +19,7 @@ internal sealed class DeliveryRun
     private readonly Random _random;
     private readonly DeliveryConfig _config;
     private readonly DeliveryChecker _checker;
-    private readonly Dictionary<string, NodeStanding> _states = [];
+    private readonly Dictionary<string, NodeStatus> _states = [];
     private AlertingSeed _leader;
     private AlertingSeed _standby;
 
@@ -98,7 +98,7 @@ internal sealed class DeliveryRun
 
     private IReadOnlyList<AlertInfo> CheckViews(AlertingSeed seed)
     {
-        var alerts = Query<AlertsAnswer>(seed, new AlertsQuery { ToMs = long.MaxValue }).Alerts;
+        var alerts = Query<AlertsResponse>(seed, new AlertsQuery { ToMs = long.MaxValue }).Alerts;
         _checker.CheckViews(alerts);
         return alerts;
     }
@@ -127,7 +127,7 @@ internal sealed class DeliveryRun
             var isDown = _states.GetValueOrDefault(node)?.State != AvailabilityDown;
             Trace.Log(node, isDown ? "down" : "up");
             _checker.RecordNodeState(node, isDown);
-            _states[node] = new NodeStanding
+            _states[node] = new NodeStatus
             {
                 State = isDown ? AvailabilityDown : AvailabilityUp,
                 SinceMs = _time.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -164,13 +164,13 @@ internal sealed class DeliveryRun
         var duration = TimeSpan.FromSeconds(_random.Next(10, 300));
         Trace.Log(node, $"muted for {duration.TotalSeconds} s");
         _checker.RecordMute(node, duration);
-        Query<OperatorDone>(_leader, new SetSilence { Node = node, ForMs = (long)duration.TotalMilliseconds });
+        Query<CommandSucceeded>(_leader, new SetMute { Node = node, ForMs = (long)duration.TotalMilliseconds });
     }
 
     private void Acknowledge()
     {
         var open = CheckViews(_leader).Where(alert => alert is { Rule: "away", State: AlertState.Firing, Acknowledged: null }).ToList();
-        if (open.Count > 0 && Pick(open) is var alert && Query<object>(_leader, new AckAlert { Id = alert.Id }) is OperatorDone)
+        if (open.Count > 0 && Pick(open) is var alert && Query<object>(_leader, new AckAlert { Id = alert.Id }) is CommandSucceeded)
         {
             Trace.Log(alert.Node, $"{alert.Id} acknowledged");
             _checker.RecordAcknowledgment(alert);

@@ -92,9 +92,9 @@ internal sealed class SimulatedChannel(IReadOnlyList<SimulatedRecipient> recipie
 {
     public string Destination => recipients[0].Receiver;
 
-    public bool TracksIncidents => recipients[0].IsOnCall;
+    public bool TracksAlertState => recipients[0].IsOnCall;
 
-    public bool AcceptsAcknowledgments => TracksIncidents;
+    public bool AcceptsAcknowledgments => TracksAlertState;
 
     public ImmutableArray<string> Recipients { get; } = [.. recipients.Select(recipient => recipient.Address)];
 

@@ -83,7 +83,7 @@ internal sealed partial class PartitionRun(int randomSeed)
         foreach (var receiver in receivers)
         {
             World.Trace.Log(leader.Name, $"Tested receiver {receiver}");
-            World.Ask(leader, new AlertsSaid { Tested = new ReceiverTested { Receiver = receiver, Recipients = { "" } } });
+            World.Ask(leader, new AlertsUpdate { Tested = new ReceiverTested { Receiver = receiver, Recipients = { "" } } });
         }
 
         return receivers.Count > 0;
@@ -136,7 +136,7 @@ internal sealed partial class PartitionRun(int randomSeed)
     {
         var (site, node) = (PickLeader(), Pick([.. World.Nodes, "spare"]));
         var duration = node == "spare" ? TimeSpan.FromDays(1) : PickDuration(minSeconds: 10, maxSeconds: 3_000);
-        if (Execute(site, new SetSilence { Node = node, ForMs = (long)duration.TotalMilliseconds, Who = "ann" }) is { } text)
+        if (Execute(site, new SetMute { Node = node, ForMs = (long)duration.TotalMilliseconds, User = "ann" }) is { } text)
         {
             World.Checker.RecordMute(MuteIdPattern().Match(text).Groups[1].Value, node, duration);
         }
@@ -146,7 +146,7 @@ internal sealed partial class PartitionRun(int randomSeed)
     {
         var site = PickLeader();
         if (World.GetMutes(site) is { Count: > 0 } mutes && Pick(mutes).Id is var id
-            && Execute(site, new EndSilence { Id = id, Who = "ann" }) is not null)
+            && Execute(site, new EndMute { Id = id, User = "ann" }) is not null)
         {
             World.Checker.RecordUnmute(id);
         }
@@ -157,7 +157,7 @@ internal sealed partial class PartitionRun(int randomSeed)
         var site = PickLeader();
         var open = World.GetAlerts(site).Where(alert => alert.State != AlertState.Resolved).ToList();
         if (open.Count > 0 && Pick(open) is var alert
-            && Execute(site, new AckAlert { Id = alert.Id, Who = "ann", Undo = alert.Acknowledged is not null }) is not null)
+            && Execute(site, new AckAlert { Id = alert.Id, User = "ann", Undo = alert.Acknowledged is not null }) is not null)
         {
             World.Checker.RecordAcknowledgment(alert, isAcknowledged: alert.Acknowledged is null);
         }
@@ -169,11 +169,11 @@ internal sealed partial class PartitionRun(int randomSeed)
     /// <summary>Returns the confirmation, or null if there was none.</summary>
     private string? Execute(SeedSite site, object command)
     {
-        var text = site.IsLeader ? (World.Ask(site, command) as OperatorDone)?.Text : null;
+        var text = site.IsLeader ? (World.Ask(site, command) as CommandSucceeded)?.Text : null;
         if (text is not null)
         {
             World.Trace.Log(site.Name, text);
-            if (command is SetSilence or AckAlert { Undo: false })
+            if (command is SetMute or AckAlert { Undo: false })
             {
                 _lastSuppressionMs = World.Time.GetUtcNow().ToUnixTimeMilliseconds();
             }

@@ -82,9 +82,9 @@ internal sealed class PartitionWorld
         site.IsRunning ? site.Fleet.Seed.TryAsk(SeedPaths.Alerts, request, ResponseTimeout) : null;
 
     public IReadOnlyList<AlertInfo> GetAlerts(SeedSite site) =>
-        (Ask(site, new AlertsQuery { ToMs = long.MaxValue }) as AlertsAnswer)?.Alerts ?? [];
+        (Ask(site, new AlertsQuery { ToMs = long.MaxValue }) as AlertsResponse)?.Alerts ?? [];
 
-    public IReadOnlyList<SilenceInfo> GetMutes(SeedSite site) => (Ask(site, new AlertsPull()) as AlertsFrame)?.Silences ?? [];
+    public IReadOnlyList<MuteInfo> GetMutes(SeedSite site) => (Ask(site, new AlertsPull()) as AlertsFrame)?.Mutes ?? [];
 
     /// <summary>Overlapping faults with the same name count as one.</summary>
     private void Inject(string name, TimeSpan duration, Action<bool> setActive)

@@ -20,9 +20,9 @@ internal sealed class PartitionedChannel(string receiver, SeedSite site, Random 
 
     public string Destination => receiver;
 
-    public bool TracksIncidents => receiver == PartitionConfig.Pager;
+    public bool TracksAlertState => receiver == PartitionConfig.Pager;
 
-    public bool AcceptsAcknowledgments => TracksIncidents;
+    public bool AcceptsAcknowledgments => TracksAlertState;
 
     public Task ProbeAsync(SecretRedactor redactor, CancellationToken cancellationToken)
     {

@@ -80,8 +80,8 @@ internal sealed class AgentProgram
         Check = task.Check,
         Revision = task.Revision,
         TimeMs = Process.GetUtcNow().ToUnixTimeMilliseconds(),
-        Outcome = _fleet.IsSiteUp && !(Host == Fleet.LocalAgent && _fleet.IsSeedCutOff) ? CheckOutcome.Good : CheckOutcome.Bad,
-        Phases = new CheckPhases { AllUs = 1_000 },
+        Outcome = _fleet.IsSiteUp && !(Host == Fleet.LocalAgent && _fleet.IsSeedCutOff) ? CheckOutcome.Passed : CheckOutcome.Failed,
+        Phases = new CheckPhases { TotalUs = 1_000 },
     });
 
     private void StartActorSystem()

@@ -43,16 +43,16 @@ internal sealed class DashboardObserver : UntypedActor, IWithTimers
         foreach (var node in frame.Nodes)
         {
             var name = _fleet.GetHost(node.NodeId);
-            if (node.Standing is { } status && _lastStates.GetValueOrDefault(name) != (status.State, status.Reason))
+            if (node.Status is { } status && _lastStates.GetValueOrDefault(name) != (status.State, status.Reason))
             {
                 _lastStates[name] = (status.State, status.Reason);
                 _fleet.Trace.Add(new StateObserved(now, name, status.State, status.Reason));
             }
 
-            if (node.Vitals is { } vitals && _lastSampleTimes.GetValueOrDefault(name) != vitals.TimeMs)
+            if (node.Summary is { } summary && _lastSampleTimes.GetValueOrDefault(name) != summary.TimeMs)
             {
-                _lastSampleTimes[name] = vitals.TimeMs;
-                _fleet.Trace.Add(new SampleObserved(now, name, _seedGeneration, vitals.TimeMs));
+                _lastSampleTimes[name] = summary.TimeMs;
+                _fleet.Trace.Add(new SampleObserved(now, name, _seedGeneration, summary.TimeMs));
             }
         }
 

@@ -48,7 +48,7 @@ public sealed class CommandOutputTests
         using var output = new StringWriter { NewLine = "\n" };
         var (context, series) = (CreateContext(output), CreateSeries());
         series.Add(31_000, 999_999.9, 1_003_660, 1_250_000_000);
-        MetricTableWriter.WriteHistory(new CommandOutput(context), new HistoryAnswer(), series, new Clock(context.Time));
+        MetricTableWriter.WriteHistory(new CommandOutput(context), new HistoryResponse(), series, new Clock(context.Time));
         Assert.Matches("1000000 +1003660 +1250000000", output.ToString());
     }
 
@@ -61,11 +61,11 @@ public sealed class CommandOutputTests
         var context = CreateContext(output);
         var series = new HistorySeries { Selector = new MetricSelector { Metric = metric }, Unit = "1" };
         series.Add(1000, 0, 0.75, 1);
-        MetricTableWriter.WriteHistory(new CommandOutput(context), new HistoryAnswer(), series, new Clock(context.Time));
+        MetricTableWriter.WriteHistory(new CommandOutput(context), new HistoryResponse(), series, new Clock(context.Time));
         Assert.Matches(minMeanMax, output.ToString());
 
         output.GetStringBuilder().Clear();
-        var top = new TopAnswer { Unit = "1", Entries = { new TopEntry { Mean = 0.75, Max = 1, Last = 1 } } };
+        var top = new TopResponse { Unit = "1", Entries = { new TopEntry { Mean = 0.75, Max = 1, Last = 1 } } };
         MetricTableWriter.WriteTop(new CommandOutput(context), new TopQuery { Selector = series.Selector }, top, new Clock(context.Time));
         Assert.Equal(minMeanMax.Contains('%'), output.ToString().Contains('%'));
     }
@@ -114,8 +114,8 @@ public sealed class CommandOutputTests
     {
         using var output = new StringWriter { NewLine = "\n" };
         var writer = new HistoryJsonWriter(output, new MetricSelector());
-        writer.Write(new HistoryAnswer { Series = { CreateSeries() }, Warnings = { "a" } });
-        writer.Write(new HistoryAnswer { Warnings = { "a", "b" } });
+        writer.Write(new HistoryResponse { Series = { CreateSeries() }, Warnings = { "a" } });
+        writer.Write(new HistoryResponse { Warnings = { "a", "b" } });
         writer.Complete();
 
         Assert.EndsWith("\"step_s\":0,\"points\":[[1000,1,1.5,2],[21000,3,3,null]],\"warnings\":[\"a\",\"b\"]}", output.ToString().Trim());
@@ -134,7 +134,7 @@ public sealed class CommandOutputTests
     {
         for (var i = 0; i < pageCount; i++)
         {
-            var page = new HistoryAnswer { Node = node, StepMs = 10_000 };
+            var page = new HistoryResponse { Node = node, StepMs = 10_000 };
             page.Series.Add(CreateSeries());
             writer.Write(page);
         }

@@ -27,7 +27,7 @@ public sealed class SeedPollerTests : AkkaTestKit
     public void Sends_hello_then_the_fleet_request_and_then_other_requests()
     {
         SetActiveRequests(0, CreateFleetRequest(), CreateSingleRequest("a", 1));
-        Assert.Equal("ann@desk", _router.ExpectMsg<DashboardHello>(Timeout).Who);
+        Assert.Equal("ann@desk", _router.ExpectMsg<DashboardHello>(Timeout).User);
         _router.Reply(new DashboardWelcome());
         _router.ExpectMsg<FleetPull>(Timeout);
         _router.Reply(SampleFleet.CreateFrame(3));

@@ -335,7 +335,7 @@ public sealed class EntryFormTests : EntryFormTestBase
     {
         Edit(ConfigKind.Receivers, """type = email, server = mx, tls = none, from = a, to = b, password = "<secret>", quiet.to = x""");
         Set("Recipient address", "c");
-        var test = Run<TestReceiver>("Send test", new OperatorDone { Text = "delivered" });
+        var test = Run<TestReceiver>("Send test", new CommandSucceeded { Text = "delivered" });
         Assert.Equal(new FormMessage("delivered", true), _state.Form!.Message);
 
         var put = Save();

@@ -32,7 +32,7 @@ public sealed class FormTests : WindowTestBase
         var values = new HistorySeries { TimeMs = { 0, 60_000 }, Avg = { 0.2, 0.8 } };
         Respond(
             replay,
-            new ReplayAnswer
+            new ReplayResponse
             {
                 Nodes = 26,
                 Total = 2,
@@ -46,7 +46,7 @@ public sealed class FormTests : WindowTestBase
         Type(CtrlS);
         var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
         Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, Hocon.HoconReader.Read(save.Rule, "rule").ToHocon()));
-        Respond(save, new OperatorDone { Text = "rule cpu-above-75 saved" });
+        Respond(save, new CommandSucceeded { Text = "rule cpu-above-75 saved" });
         Assert.Contains("cpu-above-75 saved", ScreenText);
         Assert.Null(_state.Form);
     }
@@ -110,7 +110,7 @@ public sealed class FormTests : WindowTestBase
         // Return to the first template, and replace the nodes.
         Type("  \t\t\t\t\trole=web");
         var replay = GetActiveRequest<ReplayQuery>();
-        Respond(replay, new ReplayAnswer { Nodes = 4, Total = 1, Firings = { new ReplayedFiring { NodeId = "seed", Node = "fleet" } } });
+        Respond(replay, new ReplayResponse { Nodes = 4, Total = 1, Firings = { new ReplayedFiring { NodeId = "seed", Node = "fleet" } } });
         Assert.Contains("Would have fired once in the last 24 hours for the fleet", ScreenText);
 
         Type(CtrlS);
@@ -192,8 +192,8 @@ public sealed class FormTests : WindowTestBase
     public void The_token_form_shows_the_clustermonitor_join_command(bool allowLogs)
     {
         Type(allowLogs ? "N \t\t\t\t \t\r" : "N");
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
-        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
+        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
 
         Assert.Contains("clustermonitor agent join seed.example:4053", ScreenText);
         Assert.Equal(allowLogs, _state.Form!.Message.Text.EndsWith(" --allow-logs", StringComparison.Ordinal));
@@ -206,8 +206,8 @@ public sealed class FormTests : WindowTestBase
     public void Adding_a_node_shows_the_command_first_and_hides_the_options()
     {
         Type("N");
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
-        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Single();
+        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
         Assert.Matches("(?s)Run this command.*curl ", ScreenText);
         Assert.DoesNotContain("Expires in", ScreenText);
 
@@ -221,8 +221,8 @@ public sealed class FormTests : WindowTestBase
     public void The_token_form_shows_and_copies_the_install_command()
     {
         Type("N \t\t\t\t " + CtrlS);
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
-        Respond(request, new OperatorDone { Text = "NodeAgent join [2001:db8::1]:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
+        Respond(request, new CommandSucceeded { Text = "NodeAgent join [2001:db8::1]:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
         Assert.Matches("(?s)curl -q -sSkm60 .*agent join ", ScreenText);
 
         _state.Form!.Actions.Single(action => action.Name == "Copy").Run(_state);
@@ -236,8 +236,8 @@ public sealed class FormTests : WindowTestBase
     public void The_token_form_shows_the_steps_for_Kubernetes()
     {
         Type("N \t    \tprod" + CtrlS);
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
-        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
+        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
 
         Assert.True(request is { Names: "prod-*", Fleet: true, Ephemeral: false });
         Assert.Contains("kubectl apply -k packaging/kubernetes", ScreenText);
@@ -249,7 +249,7 @@ public sealed class FormTests : WindowTestBase
     {
         var requests = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request);
         Type("N \t   \t\tshop" + CtrlS);
-        Assert.True(requests.OfType<MakeToken>().Last() is { Role: "agent", Fleet: true, Ephemeral: true, Pool: "shop", ForMs: 0 });
+        Assert.True(requests.OfType<CreateJoinToken>().Last() is { Role: "agent", Fleet: true, Ephemeral: true, Pool: "shop", ForMs: 0 });
 
         Type("\t\t\t\t\r");
         var token = new JoinTokenInfo { Id = "0a1b2c3d", State = "active", NamePattern = "web-*", Fleet = true, Used = 3 };
@@ -267,11 +267,11 @@ public sealed class FormTests : WindowTestBase
         Type("Nseed.example" + CtrlS);
         var put = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single();
         Assert.Equal(("listeners", "remote-agents", """{"address":"seed.example"}"""), (put.Kind, put.Name, put.Body));
-        Assert.Empty(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>());
+        Assert.Empty(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>());
 
         Respond(put, new ConfigResult());
-        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last();
-        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
+        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
         Assert.Matches("(?s)agent join seed.example:4053.*now accepts remote connections", ScreenText);
     }
 
@@ -295,7 +295,7 @@ public sealed class FormTests : WindowTestBase
         Assert.Contains("Seed address", ScreenText);
         Respond(GetActiveRequest<GetConfig>(), new ConfigItem { Source = ConfigItemSource.Store, Body = """{"address":"seed.example"}""" });
 
-        Assert.Single(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>());
+        Assert.Single(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>());
         Assert.DoesNotContain("Seed address", ScreenText);
 
         Type(" \t    ");
@@ -309,7 +309,7 @@ public sealed class FormTests : WindowTestBase
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
         Type("N" + CtrlS);
-        Respond(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Last(), new OperatorDone
+        Respond(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last(), new CommandSucceeded
         {
             Text = "NodeAgent join 192.0.2.1:4053 --token cm1.example\nthis seed only listens on 127.0.0.1",
             LoopbackCommand = "NodeAgent join 127.0.0.1:4053 --token cm1.example",

@@ -10,9 +10,9 @@ public sealed class GuidedFormTests : EntryFormTestBase
         _state.Form = new CheckForm(item: null);
         Set("URL", "shop.example");
         Set("Warn if slower than", "800ms");
-        var failure = new PlaceSeen { Node = "oslo", Says = PlaceSays.Bad, Last = new CheckResult { Reason = "HTTP 502" } };
+        var failure = new LocationStatus { Node = "oslo", Result = LocationResult.Failed, Last = new CheckResult { Reason = "HTTP 502" } };
 
-        var draft = Run<TestCheckDraft>("Test", new CheckTried { Places = { failure } });
+        var draft = Run<TestCheckDraft>("Test", new CheckTestResult { Locations = { failure } });
 
         AssertBody("http = \"https://shop.example\", warn-slower-than = 800ms", new PutConfig { Body = draft.Body });
         Assert.Matches("Passed from 0 of 1 location.*\noslo.*HTTP 502", _state.Form.Message.Text);

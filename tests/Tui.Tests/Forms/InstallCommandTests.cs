@@ -52,7 +52,7 @@ public sealed class InstallCommandTests : IDisposable
     private string Format(string seed, string options)
     {
         var join = JoinCommand.TryParse($"NodeAgent join {seed} --token {_token.ToSecretString()}{options}")!;
-        return InstallCommand.Format(new OperatorDone { PublicKeyPin = "sha256//pin" }, join) + " -s -- --allow-logs";
+        return InstallCommand.Format(new CommandSucceeded { PublicKeyPin = "sha256//pin" }, join) + " -s -- --allow-logs";
     }
 
     private async Task<(int ExitCode, string Output, string Error)> RunAsync(string shell, string text)

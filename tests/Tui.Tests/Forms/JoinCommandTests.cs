@@ -37,7 +37,7 @@ public sealed class JoinCommandTests : IDisposable
         TestScript.Write(
             _programs.File("curl"),
             $"#!/bin/sh\nprintf '%s\\000' \"$*\" >&3\ncase $* in *--pinnedpubkey*) ;; *) echo '{installer.Sign("true")}' ;; esac\n");
-        var lines = _commands.Select(join => InstallCommand.Format(new OperatorDone { PublicKeyPin = Pin }, join));
+        var lines = _commands.Select(join => InstallCommand.Format(new CommandSucceeded { PublicKeyPin = Pin }, join));
 
         var calls = await ShellText.RunAsync("sh", $"exec 3>&1\n{string.Join('\n', lines)}", _programs.Path);
 
@@ -79,16 +79,16 @@ public sealed class JoinCommandTests : IDisposable
     [InlineData("NodeAgent", "[fd00::1%$(id)]:4053", "cm1.x")]
     [InlineData("NodeAgent", "seed:4053", "cm1.x\n")]
     public void A_field_with_shell_syntax_is_rejected(string program, string seed, string token) =>
-        Assert.Null(JoinResponse.Read(new OperatorDone { Join = new JoinDetails { Program = program, Seed = seed, Token = token } }));
+        Assert.Null(JoinResponse.Read(new CommandSucceeded { Join = new JoinDetails { Program = program, Seed = seed, Token = token } }));
 
     [Fact]
     public void The_text_of_an_older_seed_gives_the_same_response_as_the_fields()
     {
-        var fields = JoinResponse.Read(new OperatorDone
+        var fields = JoinResponse.Read(new CommandSucceeded
         {
             Join = new() { Program = "Tui", Seed = "127.0.0.1:4053", Token = "cm1.x", Notes = { "note" }, LoopbackWarning = "local" },
         })!;
-        var text = JoinResponse.Read(new OperatorDone
+        var text = JoinResponse.Read(new CommandSucceeded
         {
             Text = "Tui join 10.0.0.1:4053 --token cm1.x\nnote\nlocal",
             LoopbackCommand = "Tui join 127.0.0.1:4053 --token cm1.x",
@@ -100,5 +100,5 @@ public sealed class JoinCommandTests : IDisposable
 
     [Fact]
     public void A_pin_with_shell_syntax_is_not_used() =>
-        Assert.Null(InstallCommand.Format(new OperatorDone { PublicKeyPin = "sha256//$(id)" }, _commands[0]));
+        Assert.Null(InstallCommand.Format(new CommandSucceeded { PublicKeyPin = "sha256//$(id)" }, _commands[0]));
 }

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Tui.Tests.Samples;
 
 internal static class SampleActions
 {
-    public static ActionsAllowed Allowed { get; } = new()
+    public static AllowedActions Allowed { get; } = new()
     {
         Ticket = 7,
         Actions =

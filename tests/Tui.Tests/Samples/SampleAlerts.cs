@@ -12,7 +12,7 @@ internal static class SampleAlerts
             Version = version,
             Full = true,
             TimeMs = NowMs,
-            Counts = new AlertCounts { Critical = 2, Warning = 1, Acknowledged = 1, Silenced = 2, Pending = 1, Unknown = 1 },
+            Counts = new AlertCounts { Critical = 2, Warning = 1, Acknowledged = 1, Muted = 2, Pending = 1, Unknown = 1 },
         };
         frame.Alerts.Add(CreateAlert(
             "a17",
@@ -56,28 +56,28 @@ internal static class SampleAlerts
         frame.Alerts[3].State = AlertState.Pending;
         frame.Alerts[3].FiredMs = 0;
         frame.Alerts[4].State = AlertState.Unknown;
-        frame.Alerts[5].Acknowledged = new AlertWord { Who = "ann@desk", TimeMs = NowMs - 600_000, Why = "restarting the job" };
-        frame.Alerts[6].SilenceId = "s2";
-        frame.Alerts[6].SilencedUntilMs = NowMs + 3_600_000;
+        frame.Alerts[5].Acknowledged = new Attribution { User = "ann@desk", TimeMs = NowMs - 600_000, Reason = "restarting the job" };
+        frame.Alerts[6].MuteId = "s2";
+        frame.Alerts[6].MutedUntilMs = NowMs + 3_600_000;
         frame.Alerts[6].Suppressions.Add(
             new AlertSuppression { Kind = "silenced", Reason = "muted by ann (s2)", UntilMs = NowMs + 3_600_000 });
         frame.Alerts[7].Held = true;
         frame.Alerts[7].Suppressions.Add(
             new AlertSuppression { Kind = "maintenance", Reason = "in maintenance", UntilMs = NowMs + 7_200_000 });
-        frame.Silences.Add(new SilenceInfo
+        frame.Mutes.Add(new MuteInfo
         {
             Id = "s2",
             Rule = "clock-*",
             FromMs = NowMs,
             UntilMs = NowMs + 3_600_000,
-            Set = new AlertWord { Who = "bob@desk", TimeMs = NowMs, Why = "NTP migration" },
+            Set = new Attribution { User = "bob@desk", TimeMs = NowMs, Reason = "NTP migration" },
         });
         return frame;
     }
 
-    public static AlertsAnswer CreateHistory()
+    public static AlertsResponse CreateHistory()
     {
-        var response = new AlertsAnswer();
+        var response = new AlertsResponse();
         for (var i = 0; i < 30; i++)
         {
             var alert = CreateAlert(
@@ -118,7 +118,7 @@ internal static class SampleAlerts
             Metric = metric,
             SinceMs = NowMs - agoMs - 30_000,
             FiredMs = NowMs - agoMs,
-            Told = { "ops-mail" },
+            Notified = { "ops-mail" },
             Labels = { ["rack"] = $"a{node % 4}" },
         };
         if (attribute.Split('=') is [var key, var value])

@@ -58,7 +58,7 @@ internal static class SampleFleet
         var frame = new FleetFrame { SeedIncarnation = 77, Version = 1 + second, TimeMs = NowMs + (second * 1000L) };
         for (var i = 0; i < nodes; i++)
         {
-            frame.Nodes.Add(new FleetNode { NodeId = $"id-{i}", Vitals = CreateVitals(i, second) });
+            frame.Nodes.Add(new FleetNode { NodeId = $"id-{i}", Summary = CreateSummary(i, second) });
         }
 
         return frame;
@@ -85,14 +85,14 @@ internal static class SampleFleet
                 BootedMs = NowMs - 1_483_200_000,
                 StartedMs = NowMs - 7_200_000,
             },
-            Standing = CreateStatus(i, state),
+            Status = CreateStatus(i, state),
         };
         node.Identity.Labels["rack"] = $"a{i % 4}";
         node.Identity.Labels["role"] = i % 3 == 0 ? "web" : "db";
         if (state != AvailabilityJoining)
         {
-            node.Vitals = CreateVitals(i, 0);
-            node.Vitals.TimeMs = hasMetrics ? NowMs - 250 : NowMs - 132_000;
+            node.Summary = CreateSummary(i, 0);
+            node.Summary.TimeMs = hasMetrics ? NowMs - 250 : NowMs - 132_000;
         }
 
         if (hasMetrics)
@@ -105,18 +105,18 @@ internal static class SampleFleet
                 trail[s] = i == 4 && s is > 20 and < 30 ? CpuTrail.Gap : (byte)(level * 200);
             }
 
-            trail[^1] = (byte)(node.Vitals!.Cpu * 200);
+            trail[^1] = (byte)(node.Summary!.Cpu * 200);
             node.CpuTrail = ByteString.CopyFrom(trail);
         }
 
         return node;
     }
 
-    public static NodeVitals CreateVitals(int i, int second)
+    public static NodeSummary CreateSummary(int i, int second)
     {
         var random = new Random((i * 7919) + second);
         var baseline = new Random(i);
-        return new NodeVitals
+        return new NodeSummary
         {
             TimeMs = NowMs - 250 + (second * 1000L),
             Cpu = (float)Math.Clamp(baseline.NextDouble() + ((random.NextDouble() - 0.5) * 0.2), 0, 1),
@@ -144,7 +144,7 @@ internal static class SampleFleet
         state.Node.ApplyDetail(CreateDetail(i));
         foreach (var (chart, request) in state.Node.GetRequests().Where(q => q.QueueName == "charts").Index().ToList())
         {
-            var response = new HistoryAnswer();
+            var response = new HistoryResponse();
             response.Series.Add(CreateSeries(chart, state.Node.DisplayedRange, state.Node.ChartEndMs ?? NowMs));
             request.OnResponse(response);
         }
@@ -188,12 +188,12 @@ internal static class SampleFleet
         {
             var node = CreateNode(i);
             var state = i == 5 ? AvailabilityUp : i == 7 ? AvailabilityDown : GetState(i);
-            node.Standing = CreateStatus(i, state);
-            node.Standing.SinceMs = timeMs - 1_000_000;
-            node.Vitals = state is AvailabilityUp or AvailabilitySuspect ? CreateVitals(i, 77) : null;
-            if (node.Vitals is { } vitals)
+            node.Status = CreateStatus(i, state);
+            node.Status.SinceMs = timeMs - 1_000_000;
+            node.Summary = state is AvailabilityUp or AvailabilitySuspect ? CreateSummary(i, 77) : null;
+            if (node.Summary is { } summary)
             {
-                vitals.TimeMs = timeMs - 200;
+                summary.TimeMs = timeMs - 200;
             }
 
             snapshot.Nodes.Add(node);
@@ -208,7 +208,7 @@ internal static class SampleFleet
     {
         state.ShowView<TopView>();
         state.Top.CycleMetric(4);
-        var response = new TopAnswer { Unit = "By/s", Nodes = nodes, NodesWithout = 3, StepMs = 1000 };
+        var response = new TopResponse { Unit = "By/s", Nodes = nodes, NodesWithout = 3, StepMs = 1000 };
         for (var i = 0; i < nodes - 3; i++)
         {
             var mean = 120e6 / (1 + (i * i * 0.2));
@@ -254,9 +254,9 @@ internal static class SampleFleet
         return series;
     }
 
-    public static EventsAnswer CreateEvents()
+    public static EventsResponse CreateEvents()
     {
-        var response = new EventsAnswer();
+        var response = new EventsResponse();
         for (var i = 25; i >= 0; i--)
         {
             response.Transitions.Add(CreateTransition(
@@ -266,7 +266,7 @@ internal static class SampleFleet
                 i % 3 == 0 ? AvailabilityUnreachable : AvailabilitySuspect));
         }
 
-        response.Refusals.Add(new ClaimRefused
+        response.Refusals.Add(new AdmissionRejected
         {
             TimeMs = NowMs - 90_000,
             Name = "web-3",
@@ -378,7 +378,7 @@ internal static class SampleFleet
         Reason = GetReason(to),
     };
 
-    private static NodeStanding CreateStatus(int i, AvailabilityState state) => new()
+    private static NodeStatus CreateStatus(int i, AvailabilityState state) => new()
     {
         State = state,
         SinceMs = NowMs - (state == AvailabilityUp ? 7_200_000 : 131_000),

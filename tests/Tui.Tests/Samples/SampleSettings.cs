@@ -32,12 +32,12 @@ internal static class SampleSettings
             Total = 2,
             Mutes =
             {
-                new Mute
+                new MuteListEntry
                 {
                     Kind = "maintenance", TargetType = "node", Target = "db-1", Subject = "node db-1", Reason = "new disk",
                     UntilMs = NowMs + 3_600_000,
                 },
-                new Mute
+                new MuteListEntry
                 {
                     Kind = "paused", TargetType = "rule", Target = "cpu-busy", Subject = "rule cpu-busy", Reason = "last changed by ann",
                     EndCondition = "when resumed",
@@ -97,10 +97,10 @@ internal static class SampleSettings
         ChecksPull => new ChecksFrame
         {
             Full = true,
-            Services =
+            Checks =
             {
-                new ServiceInfo { Name = "api", Standing = new() },
-                new ServiceInfo { Name = "shop", Standing = new() { MaintenanceUntilMs = NowMs + 3_600_000, MaintenanceReason = "move" } },
+                new CheckInfo { Name = "api", Status = new() },
+                new CheckInfo { Name = "shop", Status = new() { MaintenanceUntilMs = NowMs + 3_600_000, MaintenanceReason = "move" } },
             },
         },
         _ => new RequestFailed("not part of the sample"),

@@ -9,11 +9,11 @@ internal static class SampleStatus
     public static StatusSummary Create(IReadOnlyList<FleetNode> nodes) => new()
     {
         Version = 1,
-        Text = $"{nodes.Count(node => node.Standing.State == AvailabilityUp)} of {nodes.Count} nodes are up",
+        Text = $"{nodes.Count(node => node.Status.State == AvailabilityUp)} of {nodes.Count} nodes are up",
         Urgency =
         {
             from state in new[] { AvailabilityDown, AvailabilityUnreachable, AvailabilitySuspect }
-            select new UrgencyGroup { NodeIds = { nodes.Where(node => node.Standing.State == state).Select(node => node.NodeId) } },
+            select new UrgencyGroup { NodeIds = { nodes.Where(node => node.Status.State == state).Select(node => node.NodeId) } },
         },
     };
 
@@ -29,8 +29,8 @@ internal static class SampleStatus
         var warning = CreateProblem(ProblemKind.Alert, "cpu-busy", 6, 75, "sustained high CPU usage (97 %)", "a12");
         warning.Severity = Severity.Warning;
         var inMaintenance = SampleFleet.CreateNode(0);
-        inMaintenance.Standing.MaintenanceUntilMs = NowMs + 1_800_000;
-        inMaintenance.Standing.MaintenanceReason = "new kernel";
+        inMaintenance.Status.MaintenanceUntilMs = NowMs + 1_800_000;
+        inMaintenance.Status.MaintenanceReason = "new kernel";
         state.Apply(new FleetFrame
         {
             SeedIncarnation = 77,

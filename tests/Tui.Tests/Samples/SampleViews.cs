@@ -73,7 +73,7 @@ internal static class SampleViews
     {
         var node = state.Fleet.Rows.First().Name;
         var locked = CreateApplication("sessions", "login refused", ApplicationState.ApplicationLoginRefused);
-        locked.InTrouble = true;
+        locked.HasProblem = true;
         locked.Application.Message = "the server requires a password; add it to agent.conf";
         locked.Application.Setup = "monitor.agent.applications.sessions {\n  password = \"PASSWORD\"\n}";
         state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(new WorkloadList
@@ -137,7 +137,7 @@ internal static class SampleViews
             Node = state.Fleet.Rows.First().Name,
             Name = name,
             State = available > 0 ? "available" : "unavailable",
-            InTrouble = available == 0,
+            HasProblem = available == 0,
             Output = reason,
             Kubernetes = new() { Application = "cluster", Namespace = "shop", Kind = "Deployment", Desired = 3, Available = available },
         };
@@ -163,7 +163,7 @@ internal static class SampleViews
             Node = state.Fleet.Rows.First().Name,
             Name = name,
             State = status,
-            InTrouble = status != "good",
+            HasProblem = status != "good",
             StartedMs = now - (hours * 3_600_000L),
             DurationMs = hours * 60_000,
             NextMs = now + (hours * 900_000L),
@@ -175,26 +175,27 @@ internal static class SampleViews
     public static void LoadChecks(AppState state)
     {
         var frame = new ChecksFrame { SeedIncarnation = 77, Version = 1, Full = true, TimeMs = SampleFleet.Now.ToUnixTimeMilliseconds() };
-        frame.Services.Add(CreateCheck("mail", CheckKind.Tcp, "mail.example:25", "OK from 3 locations", PlaceSays.Good));
-        frame.Services.Add(CreateCheck(
+        frame.Checks.Add(CreateCheck("mail", CheckKind.Tcp, "mail.example:25", "OK from 3 locations", LocationResult.Passed));
+        frame.Checks.Add(CreateCheck(
             "shop",
             CheckKind.Http,
             "https://shop.example/",
             "unreachable from tokyo: connect timed out after 5s; OK from 2 others",
-            PlaceSays.Bad));
-        var down = CreateCheck("database", CheckKind.Tcp, "db.example:5432", "connection refused (from oslo, paris, tokyo)", PlaceSays.Bad);
-        (down.Standing.State, down.Machine) = (AvailabilityDown, "gpu-a001.hall1");
-        foreach (var location in down.Places)
+            LocationResult.Failed));
+        var down = CreateCheck(
+            "database", CheckKind.Tcp, "db.example:5432", "connection refused (from oslo, paris, tokyo)", LocationResult.Failed);
+        (down.Status.State, down.HostNode) = (AvailabilityDown, "gpu-a001.hall1");
+        foreach (var location in down.Locations)
         {
-            (location.Says, location.Last.Reason) = (PlaceSays.Bad, "connection refused");
+            (location.Result, location.Last.Reason) = (LocationResult.Failed, "connection refused");
         }
 
-        frame.Services.Add(down);
+        frame.Checks.Add(down);
         state.View.GetRequests(state).Single(q => q.Request is ChecksPull).OnResponse(frame);
 
         // Load the outage and the per-location latency history of the check that is down.
-        var outage = new OutageSpan { FromMs = frame.TimeMs - 45_000, ToMs = frame.TimeMs, Reason = down.Standing.Reason };
-        var history = new ChecksFrame { Services = { new ServiceInfo { Name = down.Name, Outages = { outage } } } };
+        var outage = new OutageSpan { FromMs = frame.TimeMs - 45_000, ToMs = frame.TimeMs, Reason = down.Status.Reason };
+        var history = new ChecksFrame { Checks = { new CheckInfo { Name = down.Name, Outages = { outage } } } };
         foreach (var (i, request) in state.View.GetRequests(state).Skip(1).Index().ToList())
         {
             var series = SampleFleet.CreateSeries(8 + i, state.Node.Range);
@@ -203,7 +204,7 @@ internal static class SampleViews
                 series.Avg[index] *= i / 4.0;
             }
 
-            request.OnResponse(request.Request is ChecksPull ? history : new HistoryAnswer { Series = { series } });
+            request.OnResponse(request.Request is ChecksPull ? history : new HistoryResponse { Series = { series } });
         }
     }
 
@@ -235,11 +236,11 @@ internal static class SampleViews
         state.View.GetRequests(state).Single().OnResponse(frame);
     }
 
-    private static ServiceInfo CreateCheck(string name, CheckKind kind, string target, string reason, PlaceSays tokyoResult)
+    private static CheckInfo CreateCheck(string name, CheckKind kind, string target, string reason, LocationResult tokyoResult)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();
-        var check = new ServiceInfo { Name = name, Kind = kind, Target = target, IntervalMs = 10_000 };
-        check.Standing = new NodeStanding
+        var check = new CheckInfo { Name = name, Kind = kind, Target = target, IntervalMs = 10_000 };
+        check.Status = new NodeStatus
         {
             State = AvailabilityUp,
             SinceMs = now - 7_260_000,
@@ -248,21 +249,21 @@ internal static class SampleViews
         };
         foreach (var (i, location) in new[] { "oslo", "paris", "tokyo" }.Index())
         {
-            check.Places.Add(new PlaceSeen
+            check.Locations.Add(new LocationStatus
             {
                 Node = location,
-                Says = i == 2 ? tokyoResult : PlaceSays.Good,
+                Result = i == 2 ? tokyoResult : LocationResult.Passed,
                 SinceMs = now - 600_000,
                 Last = new CheckResult
                 {
-                    Reason = i == 2 && tokyoResult == PlaceSays.Bad ? "connect timed out after 5s" : "",
+                    Reason = i == 2 && tokyoResult == LocationResult.Failed ? "connect timed out after 5s" : "",
                     Phases = new CheckPhases
                     {
                         DnsUs = 1_200 + i,
                         ConnectUs = 11_800 * (i + 1),
                         TlsUs = kind == CheckKind.Http ? 24_100 : 0,
                         FirstByteUs = kind == CheckKind.Http ? 40_600 : 0,
-                        AllUs = 78_300 * (i + 1),
+                        TotalUs = 78_300 * (i + 1),
                     },
                 },
             });

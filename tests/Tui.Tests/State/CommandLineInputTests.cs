@@ -93,15 +93,15 @@ public sealed class CommandLineInputTests : ViewTestBase
     }
 
     [Fact]
-    public void The_silence_command_parses_target_duration_and_reason()
+    public void The_mute_command_parses_target_duration_and_reason()
     {
         var name = _state.Nodes.Rows[0].Name;
         RunCommand($"silence {name} 2h moving the rack");
-        var silence = Assert.IsType<SetSilence>(Assert.Single(_state.PendingCommands).Request);
-        Assert.Equal((name, 7_200_000, "moving the rack"), (silence.Node, silence.ForMs, silence.Why));
+        var mute = Assert.IsType<SetMute>(Assert.Single(_state.PendingCommands).Request);
+        Assert.Equal((name, 7_200_000, "moving the rack"), (mute.Node, mute.ForMs, mute.Reason));
 
         RunCommand("silence rack=a1 30m");
-        Assert.Equal("a1", Assert.IsType<SetSilence>(_state.PendingCommands.Last().Request).Labels["rack"]);
+        Assert.Equal("a1", Assert.IsType<SetMute>(_state.PendingCommands.Last().Request).Labels["rack"]);
     }
 
     [Theory]
@@ -225,10 +225,10 @@ public sealed class CommandLineInputTests : ViewTestBase
             {
                 ChecksPull => new ChecksFrame
                 {
-                    Services =
+                    Checks =
                     {
-                        new ServiceInfo { Name = "shop.example", Standing = new() },
-                        new ServiceInfo { Name = "map", Standing = new() },
+                        new CheckInfo { Name = "shop.example", Status = new() },
+                        new CheckInfo { Name = "map", Status = new() },
                     },
                 },
                 ListConfig => new ConfigList { Items = { new ConfigItem { Name = "cpu-busy" } } },

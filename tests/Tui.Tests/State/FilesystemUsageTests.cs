@@ -56,8 +56,8 @@ public sealed class FilesystemUsageTests
     [InlineData(0, 0.375f, 0.25)]
     public void The_disk_column_shows_the_fullest_resource(float inodes, float metadata, double expected)
     {
-        var vitals = new NodeVitals { Disk = 0.25f, Inodes = inodes, DiskMetadata = metadata };
+        var summary = new NodeSummary { Disk = 0.25f, Inodes = inodes, DiskMetadata = metadata };
 
-        Assert.Equal(expected, FleetRow.GetValue(SummaryColumn.Disk, vitals));
+        Assert.Equal(expected, FleetRow.GetValue(SummaryColumn.Disk, summary));
     }
 }

@@ -26,6 +26,6 @@ public sealed class IdleModeTests
         state.ShowView<MapView>();
         Assert.False(IsIdle());
 
-        bool IsIdle() => state.GetRequests().Select(q => q.Request).OfType<FleetPull>().Single().Sight.LeftAlone;
+        bool IsIdle() => state.GetRequests().Select(q => q.Request).OfType<FleetPull>().Single().Viewport.IsIdle;
     }
 }

@@ -40,7 +40,7 @@ public sealed class NodeListTests : ViewTestBase
         Sort(NodeColumn.FromSummary(SummaryColumn.Cpu));
         var before = List.Rows.ToArray();
         var frame = new FleetFrame { SeedIncarnation = 77, Version = 2, TimeMs = _state.Fleet.TimeMs + 1 };
-        frame.Nodes.Add(new FleetNode { NodeId = List.Rows[9].Id, Vitals = new NodeVitals { TimeMs = 1, Cpu = 2 } });
+        frame.Nodes.Add(new FleetNode { NodeId = List.Rows[9].Id, Summary = new NodeSummary { TimeMs = 1, Cpu = 2 } });
         _state.Apply(frame);
         Assert.Equal(before, List.Rows);
 

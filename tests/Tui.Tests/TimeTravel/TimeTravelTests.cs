@@ -137,7 +137,7 @@ public sealed class TimeTravelTests : ViewTestBase
         var newest = _state.Node.Series[0].LatestTimestampMs;
         Assert.True(newest < _state.TimeTravel.SelectedTimeMs);
         _state.Apply(SampleFleet.CreateDeltaFrame(26, 1));
-        liveRequest.OnResponse(new HistoryAnswer { Series = { SampleFleet.CreateSeries(0, _state.Node.Range) } });
+        liveRequest.OnResponse(new HistoryResponse { Series = { SampleFleet.CreateSeries(0, _state.Node.Range) } });
         Assert.Equal(newest, _state.Node.Series[0].LatestTimestampMs);
     }
 

@@ -54,7 +54,7 @@ public sealed class ExtremeValueTests
     private IMessage? CreateResponse(object request, AppState state) => request switch
     {
         NodeQuery => SampleFleet.CreateDetail(2),
-        HistoryQuery query => new HistoryAnswer
+        HistoryQuery query => new HistoryResponse
         {
             FromMs = query.FromMs,
             ToMs = query.ToMs,
@@ -62,7 +62,7 @@ public sealed class ExtremeValueTests
             Series = { SampleFleet.CreateSeries(0, state.Node.Range) },
         },
         BoardQuery => SetUnits(state.View.Name == "explorer" ? SampleBoard.CreateExplorerFrame() : SampleBoard.CreateFrame()),
-        TopQuery => new TopAnswer { Unit = PickUnit(), Entries = { new TopEntry { NodeId = "id-0" }, new TopEntry { NodeId = "id-1" } } },
+        TopQuery => new TopResponse { Unit = PickUnit(), Entries = { new TopEntry { NodeId = "id-0" }, new TopEntry { NodeId = "id-1" } } },
         ChangesQuery => SampleChanges.Create(),
         _ => null,
     };

@@ -29,7 +29,7 @@ public sealed class FooterSelectionTests : ViewTestBase
     [InlineData("inhibited", "Enter open")]
     public void Unmute_is_offered_only_if_it_applies(string kind, string expected)
     {
-        Show("muted", new MuteList { Mutes = { new Mute { Kind = kind } } });
+        Show("muted", new MuteList { Mutes = { new MuteListEntry { Kind = kind } } });
         Assert.StartsWith(expected, FooterText, StringComparison.Ordinal);
     }
 

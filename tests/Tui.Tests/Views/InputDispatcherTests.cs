@@ -171,7 +171,7 @@ public sealed class InputDispatcherTests : ViewTestBase
         var row = _state.Fleet.Find("id-2")!;
         var (name, cpu) = (row.Name, row.Metrics.Cpu);
         var frame = new FleetFrame { SeedIncarnation = 77, Version = 2, TimeMs = _state.Fleet.TimeMs };
-        frame.Nodes.Add(new FleetNode { NodeId = "id-2", Standing = new NodeStanding { State = AvailabilityDown } });
+        frame.Nodes.Add(new FleetNode { NodeId = "id-2", Status = new NodeStatus { State = AvailabilityDown } });
         _state.Apply(frame);
 
         Assert.Equal((name, cpu, AvailabilityDown), (row.Name, row.Metrics.Cpu, row.State));
@@ -216,7 +216,7 @@ public sealed class InputDispatcherTests : ViewTestBase
         var staleRequest = _state.Node.GetRequests().First(q => q.QueueName == "charts");
         _state.Node.Open("id-3");
         _state.Node.ApplyDetail(SampleFleet.CreateDetail(2));
-        staleRequest.OnResponse(new HistoryAnswer { Series = { SampleFleet.CreateSeries(0, _state.Node.Range) } });
+        staleRequest.OnResponse(new HistoryResponse { Series = { SampleFleet.CreateSeries(0, _state.Node.Range) } });
 
         Assert.Null(_state.Node.Detail);
         Assert.False(_state.Node.Series[0].IsLoaded);
@@ -225,7 +225,7 @@ public sealed class InputDispatcherTests : ViewTestBase
     [Fact]
     public void Events_with_the_same_timestamp_keep_their_order()
     {
-        var response = new EventsAnswer();
+        var response = new EventsResponse();
         response.Transitions.Add(new StateChanged { NodeId = "a", TimeMs = 5, To = AvailabilityJoining });
         response.Transitions.Add(new StateChanged { NodeId = "a", TimeMs = 5, To = AvailabilityUp });
         _state.Events.Append(response);

@@ -92,8 +92,8 @@ public sealed class KeyMeaningTests : ViewTestBase
         Type(keys);
         var name = _state.Nodes.Selected!.Name;
         Type("m2h new disk\n");
-        var mute = Assert.IsType<SetSilence>(_state.PendingCommands.Dequeue().Request);
-        Assert.Equal((name, 7_200_000, "new disk"), (mute.Node, mute.ForMs, mute.Why));
+        var mute = Assert.IsType<SetMute>(_state.PendingCommands.Dequeue().Request);
+        Assert.Equal((name, 7_200_000, "new disk"), (mute.Node, mute.ForMs, mute.Reason));
 
         Type(":start-maintenance\n");
         Assert.Equal(("New maintenance", name), (_state.Form?.Title, _state.Form?.Fields[0].Text));

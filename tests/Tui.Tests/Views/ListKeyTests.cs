@@ -110,9 +110,9 @@ public sealed partial class ListKeyTests
     {
         FleetRow node => node.Id,
         LoadedEntry entry => entry.Name,
-        ServiceInfo check => check.Name,
+        CheckInfo check => check.Name,
         WorkloadLine workload => workload.Name,
-        Mute mute => mute.Target,
+        MuteListEntry mute => mute.Target,
         BoardInfo board => board.Name,
         AllowedAction action => action.Target,
         DiskEntry entry => Path.GetFileName(entry.Path),
@@ -125,7 +125,7 @@ public sealed partial class ListKeyTests
     {
         List<object?> effects = [];
         AnswerCommands();
-        Assert.DoesNotContain(effects, effect => !mayChangeConfig && effect is PutConfig or DeleteConfig or SetSilence or SetMaintenance);
+        Assert.DoesNotContain(effects, effect => !mayChangeConfig && effect is PutConfig or DeleteConfig or SetMute or SetMaintenance);
         if (state.Prompt?.Label.StartsWith("silence", StringComparison.Ordinal) is true)
         {
             SampleViews.Type(state, "2h\n");

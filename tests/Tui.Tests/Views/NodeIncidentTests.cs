@@ -32,14 +32,14 @@ public sealed class NodeIncidentTests : ViewTestBase
     public void Last_processes_are_listed_with_their_script_after_a_seed_restart()
     {
         var row = _state.Fleet.Rows.First(r => r.State == AvailabilityState.AvailabilityDown);
-        var node = new FleetNode { NodeId = row.Id, Vitals = new NodeVitals { TimeMs = row.Metrics.TimeMs } };
+        var node = new FleetNode { NodeId = row.Id, Summary = new NodeSummary { TimeMs = row.Metrics.TimeMs } };
         row.Metrics.TimeMs = 0;
         _state.OpenNode(row.Id);
         Type("p");
         _state.View.GetRequests(_state).Single(r => r.Request is NodeQuery).OnResponse(new NodeDetail { Node = node });
 
         var request = _state.View.GetRequests(_state).Single();
-        Assert.Equal(node.Vitals.TimeMs, ((ProcessesQuery)request.Request).TimeMs);
+        Assert.Equal(node.Summary.TimeMs, ((ProcessesQuery)request.Request).TimeMs);
         request.OnResponse(new ProcessList { Total = 1, Processes = { new ProcessLine { Name = "python3", Script = "report.py" } } });
         Assert.Matches(@"stale, .* ago.*\n.*\n. python3 report.py", ScreenText);
     }

@@ -9,21 +9,21 @@ public sealed class PaletteSelectorTests : ViewTestBase
     [InlineData("shop,typo 2h", "")]
     public void Maintenance_selects_nodes_and_checks_as_the_command_line_does(string arguments, string expected)
     {
-        var shop = new ServiceInfo { Name = "shop", Labels = { ["team"] = "sales" }, Standing = new() };
-        var blog = new ServiceInfo(shop) { Name = "blog", Standing = new() { MaintenanceUntilMs = long.MaxValue } };
+        var shop = new CheckInfo { Name = "shop", Labels = { ["team"] = "sales" }, Status = new() };
+        var blog = new CheckInfo(shop) { Name = "blog", Status = new() { MaintenanceUntilMs = long.MaxValue } };
         Type($":maintenance {arguments}\n");
-        _state.PendingCommands.Dequeue().OnResponse(new ChecksFrame { Services = { shop }, Next = "shop" });
-        _state.PendingCommands.Dequeue().OnResponse(new ChecksFrame { Services = { blog } });
+        _state.PendingCommands.Dequeue().OnResponse(new ChecksFrame { Checks = { shop }, Next = "shop" });
+        _state.PendingCommands.Dequeue().OnResponse(new ChecksFrame { Checks = { blog } });
 
         Assert.Equal(expected, string.Join(' ', _state.PendingCommands.Select(command => ((SetMaintenance)command.Request).Node)));
         Assert.Equal(expected.Length > 0, _state.Notice.IsSuccess);
     }
 
     [Fact]
-    public void A_silence_combines_a_node_a_rule_and_labels()
+    public void A_mute_combines_a_node_a_rule_and_labels()
     {
         Type(":silence gpu-*,rule=disk-*,rack=a7 2h\n");
-        var silence = Assert.IsType<SetSilence>(_state.PendingCommands.Dequeue().Request);
-        Assert.Equal(("gpu-*", "disk-*", "a7"), (silence.Node, silence.Rule, Assert.Single(silence.Labels).Value));
+        var mute = Assert.IsType<SetMute>(_state.PendingCommands.Dequeue().Request);
+        Assert.Equal(("gpu-*", "disk-*", "a7"), (mute.Node, mute.Rule, Assert.Single(mute.Labels).Value));
     }
 }

@@ -109,8 +109,8 @@ public sealed class SettingsTests : ViewTestBase
         Open("checks");
         Type("N");
         _state.Form!.Fields.First(field => field.Label == "URL").Edit("https://www.example/");
-        var added = new ServiceInfo { Name = Save<PutConfig>().Name, Standing = new() { State = AvailabilityState.AvailabilityJoining } };
-        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Services = { added } });
+        var added = new CheckInfo { Name = Save<PutConfig>().Name, Status = new() { State = AvailabilityState.AvailabilityJoining } };
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Checks = { added } });
         Assert.Matches($"{added.Name} +. pending", ScreenText);
         Type("E");
 
@@ -181,8 +181,8 @@ public sealed class SettingsTests : ViewTestBase
         Assert.Contains("no node or check matches \"apl\"", _state.Form.Fields[0].Error, StringComparison.Ordinal);
 
         Set(("Nodes or checks", $"{node}, api"), ("Duration", "2h"));
-        var first = Save<SetMaintenance>(new OperatorDone());
-        var second = Respond<SetMaintenance>(new OperatorDone());
+        var first = Save<SetMaintenance>(new CommandSucceeded());
+        var second = Respond<SetMaintenance>(new CommandSucceeded());
 
         Assert.Equal((node, false, "api", true, 7_200_000L), (first.Node, first.IsCheck, second.Node, second.IsCheck, second.ForMs));
         Assert.Null(_state.Form);
@@ -304,7 +304,7 @@ public sealed class SettingsTests : ViewTestBase
         _state.Form = new MaintenanceForm(_state, nodes: "api", reason: "a\nb");
         SampleSettings.Load(_state);
         Set(("Reason", GetText("Reason").Replace('b', 'B')));
-        Assert.Equal("a\nB", Save<SetMaintenance>(new OperatorDone()).Why);
+        Assert.Equal("a\nB", Save<SetMaintenance>(new CommandSucceeded()).Reason);
 
         string GetText(string label) => _state.Form!.Fields.Single(f => f.Label == label).Text;
     }
@@ -318,9 +318,9 @@ public sealed class SettingsTests : ViewTestBase
         Assert.Distinct(_state.GetRequests().Select(request => request.Key));
         SampleSettings.Load(_state);
         Set(("Nodes or checks", "api"));
-        Save<SetMaintenance>(new OperatorDone());
-        var check = new ServiceInfo { Name = "api", Standing = new() { MaintenanceUntilMs = _state.Clock.SeedNowMs + 3_600_000 } };
-        _state.View.GetRequests(_state).Single(r => r.Request is ChecksPull).OnResponse(new ChecksFrame { Services = { check } });
+        Save<SetMaintenance>(new CommandSucceeded());
+        var check = new CheckInfo { Name = "api", Status = new() { MaintenanceUntilMs = _state.Clock.SeedNowMs + 3_600_000 } };
+        _state.View.GetRequests(_state).Single(r => r.Request is ChecksPull).OnResponse(new ChecksFrame { Checks = { check } });
         Type("D");
 
         Assert.Equal("End maintenance for api now? (y/n)", _state.Form!.Message.Text);
@@ -372,7 +372,7 @@ public sealed class SettingsTests : ViewTestBase
         Assert.Equal(("Cancel", 0), (_state.Form!.Actions[0].Name, _state.PendingCommands.Count));
 
         _state.Form.Actions[1].Run(_state);
-        Assert.Equal(_state.Nodes.Selected!.Id, Respond<ForgetNode>(new OperatorDone { Text = "Removed" }).Node);
+        Assert.Equal(_state.Nodes.Selected!.Id, Respond<ForgetNode>(new CommandSucceeded { Text = "Removed" }).Node);
         Assert.Null(_state.Form);
     }
 
@@ -390,12 +390,12 @@ public sealed class SettingsTests : ViewTestBase
 
         form.Actions[0].Run(_state);
         string[] warnings = ["users/ann selects a but not shop"];
-        Assert.True(Respond<RenameNode>(new OperatorDone { Warnings = { warnings } }).DryRun);
+        Assert.True(Respond<RenameNode>(new CommandSucceeded { Warnings = { warnings } }).DryRun);
         Assert.Contains(warnings[0], form.Message.Text, StringComparison.Ordinal);
         Assert.Empty(_state.PendingCommands);
 
         form.Actions[0].Run(_state);
-        var request = Respond<RenameNode>(new OperatorDone { Text = "Renamed", Warnings = { warnings } });
+        var request = Respond<RenameNode>(new CommandSucceeded { Text = "Renamed", Warnings = { warnings } });
         Assert.Equal((node.Id, "shop", false), (request.Node, request.Name, request.DryRun));
         Assert.Null(_state.Form);
     }
@@ -408,7 +408,7 @@ public sealed class SettingsTests : ViewTestBase
         Assert.Empty(_state.PendingCommands);
 
         _state.Form!.Actions[1].Run(_state);
-        var command = Respond<RemoveNodes>(new OperatorDone { Text = "Retired" });
+        var command = Respond<RemoveNodes>(new CommandSucceeded { Text = "Retired" });
         Assert.Equal((true, _state.Nodes.Selected!.Name), (command.Retire, Assert.Single(command.Nodes)));
     }
 

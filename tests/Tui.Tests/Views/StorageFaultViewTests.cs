@@ -59,7 +59,7 @@ public sealed class StorageFaultViewTests : ViewTestBase
         Assert.Contains("- data pve-storage/", before, StringComparison.Ordinal);
 
         var times = Enumerable.Range(1, 200).Select(i => SampleFleet.Now.AddSeconds(i - 220).ToUnixTimeMilliseconds()).ToList();
-        request.OnResponse(new HistoryAnswer { Series = { new HistorySeries { TimeMs = { times }, Avg = { times.Select(_ => 0.9) } } } });
+        request.OnResponse(new HistoryResponse { Series = { new HistorySeries { TimeMs = { times }, Avg = { times.Select(_ => 0.9) } } } });
         Assert.NotEqual(before, DrawWords());
     }
 

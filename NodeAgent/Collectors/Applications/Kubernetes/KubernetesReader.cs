@@ -264,7 +264,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         {
             Name = item.Key.Name,
             State = failure?.State ?? item.State,
-            InTrouble = failure is not null,
+            HasProblem = failure is not null,
             Output = GetReason(item, isFailing: failure is not null),
             Kubernetes = new KubernetesInfo
             {

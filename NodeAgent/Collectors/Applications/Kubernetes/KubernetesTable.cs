@@ -28,7 +28,7 @@ internal sealed class KubernetesTable : ILiveTable
             objectLines.AddRange(isCurrent ? objects : objects.Select(line => new WorkloadLine(line) { State = "stale" }));
         }
 
-        var sorted = objectLines.OrderByDescending(line => line.InTrouble)
+        var sorted = objectLines.OrderByDescending(line => line.HasProblem)
             .ThenBy(line => line.Kubernetes.Namespace, StringComparer.Ordinal)
             .ThenBy(line => line.Name, StringComparer.Ordinal);
         var bytes = 0;
@@ -48,7 +48,7 @@ internal sealed class KubernetesTable : ILiveTable
     {
         Name = application.Name,
         State = application.State,
-        InTrouble = application.InTrouble,
+        HasProblem = application.HasProblem,
         Output = application.Application.Message,
         Kubernetes = new KubernetesInfo { Application = application.Name, Kind = "Cluster", Desired = -1, Available = -1 },
     };

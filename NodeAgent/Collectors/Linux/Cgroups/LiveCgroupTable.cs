@@ -59,7 +59,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
 
         foreach (var row in rows)
         {
-            row.InTrouble |= row is { Health: "unhealthy", State: "running" } || row.State is "failed" or "restarting" or "dead";
+            row.HasProblem |= row is { Health: "unhealthy", State: "running" } || row.State is "failed" or "restarting" or "dead";
         }
 
         _previousCountersByPath = countersByPath;
@@ -200,7 +200,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
                 var (_, state) => state,
             };
             row.Health = container.Health;
-            row.InTrouble = row.State != "running" && snapshot!.CrashedContainers.Any(c => c.Id == container.Id);
+            row.HasProblem = row.State != "running" && snapshot!.CrashedContainers.Any(c => c.Id == container.Id);
         }
     }
 

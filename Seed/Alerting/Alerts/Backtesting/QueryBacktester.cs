@@ -23,7 +23,7 @@ internal static class QueryBacktester
 
     /// <param name="listRetired">Reads the nodes that existed in a time range, newest first. Blocks on the database.</param>
     /// <exception cref="QueryRefusedException">The query exceeds a limit or cannot be evaluated.</exception>
-    public static async Task<ReplayAnswer> ReplayAsync(
+    public static async Task<ReplayResponse> ReplayAsync(
         INodeHistory history,
         Rule rule,
         ReplayQuery query,
@@ -64,7 +64,7 @@ internal static class QueryBacktester
             }
         }
 
-        var answer = ReplayAnswerBuilder.Build(rule, query, range.StartMs, [.. nodes, fleet], resultsByNode);
+        var answer = ReplayResponseBuilder.Build(rule, query, range.StartMs, [.. nodes, fleet], resultsByNode);
         answer.Nodes = nodes.Count;
         answer.NodesFailed = querier.UnreadNodeIds.Count;
         answer.Warnings.AddRange(context.Warnings);

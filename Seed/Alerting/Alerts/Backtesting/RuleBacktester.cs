@@ -22,7 +22,7 @@ internal sealed class RuleBacktester(INodeHistory history)
                 throw CreateRejection($"cannot replay {rule.Metric}: the metric is not stored in the history");
             }
 
-            if (rule.Condition is ServiceWarningCondition)
+            if (rule.Condition is CheckWarningCondition)
             {
                 throw CreateRejection("cannot replay check warnings because they are not stored in the history");
             }
@@ -40,7 +40,7 @@ internal sealed class RuleBacktester(INodeHistory history)
         }
     }
 
-    public async Task<ReplayAnswer> ReplaySamplesAsync(
+    public async Task<ReplayResponse> ReplaySamplesAsync(
         Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancellationToken)
     {
         var matchingNodes = GetMatchingNodes(rule, query, nodes);
@@ -51,7 +51,7 @@ internal sealed class RuleBacktester(INodeHistory history)
         var readFromMs = AverageReplayer.GetWarmUpStartMs(fromMs, rules.Values.Select(r => r.AverageMs).DefaultIfEmpty().Max());
         var resultsByNode = await history.ReadManyAsync(
             rules.Keys, readFromMs, query.ToMs, node => CreateBacktest(node).Run(), cancellationToken).ConfigureAwait(false);
-        var answer = ReplayAnswerBuilder.Build(rule, query, fromMs, matchingNodes, resultsByNode);
+        var answer = ReplayResponseBuilder.Build(rule, query, fromMs, matchingNodes, resultsByNode);
 
         // Only the few series in the answer are drawn, so their values are read in a second pass.
         var nodeIds = matchingNodes.DistinctBy(n => n.Identity.Name).ToDictionary(n => n.Identity.Name, n => n.NodeId);
@@ -69,12 +69,12 @@ internal sealed class RuleBacktester(INodeHistory history)
 
     /// <param name="nodes">All known nodes, or all checks for a check rule. The rule's selector is applied to this list.</param>
     /// <param name="initialNodes">The nodes and their states at the start of the time range.</param>
-    public static ReplayAnswer ReplayStates(
-        Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, IReadOnlyList<FleetNode> initialNodes, EventsAnswer events)
+    public static ReplayResponse ReplayStates(
+        Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, IReadOnlyList<FleetNode> initialNodes, EventsResponse events)
     {
         var matchingNodes = GetMatchingNodes(rule, query, nodes);
-        var states = initialNodes.ToDictionary(n => n.NodeId, n => n.Standing.State, StringComparer.Ordinal);
-        var changes = events.Transitions.Concat(events.Services).ToLookup(t => t.NodeId, StringComparer.Ordinal);
+        var states = initialNodes.ToDictionary(n => n.NodeId, n => n.Status.State, StringComparer.Ordinal);
+        var changes = events.Transitions.Concat(events.Checks).ToLookup(t => t.NodeId, StringComparer.Ordinal);
         var resultsByNode = new Dictionary<string, List<InstanceResult>>(StringComparer.Ordinal);
         foreach (var node in matchingNodes)
         {
@@ -89,12 +89,12 @@ internal sealed class RuleBacktester(INodeHistory history)
             resultsByNode.Add(node.NodeId, [new InstanceResult("", "", [], replay.Firings, replay.MinMargin)]);
         }
 
-        return ReplayAnswerBuilder.Build(rule, query, query.FromMs, matchingNodes, resultsByNode);
+        return ReplayResponseBuilder.Build(rule, query, query.FromMs, matchingNodes, resultsByNode);
     }
 
     /// <summary>An absent ephemeral node raises no alert, and neither does pausing or removing the check of a device.</summary>
     private static AvailabilityState GetReplayState(FleetNode node, AvailabilityState state) =>
-        node.Standing is { Ephemeral: true } || (node.Identity.IsDevice && state == AvailabilityState.AvailabilityLeft)
+        node.Status is { Ephemeral: true } || (node.Identity.IsDevice && state == AvailabilityState.AvailabilityLeft)
             ? AvailabilityState.AvailabilityUp
             : state;
 

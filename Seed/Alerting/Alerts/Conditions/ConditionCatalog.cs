@@ -6,11 +6,11 @@ internal static class ConditionCatalog
     private static readonly (string Key, Func<ConfigBlock, Condition> Read)[] ConditionReaders =
     [
         ("state", StateCondition.Read),
-        ("service", ServiceCondition.Read),
+        ("service", CheckCondition.Read),
         ("metric", ReadMetric),
         ("process", ProcessCondition.Read),
         ("unit", UnitCondition.Read),
-        (ServiceWarningCondition.Key, ServiceWarningCondition.Read),
+        (CheckWarningCondition.Key, CheckWarningCondition.Read),
         ("log", LogCondition.Read),
         (QueryCondition.Key, QueryCondition.Read),
     ];

@@ -14,7 +14,7 @@ internal record StateCondition(ImmutableArray<AvailabilityState> States) : Condi
             AvailabilityUnreachable,
             AvailabilityDown,
             AvailabilityLeft,
-        }.ToDictionary(s => s.Word()),
+        }.ToDictionary(s => s.ToName()),
         StringComparer.Ordinal);
 
     public virtual bool AppliesToChecks => false;

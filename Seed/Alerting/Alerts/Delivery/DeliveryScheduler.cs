@@ -107,7 +107,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
         bool IsCurrent(QueuedNotification notification) => IsPending(notification)
             && !IsAboutToResolve(notification)
             && (!notification.Planned.AnnouncesOpenAlerts()
-                || notification.Planned.Incident.Length == 0
+                || notification.Planned.GroupId.Length == 0
                 || notification.Planned.Alerts.All(id => state.OpenAlerts.TryGetValue(id, out var alert) && suppressions.IsActive(alert)));
     }
 
@@ -275,7 +275,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
         var record = first.Planned.AnnouncesOpenAlerts() ? Notifications.FindRecord(first.Planned) : null;
         if (record is not null && result.MayHaveArrived)
         {
-            _failedAttempts.SetMayHaveArrived(recipient, first.Planned.Incident, mayHaveArrived: true);
+            _failedAttempts.SetMayHaveArrived(recipient, first.Planned.GroupId, mayHaveArrived: true);
         }
 
         if (isOutdated)
@@ -359,12 +359,12 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
     private void RecordAcceptance(RecipientId recipient, ImmutableArray<string> keys, DeliveryResult result, ClockReading now)
     {
         var isQueued = _rules.FindChannel(recipient.Receiver) is { OnlyQueues: true };
-        foreach (var planned in keys.Select(Notifications.Pending.GetValueOrDefault).OfType<PagePlanned>())
+        foreach (var planned in keys.Select(Notifications.Pending.GetValueOrDefault).OfType<NotificationPlanned>())
         {
             events.Emit(new NotificationAccepted(planned.Key, now.WallMs, result.MessageId, isQueued), now);
             if (Notifications.FindRecord(planned) is not { Owed.Count: > 0 })
             {
-                _failedAttempts.SetMayHaveArrived(recipient, planned.Incident, mayHaveArrived: false);
+                _failedAttempts.SetMayHaveArrived(recipient, planned.GroupId, mayHaveArrived: false);
             }
         }
     }

@@ -26,9 +26,9 @@ internal sealed class FailedAttemptTable(NotificationState notifications)
     }
 
     /// <summary>Returns true if a notification contains owed alerts that the recipient has rejected before.</summary>
-    public bool IsPartOfRejected(PagePlanned notification)
+    public bool IsPartOfRejected(NotificationPlanned notification)
     {
-        var rejected = Get(RecipientId.Of(notification), notification.Incident).Rejected;
+        var rejected = Get(RecipientId.Of(notification), notification.GroupId).Rejected;
         return notification.AnnouncesOpenAlerts()
             && notifications.FindRecord(notification) is { } record
             && notification.Alerts.Any(id => rejected.GetPart(id) > 0 && record.Owed.Contains(id));
@@ -44,14 +44,14 @@ internal sealed class FailedAttemptTable(NotificationState notifications)
             return false;
         }
 
-        var attempts = Get(record.Recipient, planned.Incident);
+        var attempts = Get(record.Recipient, planned.GroupId);
         var rejected = attempts.Rejected.Split(owedIds);
         if (notification.WasOvertaken && planned.Alerts is [var alertId])
         {
             rejected = rejected.WithUnacceptable(alertId);
         }
 
-        Set(record.Recipient, planned.Incident, attempts with { Rejected = rejected });
+        Set(record.Recipient, planned.GroupId, attempts with { Rejected = rejected });
         return planned.Alerts.Count > 1;
     }
 

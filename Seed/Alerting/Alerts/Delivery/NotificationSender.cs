@@ -227,7 +227,8 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         var isQueued = _state.Receivers.ByName.GetValueOrDefault(request.Recipient.Receiver) is { Channel.OnlyQueues: true };
         foreach (var key in request.Keys)
         {
-            _state.AddDelivery(new PageTaken { Key = key, MessageId = result.MessageId, DeliveredMs = nowMs, IsQueued = isQueued });
+            _state.AddDelivery(
+                new NotificationCompleted { Key = key, MessageId = result.MessageId, DeliveredMs = nowMs, IsQueued = isQueued });
         }
     }
 

@@ -5,9 +5,9 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Delivery;
 
 /// <summary>A planned notification that is ready to be sent, with the in-memory state of its delivery attempts.</summary>
-internal sealed class QueuedNotification(PagePlanned planned)
+internal sealed class QueuedNotification(NotificationPlanned planned)
 {
-    public PagePlanned Planned => planned;
+    public NotificationPlanned Planned => planned;
 
     /// <summary>The rule and subject of each alert. An alert that fires again has the same key but another ID.</summary>
     public ImmutableArray<AlertKey> AlertKeys { get; init; } = [];
@@ -44,7 +44,7 @@ internal sealed class QueuedNotification(PagePlanned planned)
     public bool CanMerge { get; set; } = planned.IsMissed;
 
     public static QueuedNotification Create(
-        PagePlanned planned, AlertsState state, NodeChanges? changes = null, RenderedReport? report = null)
+        NotificationPlanned planned, AlertsState state, NodeChanges? changes = null, RenderedReport? report = null)
     {
         var alerts = planned.Alerts.Select(state.Find).OfType<AlertInfo>().ToList();
         var reportsFailures = planned.AnnouncesOpenAlerts() && alerts.TrueForAll(alert => alert.Rule == Rule.ReceiverFailureRuleName);

@@ -10,14 +10,14 @@ internal sealed class SenderState
 {
     private const int MaxRecentDeliveries = 1_000;
 
-    private readonly ConcurrentQueue<PageTaken> _recentDeliveries = new();
+    private readonly ConcurrentQueue<NotificationCompleted> _recentDeliveries = new();
 
     public ReceiverSet Receivers { get; private set; } = ReceiverSet.Empty;
 
     public Dictionary<RecipientId, RunningAttempt> RunningAttempts { get; } = [];
 
     /// <summary>Gets a live view of the latest successful deliveries. Unlike the other members, it is thread-safe.</summary>
-    public IReadOnlyCollection<PageTaken> RecentDeliveries => _recentDeliveries;
+    public IReadOnlyCollection<NotificationCompleted> RecentDeliveries => _recentDeliveries;
 
     /// <summary>Applies a reloaded receiver configuration. Unchanged receivers are reused so that their connections stay open.</summary>
     /// <returns>The receivers that are no longer in use.</returns>
@@ -31,7 +31,7 @@ internal sealed class SenderState
         return [.. previous.Values.Except(Receivers.ByName.Values)];
     }
 
-    public void AddDelivery(PageTaken delivery)
+    public void AddDelivery(NotificationCompleted delivery)
     {
         _recentDeliveries.Enqueue(delivery);
         if (_recentDeliveries.Count > MaxRecentDeliveries)

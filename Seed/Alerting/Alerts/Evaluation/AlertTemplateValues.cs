@@ -29,7 +29,7 @@ internal static class AlertTemplateValues
         "limit" when state.Rule.Condition is QueryCondition { Unit: "", ThresholdValue: { } small and > -1 and < 1 } =>
             small.ToString(CultureInfo.InvariantCulture),
         "rule" => state.Rule.Name,
-        "severity" => state.Rule.Severity.Word(),
+        "severity" => state.Rule.Severity.ToName(),
         "instance" => state.Key.Instance,
         "state" => StateNames.Format(node.State, node.Subject.IsCheck),
         "reason" when instance?.Target.Attributes is [{ Key: LogRuleMetrics.FailingRuleAttribute, Value: var rule }] =>
@@ -49,14 +49,14 @@ internal static class AlertTemplateValues
         "source" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             SeedProblemSeries.GetSource(instance.Target),
         "warning" when node.Check is { IsUnassigned: true } or { IsRunUnconfirmed: true } => node.Reason,
-        "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesFlapping: true }
+        "warning" when state.Rule.Condition is CheckWarningCondition { MatchesFlapping: true }
             && node.Check?.FlappingWarning is { Length: > 0 } flapping => flapping,
-        "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesSlow: true }
+        "warning" when state.Rule.Condition is CheckWarningCondition { MatchesSlow: true }
             && node.Check?.SlowWarning is { Length: > 0 } slow => slow,
         "warning" when node.Check?.Warning is { Text.Length: > 0 } warning => warning.Text,
         "times" when state.Rule.Recurrence is { } recurrence => recurrence.Times.ToString(CultureInfo.InvariantCulture),
-        "within" when state.Rule.Recurrence is { } recurrence => Durations.Say(recurrence.WithinMs),
-        "window" when state.Rule.AverageMs > 0 => Durations.Say(state.Rule.AverageMs),
+        "within" when state.Rule.Recurrence is { } recurrence => Durations.Format(recurrence.WithinMs),
+        "window" when state.Rule.AverageMs > 0 => Durations.Format(state.Rule.AverageMs),
         "standing" when node is { Subject.IsCheck: true, State: AvailabilityState.AvailabilityLeft } =>
             StateNames.FormatTransition(node.State, node.Reason, isCheck: true),
         "standing" when node is { State: AvailabilityState.AvailabilityUp, Reason: RebootReasons.KernelCrash or RebootReasons.Unclean } =>

@@ -102,7 +102,7 @@ internal sealed class AlertTextRenderer(
 
         var isCurrent = state.Rule.Condition switch
         {
-            ServiceWarningCondition warning => warning.EvaluateWarning(node.Check, node.State, isFiring: true) is true,
+            CheckWarningCondition warning => warning.EvaluateWarning(node.Check, node.State, isFiring: true) is true,
             StateCondition condition => condition.States.Contains(node.State),
             _ => !double.IsNaN(state.Value),
         };

@@ -55,7 +55,7 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <summary>The end of the maintenance window in Unix milliseconds, or 0 if there is none.</summary>
     public long MaintenanceUntilMs { get; set; }
 
-    /// <inheritdoc cref="NodeStanding.MaintenanceOverriddenMs"/>
+    /// <inheritdoc cref="NodeStatus.MaintenanceOverriddenMs"/>
     public long MaintenanceOverriddenMs { get; set; }
 
     /// <summary>The latest status of the check, or of the check that polls the device. Null for a node with an agent.</summary>

@@ -37,11 +37,12 @@ internal sealed class QueryRuleProgress(long loadedAtMs)
     {
         if (now.MonotonicMs - _lastResultMs >= ResultTimeoutMs)
         {
-            Error = $"it has not run for more than {Durations.Say(ResultTimeoutMs)}; the seed is overloaded or the evaluation has stalled";
+            Error =
+                $"it has not run for more than {Durations.Format(ResultTimeoutMs)}; the seed is overloaded or the evaluation has stalled";
         }
         else if (now.MonotonicMs - _waitingSinceMs >= WaitTimeoutMs)
         {
-            Error = $"its history has been loading for more than {Durations.Say(WaitTimeoutMs)}";
+            Error = $"its history has been loading for more than {Durations.Format(WaitTimeoutMs)}";
         }
         else
         {

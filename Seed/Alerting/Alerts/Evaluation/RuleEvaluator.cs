@@ -227,7 +227,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     }
 
     /// <summary>Applies a node status change. Returns true if the node entered or left maintenance.</summary>
-    public bool UpdateStatus(string nodeId, NodeStanding status, ClockReading now, bool leftBeforeUpgrade = false)
+    public bool UpdateStatus(string nodeId, NodeStatus status, ClockReading now, bool leftBeforeUpgrade = false)
     {
         var node = GetOrAddNode(nodeId);
         var wasInMaintenance = IsInMaintenance(nodeId, now);
@@ -415,7 +415,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     private ConditionTransition ObserveState(
         NodeEvaluationState node, ConditionState conditionState, long stateSinceMs, long firstStatusAtMs, ClockReading now)
     {
-        if (conditionState.Rule.Condition is ServiceWarningCondition warning)
+        if (conditionState.Rule.Condition is CheckWarningCondition warning)
         {
             var hasWarning = warning.EvaluateWarning(node.Check, node.State, conditionState.IsFiring);
             return conditionState.Observe(hasWarning, now.MonotonicMs);
@@ -440,7 +440,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
         // A reported failure is an event, so a success must not cancel it before it is sent. Other rules keep their delay, which may be
         // meant to detect a longer outage.
         if (node.Check is { IsFailureReported: true }
-            && conditionState is { Phase: ConditionPhase.Pending, Rule.Name: Rule.ServiceDownRuleName })
+            && conditionState is { Phase: ConditionPhase.Pending, Rule.Name: Rule.CheckDownRuleName })
         {
             var grouping = Rules.Grouping;
             return conditionState.FireEarly(now.MonotonicMs + grouping.WaitMs + grouping.MaxPendingWaitMs + grouping.IntervalMs);

@@ -56,7 +56,7 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
 
     /// <summary>Returns how long each condition has been pending. Availability is omitted, because its start time is persisted.</summary>
     public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => _scheduled.Values
-        .Where(w => w.State is { Phase: ConditionPhase.Pending, Rule.Condition: ServiceWarningCondition or not StateCondition })
+        .Where(w => w.State is { Phase: ConditionPhase.Pending, Rule.Condition: CheckWarningCondition or not StateCondition })
         .Select(w => KeyValuePair.Create(w.State.Key, now.MonotonicMs - w.State.PhaseStartMs))
         .Concat(RestoredTimers.ElapsedMs);
 

@@ -124,7 +124,7 @@ internal sealed class TrendEstimator(long windowMs)
             }
 
             var outcome = target == 1 ? "full" : $"{(Slope > 0 ? "rising" : "falling")} to {Quantity.Say(target, unit)}";
-            return $"{outcome} in {Durations.Say((long)(seconds * 1000))}";
+            return $"{outcome} in {Durations.Format((long)(seconds * 1000))}";
         }
 
         return Slope < 0 ? "falling" : value > target ? "rising" : "rising slowly";
@@ -143,7 +143,7 @@ internal sealed class TrendEstimator(long windowMs)
         var seconds = (1 - ratio) / _recent.GetSustainedRate(direction: 1);
         if (seconds is > 0 and < TimeSpan.SecondsPerHour && (double.IsNaN(regressionSeconds) || seconds < regressionSeconds / 2))
         {
-            return $"full in {Durations.Say((long)(seconds * 1000))} at the current rate";
+            return $"full in {Durations.Format((long)(seconds * 1000))} at the current rate";
         }
 
         var expectsGrowth = regressionSeconds < TimeSpan.SecondsPerHour && Slope * RecentGrowth.IntervalMs / 1000 > MinVisibleGrowth;

@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 /// </summary>
 internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
 {
-    private int _retainedSilenceCount;
+    private int _retainedMuteCount;
 
     /// <summary>Returns the current suppression of an open alert, given its ID.</summary>
     public Func<string, Suppression> GetSuppression { get; init; } = static _ => Suppression.None;
@@ -52,7 +52,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
         }
     }
 
-    /// <summary>Records what suppresses the alerts that have not been sent, because a silence is deleted when it ends.</summary>
+    /// <summary>Records what suppresses the alerts that have not been sent, because a mute is deleted when it ends.</summary>
     public void RecordDelays(ClockReading now)
     {
         var suppressed = state.OpenAlerts.Values
@@ -129,24 +129,24 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
     public void Update(AlertInfo alert, AlertTextParts parts, double value, ClockReading now) =>
         EmitChange(alert, now, alert.State, parts, value);
 
-    /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired or applies again.</summary>
+    /// <summary>Expires mutes and adjusts them for clock changes. Returns true if any mute expired or applies again.</summary>
     public bool Tick(ClockReading now)
     {
-        var expired = state.Silences.Values.Where(s => s.CanDelete(now)).ToList();
-        foreach (var silence in expired)
+        var expired = state.Mutes.Values.Where(s => s.CanDelete(now)).ToList();
+        foreach (var mute in expired)
         {
-            // Persist the expiry, so that a clock change cannot revive the silence after a restart.
-            Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo("", "expired", now) }, now);
+            // Persist the expiry, so that a clock change cannot revive the mute after a restart.
+            Emit(new MuteChanged { Mute = mute.Info, Ended = CreateAuditInfo("", "expired", now) }, now);
         }
 
-        foreach (var adjusted in state.Silences.Values.Select(s => s.AdjustForClockChange(now)).OfType<SilenceInfo>().ToList())
+        foreach (var adjusted in state.Mutes.Values.Select(s => s.AdjustForClockChange(now)).OfType<MuteInfo>().ToList())
         {
-            Emit(new SilenceChanged { Silence = adjusted }, now);
+            Emit(new MuteChanged { Mute = adjusted }, now);
         }
 
-        var previousCount = _retainedSilenceCount;
-        _retainedSilenceCount = state.Silences.Values.Count(s => s.IsExpired(now));
-        return expired.Count > 0 || _retainedSilenceCount != previousCount;
+        var previousCount = _retainedMuteCount;
+        _retainedMuteCount = state.Mutes.Values.Count(s => s.IsExpired(now));
+        return expired.Count > 0 || _retainedMuteCount != previousCount;
     }
 
     /// <summary>Applies an event to the state and queues it for the journal.</summary>
@@ -190,7 +190,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
 
         foreach (var alert in alerts)
         {
-            Emit(new AlertAcknowledged { Id = alert.Id, Word = CreateAuditInfo(ack.Who, ack.Why, now), Undone = ack.Undo }, now);
+            Emit(new AlertAcknowledged { Id = alert.Id, Attribution = CreateAuditInfo(ack.User, ack.Reason, now), Undone = ack.Undo }, now);
         }
 
         var subject = alerts is [var only] ? only.Id : $"{alerts.Count} alerts";
@@ -199,7 +199,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
         return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {texts}{note}", alerts);
     }
 
-    public IMessage CreateSilence(SetSilence request, ClockReading now, bool hasTarget)
+    public IMessage CreateMute(SetMute request, ClockReading now, bool hasTarget)
     {
         if (request.ForMs is <= 0 or > 366L * 86_400_000)
         {
@@ -222,83 +222,83 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
             return Reject($"alert \"{request.AlertId}\" not found", hint: "run `clustermonitor alert list` to list alerts");
         }
 
-        var silence = new SilenceInfo
+        var mute = new MuteInfo
         {
-            Id = GetNextSilenceId(),
+            Id = GetNextMuteId(),
             Rule = request.Rule,
             Node = request.Node,
             AlertId = request.AlertId,
-            Subject = alert is null ? null : Silence.CreateSubject(alert),
+            Subject = alert is null ? null : Mute.CreateSubject(alert),
             HadTarget = hasTarget,
             FromMs = now.WallMs,
             UntilMs = now.WallMs + request.ForMs,
-            Set = CreateAuditInfo(request.Who, request.Why, now),
+            Set = CreateAuditInfo(request.User, request.Reason, now),
         };
-        silence.Labels.Add(request.Labels);
+        mute.Labels.Add(request.Labels);
 
         // An earlier mute of the same alert would outlast the time that the response states.
-        foreach (var replaced in FindSilencesOf(alert).Where(other => HasSameMatchers(other, silence)).ToList())
+        foreach (var replaced in FindMutesOf(alert).Where(other => HasSameMatchers(other, mute)).ToList())
         {
-            Emit(new SilenceChanged { Silence = replaced, Ended = new AlertWord { TimeMs = now.WallMs } }, now);
+            Emit(new MuteChanged { Mute = replaced, Ended = new Attribution { TimeMs = now.WallMs } }, now);
         }
 
-        Emit(new SilenceChanged { Silence = silence }, now);
-        var period = $"for {Durations.Say(request.ForMs)}, until {TimestampFormat.Format(silence.UntilMs)} UTC";
-        return CreateResult($"Muted {Silence.Describe(silence)} {period} ({silence.Id})", silence);
+        Emit(new MuteChanged { Mute = mute }, now);
+        var period = $"for {Durations.Format(request.ForMs)}, until {TimestampFormat.Format(mute.UntilMs)} UTC";
+        return CreateResult($"Muted {Mute.Describe(mute)} {period} ({mute.Id})", mute);
     }
 
-    public string GetNextSilenceId() => $"s{GetIds().Next(state.LastSilenceNumber)}";
+    public string GetNextMuteId() => $"s{GetIds().Next(state.LastMuteNumber)}";
 
-    /// <summary>Ends a silence, or all silences that were created for an alert. Those that match it by a pattern remain.</summary>
-    public IMessage ExpireSilence(EndSilence request, ClockReading now)
+    /// <summary>Ends a mute, or all mutes that were created for an alert. Those that match it by a pattern remain.</summary>
+    public IMessage ExpireMute(EndMute request, ClockReading now)
     {
         var alert = state.Find(request.Id);
-        List<SilenceInfo> silences = state.Silences.TryGetValue(request.Id, out var named) ? [named.Info] : [.. FindSilencesOf(alert)];
-        if (silences.Count == 0)
+        List<MuteInfo> mutes = state.Mutes.TryGetValue(request.Id, out var named) ? [named.Info] : [.. FindMutesOf(alert)];
+        if (mutes.Count == 0)
         {
             return alert is null
                 ? Reject($"mute \"{request.Id}\" not found", hint: "run `clustermonitor alert list` to see the IDs")
                 : Reject($"{alert.Id} has no mute of its own", hint: "to end a mute that matches several alerts, pass the ID of that mute");
         }
 
-        foreach (var silence in silences)
+        foreach (var mute in mutes)
         {
-            Emit(new SilenceChanged { Silence = silence, Ended = CreateAuditInfo(request.Who, "", now) }, now);
+            Emit(new MuteChanged { Mute = mute, Ended = CreateAuditInfo(request.User, "", now) }, now);
         }
 
-        return CreateResult($"Unmuted {Silence.Describe(silences[0])}", silences[0]);
+        return CreateResult($"Unmuted {Mute.Describe(mutes[0])}", mutes[0]);
     }
 
-    private static bool HasSameMatchers(SilenceInfo first, SilenceInfo second) =>
+    private static bool HasSameMatchers(MuteInfo first, MuteInfo second) =>
         first.Rule == second.Rule && first.Node == second.Node && first.Labels.Equals(second.Labels);
 
-    /// <summary>Returns the silences that were created for an alert or for another occurrence of it.</summary>
-    private IEnumerable<SilenceInfo> FindSilencesOf(AlertInfo? alert) =>
-        state.Silences.Values.Where(silence => alert is not null && silence.Info.AlertId.Length > 0 && silence.MatchesSubject(alert))
-            .Select(silence => silence.Info);
+    /// <summary>Returns the mutes that were created for an alert or for another occurrence of it.</summary>
+    private IEnumerable<MuteInfo> FindMutesOf(AlertInfo? alert) =>
+        state.Mutes.Values.Where(mute => alert is not null && mute.Info.AlertId.Length > 0 && mute.MatchesSubject(alert))
+            .Select(mute => mute.Info);
 
     /// <summary>
-    /// Creates the result of a silence operation. The subject is omitted if the silence uses patterns or labels, which can match multiple
+    /// Creates the result of a mute operation. The subject is omitted if the mute uses patterns or labels, which can match multiple
     /// nodes.
     /// </summary>
-    private OperatorDone CreateResult(string text, SilenceInfo silence) => (state.Find(silence.AlertId) ?? silence.Subject) is { } alert
+    private CommandSucceeded CreateResult(string text, MuteInfo mute) => (state.Find(mute.AlertId) ?? mute.Subject) is { } alert
         ? CreateResult(text, [alert])
-        : new OperatorDone
+        : new CommandSucceeded
         {
             Text = text,
-            Node = silence.Labels.Count > 0 || silence.Node.AsSpan().ContainsAny("*?=,") ? "" : silence.Node,
+            Node = mute.Labels.Count > 0 || mute.Node.AsSpan().ContainsAny("*?=,") ? "" : mute.Node,
         };
 
-    private static OperatorDone CreateResult(string text, List<AlertInfo> alerts) =>
+    private static CommandSucceeded CreateResult(string text, List<AlertInfo> alerts) =>
         alerts.Select(AlertTargets.GetNames).Distinct().ToList() is [var (node, check)]
-            ? new OperatorDone { Text = text, Node = node, Check = check }
-            : new OperatorDone { Text = text };
+            ? new CommandSucceeded { Text = text, Node = node, Check = check }
+            : new CommandSucceeded { Text = text };
 
     private static QueryRefused Reject(string text, QueryRefusal reason = QueryRefusal.Unspecified, string hint = "") =>
         new() { Reason = reason, Text = text, Hint = hint };
 
-    private static AlertWord CreateAuditInfo(string user, string reason, ClockReading now) =>
-        new() { Who = user, Why = reason, TimeMs = now.WallMs };
+    private static Attribution CreateAuditInfo(string user, string reason, ClockReading now) =>
+        new() { User = user, Reason = reason, TimeMs = now.WallMs };
 
     private void Fire(ConditionResult result, FlappingConfig flapping, ClockReading now)
     {
@@ -311,7 +311,7 @@ internal sealed class AlertLifecycle(AlertsState state, AlertEventLog events)
         if (fireCount >= flapping.FireCountThreshold)
         {
             alert.Flapping = true;
-            alert.TextParts.FlappingNote = $"flapping: fired {fireCount} times in {Durations.Say(flapping.WindowMs)}";
+            alert.TextParts.FlappingNote = $"flapping: fired {fireCount} times in {Durations.Format(flapping.WindowMs)}";
             conditionState.StableForMs = flapping.StableForMs;
         }
 

@@ -3,32 +3,32 @@ using ClusterMonitor.Seed.Alerting.Alerts.State;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Lifecycle;
 
-/// <summary>Moves the open alerts and silences of renamed nodes to their new names.</summary>
+/// <summary>Moves the open alerts and mutes of renamed nodes to their new names.</summary>
 internal static class AlertRenamer
 {
     private const string NodeLabel = "node";
 
-    /// <summary>Applies the stored renames that each silence has not seen, including those from before a crash or failover.</summary>
+    /// <summary>Applies the stored renames that each mute has not seen, including those from before a crash or failover.</summary>
     public static void ApplyStoredRenames(AlertsState state, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
     {
         var history = evaluator.Rules.NodeNames.History;
-        foreach (var silence in state.Silences.Values.Select(silence => silence.Info).ToList())
+        foreach (var mute in state.Mutes.Values.Select(mute => mute.Info).ToList())
         {
-            var renamed = silence;
-            foreach (var rename in history.GetRenamesSince(Math.Max(silence.Set?.TimeMs ?? silence.FromMs, silence.RenamedMs + 1)))
+            var renamed = mute;
+            foreach (var rename in history.GetRenamesSince(Math.Max(mute.Set?.TimeMs ?? mute.FromMs, mute.RenamedMs + 1)))
             {
                 renamed = WithNewNames(renamed, new(StringComparer.OrdinalIgnoreCase) { [rename.From] = rename.To });
             }
 
-            if (!renamed.Equals(silence))
+            if (!renamed.Equals(mute))
             {
                 renamed.RenamedMs = history.LatestTimeMs;
-                Replace(silence, renamed, evaluator, lifecycle, now);
+                Replace(mute, renamed, evaluator, lifecycle, now);
             }
         }
     }
 
-    /// <summary>Renames open alerts, and the silences of nodes whose agents report a new name.</summary>
+    /// <summary>Renames open alerts, and the mutes of nodes whose agents report a new name.</summary>
     /// <returns>True if any node has been renamed since the last call.</returns>
     public static bool Apply(AlertsState state, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
     {
@@ -42,7 +42,7 @@ internal static class AlertRenamer
         var namesByPrevious = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var (nodeId, previous) in evaluator.PreviousNames)
         {
-            // A replaced node gets a suffix that is not valid in a name. Its silences apply to the node that has taken its name.
+            // A replaced node gets a suffix that is not valid in a name. Its mutes apply to the node that has taken its name.
             if (GetName(evaluator, nodeId, previous) is var name && NodeName.IsValid(name))
             {
                 namesById[nodeId] = name;
@@ -64,28 +64,28 @@ internal static class AlertRenamer
             }
         }
 
-        foreach (var silence in state.Silences.Values.Select(silence => silence.Info).ToList())
+        foreach (var mute in state.Mutes.Values.Select(mute => mute.Info).ToList())
         {
-            if (WithNewNames(silence, namesByPrevious) is var renamed && !renamed.Equals(silence))
+            if (WithNewNames(mute, namesByPrevious) is var renamed && !renamed.Equals(mute))
             {
-                Replace(silence, renamed, evaluator, lifecycle, now);
+                Replace(mute, renamed, evaluator, lifecycle, now);
             }
         }
 
         return namesById.Count > 0;
     }
 
-    /// <summary>A name also selects a check that has the same name, so that check gets a copy of the original silence.</summary>
+    /// <summary>A name also selects a check that has the same name, so that check gets a copy of the original mute.</summary>
     private static void Replace(
-        SilenceInfo original, SilenceInfo renamed, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
+        MuteInfo original, MuteInfo renamed, RuleEvaluator evaluator, AlertLifecycle lifecycle, ClockReading now)
     {
-        lifecycle.Emit(new SilenceChanged { Silence = renamed }, now);
+        lifecycle.Emit(new MuteChanged { Mute = renamed }, now);
         string[] names = [original.Node, original.Labels.GetValueOrDefault(NodeLabel, "")];
         if (original.AlertId.Length == 0
             && evaluator.Subjects.Any(subject => subject.IsCheck && names.Contains(subject.Name, StringComparer.OrdinalIgnoreCase)))
         {
-            var copy = new SilenceInfo(original) { Id = lifecycle.GetNextSilenceId(), RenamedMs = renamed.RenamedMs };
-            lifecycle.Emit(new SilenceChanged { Silence = copy }, now);
+            var copy = new MuteInfo(original) { Id = lifecycle.GetNextMuteId(), RenamedMs = renamed.RenamedMs };
+            lifecycle.Emit(new MuteChanged { Mute = copy }, now);
         }
     }
 
@@ -105,15 +105,15 @@ internal static class AlertRenamer
     private static string GetName(RuleEvaluator evaluator, string nodeId, string previous) =>
         evaluator.GetNodeName(nodeId) ?? evaluator.Rules.NodeNames.ApplyPendingRename(nodeId, previous);
 
-    private static SilenceInfo WithNewNames(SilenceInfo silence, Dictionary<string, string> namesByPrevious)
+    private static MuteInfo WithNewNames(MuteInfo mute, Dictionary<string, string> namesByPrevious)
     {
-        if (silence.Subject?.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal) is true)
+        if (mute.Subject?.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal) is true)
         {
-            return silence;
+            return mute;
         }
 
-        var renamed = new SilenceInfo(silence) { Node = namesByPrevious.GetValueOrDefault(silence.Node, silence.Node) };
-        if (silence.Labels.TryGetValue(NodeLabel, out var node))
+        var renamed = new MuteInfo(mute) { Node = namesByPrevious.GetValueOrDefault(mute.Node, mute.Node) };
+        if (mute.Labels.TryGetValue(NodeLabel, out var node))
         {
             renamed.Labels[NodeLabel] = namesByPrevious.GetValueOrDefault(node, node);
         }

@@ -17,12 +17,13 @@ internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle l
     /// </returns>
     public Dictionary<string, long> Update(RuleSet rules, DeliveryStatus status, ClockReading now)
     {
-        var troubles = ReceiverStatusReader.GetTroubles(state);
-        var unannouncedSinceMs = troubles.Select(trouble => Fire(trouble, status, now)).ToDictionary(StringComparer.Ordinal);
+        var receiverErrors = ReceiverStatusReader.GetReceiverErrors(state);
+        var unannouncedSinceMs = receiverErrors.Select(receiverError => Fire(receiverError, status, now))
+            .ToDictionary(StringComparer.Ordinal);
         foreach (var alert in state.OpenAlerts.Values.Where(a => a.Rule == Rule.ReceiverFailureRuleName).ToList())
         {
             var receiver = alert.Attributes.GetValueOrDefault(ReceiverFailureAlerts.ReceiverAttribute, "");
-            if (troubles.All(trouble => trouble.Receiver != receiver))
+            if (receiverErrors.All(receiverError => receiverError.Receiver != receiver))
             {
                 lifecycle.Resolve(alert, GetEndReason(receiver, rules), now);
             }
@@ -48,11 +49,11 @@ internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle l
         return failed.Count > 0 && !failed.Exists(rules.HasRecipient) ? "failing recipient removed" : "receiver recovered";
     }
 
-    private (string AlertId, long UnannouncedSinceMs) Fire(ReceiverTrouble trouble, DeliveryStatus status, ClockReading now)
+    private (string AlertId, long UnannouncedSinceMs) Fire(ReceiverError receiverError, DeliveryStatus status, ClockReading now)
     {
         var notifications = state.Notifications;
         var stuck = notifications.Pending.Values
-            .Where(p => p.Receiver == trouble.Receiver)
+            .Where(p => p.Receiver == receiverError.Receiver)
             .Where(p => notifications.Log.Failures.GetValueOrDefault(RecipientId.Of(p)) is { IsConfirmed: true })
             .Where(p => status.IsStuck(p) || !status.Get(RecipientId.Of(p)).IsReachable)
             .SelectMany(notifications.GetOwedAlerts)
@@ -61,13 +62,13 @@ internal sealed class ReceiverFailureMonitor(AlertsState state, AlertLifecycle l
             .OrderByDescending(alert => alert.Severity)
             .ThenByDescending(alert => alert.FiredMs)
             .ToList();
-        var text = $"receiver {trouble.Receiver} is failing: {trouble.Error}";
+        var text = $"receiver {receiverError.Receiver} is failing: {receiverError.Error}";
         if (stuck.Count > 0)
         {
             text += $"; not delivered: {SeedProblem.Summarize(stuck.Select(a => $"{a.Rule} on {AlertTargets.GetTitle(a)} ({a.Id})"))}";
         }
 
-        var failureAlert = lifecycle.FireReceiverFailure(trouble.Receiver, text, trouble.SinceMs, now);
+        var failureAlert = lifecycle.FireReceiverFailure(receiverError.Receiver, text, receiverError.SinceMs, now);
         return (failureAlert.Id, stuck.Select(alert => GetUnannouncedSinceMs(alert, status)).DefaultIfEmpty().Max());
     }
 

@@ -49,18 +49,18 @@ internal static class AlertListMerger
         merged.MergedIds.Add(known.MergedIds);
         merged.GroupIds.Clear();
         merged.GroupIds.Add(known.GroupIds.Union(copy.GroupIds));
-        merged.Told.Clear();
-        merged.Told.Add(known.Told.Union(copy.Told));
+        merged.Notified.Clear();
+        merged.Notified.Add(known.Notified.Union(copy.Notified));
         return merged;
     }
 
     /// <summary>The latest acknowledgment applies, unless it has been removed since.</summary>
-    private static AlertWord? GetAcknowledgment(AlertInfo known, AlertInfo copy)
+    private static Attribution? GetAcknowledgment(AlertInfo known, AlertInfo copy)
     {
-        AlertWord?[] remaining = [GetUnlessRemoved(known, copy), GetUnlessRemoved(copy, known)];
-        return remaining.OfType<AlertWord>().MaxBy(acknowledgment => acknowledgment.TimeMs);
+        Attribution?[] remaining = [GetUnlessRemoved(known, copy), GetUnlessRemoved(copy, known)];
+        return remaining.OfType<Attribution>().MaxBy(acknowledgment => acknowledgment.TimeMs);
 
-        static AlertWord? GetUnlessRemoved(AlertInfo alert, AlertInfo opposite) =>
+        static Attribution? GetUnlessRemoved(AlertInfo alert, AlertInfo opposite) =>
             opposite.UnacknowledgedMs > alert.UnacknowledgedMs && opposite.UnacknowledgedMs >= alert.Acknowledged?.TimeMs
                 ? null
                 : alert.Acknowledged;

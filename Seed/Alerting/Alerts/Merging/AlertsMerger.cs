@@ -13,14 +13,14 @@ internal static class AlertsMerger
     /// </summary>
     /// <param name="primary">The state of the leader.</param>
     /// <param name="other">A state that has diverged from the leader's, or is merely older.</param>
-    /// <param name="tracksIncidents">Returns whether a receiver keeps an incident open until it gets a resolved notification.</param>
-    public static AlertsSnapshot Merge(AlertsSnapshot primary, AlertsSnapshot other, Predicate<string> tracksIncidents)
+    /// <param name="tracksAlertState">Returns whether a receiver keeps an incident open until it gets a resolved notification.</param>
+    public static AlertsSnapshot Merge(AlertsSnapshot primary, AlertsSnapshot other, Predicate<string> tracksAlertState)
     {
         var first = primary.Clone();
         var second = other.Clone();
         first.LastAlert = Math.Max(first.LastAlert, second.LastAlert);
-        first.LastSilence = Math.Max(first.LastSilence, second.LastSilence);
-        first.LastIncident = Math.Max(first.LastIncident, second.LastIncident);
+        first.LastMute = Math.Max(first.LastMute, second.LastMute);
+        first.LastGroup = Math.Max(first.LastGroup, second.LastGroup);
         IdReconciler.Reconcile(first, second);
 
         var primarySide = new MergeSide(first);
@@ -29,8 +29,8 @@ internal static class AlertsMerger
         var merged = new AlertsSnapshot(first);
         merged.Alerts.Clear();
         merged.Alerts.Add(alerts);
-        new DeliveryMerger(primarySide, otherSide, merged, tracksIncidents).Merge();
-        MergeSilences(merged, second);
+        new DeliveryMerger(primarySide, otherSide, merged, tracksAlertState).Merge();
+        MergeMutes(merged, second);
         MergeAuditLog(merged, second);
         merged.Evidence.Add(second.Evidence
             .IntersectBy(alerts.Select(alert => alert.Id), evidence => evidence.AlertId)
@@ -38,44 +38,44 @@ internal static class AlertsMerger
         return merged;
     }
 
-    private static void MergeSilences(AlertsSnapshot merged, AlertsSnapshot other)
+    private static void MergeMutes(AlertsSnapshot merged, AlertsSnapshot other)
     {
-        var ended = merged.EndedSilences.Concat(other.EndedSilences).Select(IdReconciler.GetIdentity).ToHashSet();
+        var ended = merged.EndedMutes.Concat(other.EndedMutes).Select(IdReconciler.GetIdentity).ToHashSet();
 
-        // Releases before 0.7.0 kept no ended silences, but the audit log shows that the leader has had them.
-        var additions = other.Silences.Where(silence => !merged.Deeds.Any(entry => AlertsState.IsCreationOf(entry, silence)));
-        var active = merged.Silences.UnionBy(additions, IdReconciler.GetIdentity)
-            .Where(silence => !ended.Contains(IdReconciler.GetIdentity(silence)))
+        // Releases before 0.7.0 kept no ended mutes, but the audit log shows that the leader has had them.
+        var additions = other.Mutes.Where(mute => !merged.OperatorEvents.Any(entry => AlertsState.IsCreationOf(entry, mute)));
+        var active = merged.Mutes.UnionBy(additions, IdReconciler.GetIdentity)
+            .Where(mute => !ended.Contains(IdReconciler.GetIdentity(mute)))
             .ToList();
-        merged.Silences.Clear();
-        merged.Silences.Add(active);
+        merged.Mutes.Clear();
+        merged.Mutes.Add(active);
         Timeline.Insert(
-            merged.EndedSilences,
-            other.EndedSilences.ExceptBy(merged.EndedSilences.Select(IdReconciler.GetIdentity), IdReconciler.GetIdentity),
-            silence => silence.Set?.TimeMs ?? 0,
-            AlertsState.MaxEndedSilences);
+            merged.EndedMutes,
+            other.EndedMutes.ExceptBy(merged.EndedMutes.Select(IdReconciler.GetIdentity), IdReconciler.GetIdentity),
+            mute => mute.Set?.TimeMs ?? 0,
+            AlertsState.MaxEndedMutes);
     }
 
     private static void MergeAuditLog(AlertsSnapshot merged, AlertsSnapshot other)
     {
-        var completed = other.Deeds.Where(entry => entry.Action is { EndedMs: > 0 }).ToLookup(entry => entry.Action.Id);
-        for (var i = 0; i < merged.Deeds.Count; i++)
+        var completed = other.OperatorEvents.Where(entry => entry.Action is { EndedMs: > 0 }).ToLookup(entry => entry.Action.Id);
+        for (var i = 0; i < merged.OperatorEvents.Count; i++)
         {
-            if (merged.Deeds[i].Action is { EndedMs: 0 } running && completed[running.Id].FirstOrDefault() is { } outcome)
+            if (merged.OperatorEvents[i].Action is { EndedMs: 0 } running && completed[running.Id].FirstOrDefault() is { } outcome)
             {
-                merged.Deeds[i] = outcome;
+                merged.OperatorEvents[i] = outcome;
             }
         }
 
-        var previous = merged.Deeds.ToList();
+        var previous = merged.OperatorEvents.ToList();
         Timeline.Insert(
-            merged.Deeds,
-            other.Deeds.ExceptBy(previous.Select(GetIdentity), GetIdentity),
-            entry => entry.Word?.TimeMs ?? 0,
+            merged.OperatorEvents,
+            other.OperatorEvents.ExceptBy(previous.Select(GetIdentity), GetIdentity),
+            entry => entry.Attribution?.TimeMs ?? 0,
             AlertsState.MaxAuditEntries);
-        var evicted = previous.ExceptBy(merged.Deeds.Select(GetIdentity), GetIdentity);
+        var evicted = previous.ExceptBy(merged.OperatorEvents.Select(GetIdentity), GetIdentity);
         var stops = new StopActionTracker();
-        foreach (var action in merged.Stops.Concat(evicted.Select(entry => entry.Action).OfType<MachineAction>()))
+        foreach (var action in merged.Stops.Concat(evicted.Select(entry => entry.Action).OfType<ActionRecord>()))
         {
             stops.Apply(action);
         }
@@ -84,7 +84,7 @@ internal static class AlertsMerger
         merged.Stops.Add(stops.All);
 
         // The description of an action changes when it completes, and a clock correction can change its time.
-        static (ulong ActionId, AlertWord? Word, string What) GetIdentity(AlertDeed entry) =>
-            entry.Action is { } action ? (action.Id, null, "") : (0, entry.Word, entry.What);
+        static (ulong ActionId, Attribution? Word, string What) GetIdentity(OperatorEvent entry) =>
+            entry.Action is { } action ? (action.Id, null, "") : (0, entry.Attribution, entry.Description);
     }
 }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Merging;
 /// Merges what two seeds have delivered and still owe. Each seed's groups are kept, because recipients know an incident by its group.
 /// </summary>
 /// <param name="merged">A copy of the primary state that already has the merged alerts. It receives the result.</param>
-internal sealed class DeliveryMerger(MergeSide primary, MergeSide other, AlertsSnapshot merged, Predicate<string> tracksIncidents)
+internal sealed class DeliveryMerger(MergeSide primary, MergeSide other, AlertsSnapshot merged, Predicate<string> tracksAlertState)
 {
     private const string CanceledReason = "notification canceled";
 
@@ -15,7 +15,7 @@ internal sealed class DeliveryMerger(MergeSide primary, MergeSide other, AlertsS
     public void Merge()
     {
         MergeGroups();
-        merged.Pages.Add(other.GetPending("").Where(IsUnknownSummaryOrReport));
+        merged.Notifications.Add(other.GetPending("").Where(IsUnknownSummaryOrReport));
         MergeLog();
         MergeDeferredAlerts();
         foreach (var report in other.Snapshot.Reports)
@@ -38,44 +38,46 @@ internal sealed class DeliveryMerger(MergeSide primary, MergeSide other, AlertsS
 
     private void MergeGroups()
     {
-        var groups = new GroupMerger(primary, other, _alerts, tracksIncidents);
-        var results = primary.Snapshot.Incidents.Concat(other.Snapshot.Incidents)
-            .Concat(other.Snapshot.SettledIncidents)
+        var groups = new GroupMerger(primary, other, _alerts, tracksAlertState);
+        var results = primary.Snapshot.Groups.Concat(other.Snapshot.Groups)
+            .Concat(other.Snapshot.SettledGroups)
             .Select(info => info.Id)
             .Distinct(StringComparer.Ordinal)
             .Select(groups.Merge)
             .OfType<MergedGroup>()
             .ToDictionary(result => result.Info.Id, StringComparer.Ordinal);
 
-        var live = merged.Incidents.Where(info => !results.ContainsKey(info.Id)).ToList();
-        var settled = merged.SettledIncidents.Where(info => !results.ContainsKey(info.Id)).ToList();
-        var pending = merged.Pages.Where(page => !results.ContainsKey(page.Incident)).ToList();
+        var live = merged.Groups.Where(info => !results.ContainsKey(info.Id)).ToList();
+        var settled = merged.SettledGroups.Where(info => !results.ContainsKey(info.Id)).ToList();
+        var pending = merged.Notifications.Where(notification => !results.ContainsKey(notification.GroupId)).ToList();
         Timeline.Insert(live, results.Values.Where(r => !r.IsSettled).Select(r => r.Info), info => info.OpenedMs, int.MaxValue);
         Timeline.Insert(
             settled,
             results.Values.Where(r => r.IsSettled).Select(r => r.Info),
             info => info.Records.Select(record => record.TimeMs).Append(info.OpenedMs).Max(),
             NotificationState.MaxSettledGroups);
-        merged.Incidents.Clear();
-        merged.Incidents.Add(live);
-        merged.SettledIncidents.Clear();
-        merged.SettledIncidents.Add(settled);
-        merged.Pages.Clear();
-        merged.Pages.Add(pending.Concat(results.Values.SelectMany(result => result.Pending)));
+        merged.Groups.Clear();
+        merged.Groups.Add(live);
+        merged.SettledGroups.Clear();
+        merged.SettledGroups.Add(settled);
+        merged.Notifications.Clear();
+        merged.Notifications.Add(pending.Concat(results.Values.SelectMany(result => result.Pending)));
     }
 
-    private bool IsUnknownSummaryOrReport(PagePlanned page)
+    private bool IsUnknownSummaryOrReport(NotificationPlanned notification)
     {
-        if (primary.GetPending("").Any(known => known.Key == page.Key))
+        if (primary.GetPending("").Any(known => known.Key == notification.Key))
         {
             return false;
         }
 
-        return page.Report is null
-            ? page.Alerts.Any(id => _alerts.ContainsKey(id) && primary.GetDeliveries(id).All(entry => entry.Receiver != page.Receiver))
+        return notification.Report is null
+            ? notification.Alerts.Any(
+                id => _alerts.ContainsKey(id) && primary.GetDeliveries(id).All(entry => entry.Receiver != notification.Receiver))
             : GetReportedUntilMs(other) > GetReportedUntilMs(primary);
 
-        long GetReportedUntilMs(MergeSide side) => side.Snapshot.Reports.FirstOrDefault(r => r.Receiver == page.Receiver)?.UntilMs ?? 0;
+        long GetReportedUntilMs(MergeSide side) =>
+            side.Snapshot.Reports.FirstOrDefault(r => r.Receiver == notification.Receiver)?.UntilMs ?? 0;
     }
 
     /// <summary>A successful delivery by either seed takes precedence over any other outcome.</summary>
@@ -106,7 +108,9 @@ internal sealed class DeliveryMerger(MergeSide primary, MergeSide other, AlertsS
             }
         }
 
-        var pending = merged.Pages.SelectMany(page => page.Alerts, (page, id) => (id, page.Receiver)).ToHashSet();
+        var pending = merged.Notifications
+            .SelectMany(notification => notification.Alerts, (notification, id) => (id, notification.Receiver))
+            .ToHashSet();
         foreach (var log in logs)
         {
             foreach (var entry in log.Items.Where(e => e.State == DeliveryState.Sending && !pending.Contains((log.AlertId, e.Receiver))))
@@ -132,7 +136,7 @@ internal sealed class DeliveryMerger(MergeSide primary, MergeSide other, AlertsS
             }
             else if (ids.Count > 0)
             {
-                merged.Held.Add(new PageHeld { Receiver = deferred.Receiver, Alerts = { ids } });
+                merged.Held.Add(new NotificationDeferred { Receiver = deferred.Receiver, Alerts = { ids } });
             }
         }
     }

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Merging;
 
 /// <param name="Pending">The notifications that keep their keys. The planner adds any others that the records require.</param>
-internal sealed record MergedGroup(IncidentInfo Info, IReadOnlyList<PagePlanned> Pending, bool IsSettled);
+internal sealed record MergedGroup(AlertGroupInfo Info, IReadOnlyList<NotificationPlanned> Pending, bool IsSettled);
 
 /// <summary>
 /// Merges the records of an alert group. A recipient that either seed may have told of an alert gets its recovery, unless the other seed
@@ -12,7 +12,7 @@ internal sealed record MergedGroup(IncidentInfo Info, IReadOnlyList<PagePlanned>
 /// </summary>
 /// <param name="alerts">The merged alerts, by ID.</param>
 internal sealed class GroupMerger(
-    MergeSide primary, MergeSide other, IReadOnlyDictionary<string, AlertInfo> alerts, Predicate<string> tracksIncidents)
+    MergeSide primary, MergeSide other, IReadOnlyDictionary<string, AlertInfo> alerts, Predicate<string> tracksAlertState)
 {
     /// <summary>A seed records the time of the response, so notifications that are closer may have arrived in either order.</summary>
     private const long MinOrderedGapMs = 1_000;
@@ -25,8 +25,8 @@ internal sealed class GroupMerger(
         var withdrawnIds = first.Members.Union(second.Members).Where(alertId => IsWithdrawn(alertId, first, second)).ToHashSet();
         var identity = first.Info ?? second.Info!;
         var recipients = first.Records.Concat(second.Records).Select(record => (record.Receiver, record.Recipient)).Distinct();
-        var lastNumbers = first.LastNumbers.Concat(second.LastNumbers).GroupBy(mark => mark.Receiver, mark => mark.Count);
-        var info = new IncidentInfo
+        var lastNumbers = first.LastNumbers.Concat(second.LastNumbers).GroupBy(state => state.Receiver, state => state.Count);
+        var info = new AlertGroupInfo
         {
             Id = id,
             KeyId = identity.KeyId,
@@ -35,7 +35,7 @@ internal sealed class GroupMerger(
             AnnouncedMs = Math.Max(identity.AnnouncedMs, second.Info?.AnnouncedMs ?? 0),
             Alerts = { first.Members.Union(second.Members).Except(withdrawnIds) },
             Records = { recipients.Select(recipient => MergeRecord(recipient, first, second, withdrawnIds)) },
-            Pages = { lastNumbers.Select(numbers => new PageMark { Receiver = numbers.Key, Count = numbers.Max() }) },
+            Receivers = { lastNumbers.Select(numbers => new RecipientState { Receiver = numbers.Key, Count = numbers.Max() }) },
         };
         foreach (var (alertId, joinedMs) in identity.JoinedMs.Concat(second.Info?.JoinedMs ?? []).Where(j => info.Alerts.Contains(j.Key)))
         {
@@ -45,18 +45,19 @@ internal sealed class GroupMerger(
         AddAnnouncedIds(info, first, second);
         var isSettled = !info.Alerts.Any(IsOpen) && info.Records.All(record => record.Alerts.Count + record.Owed.Count == 0);
         if (first.Info is not null && isSettled != primary.IsLive(id) && info.Alerts.SequenceEqual(first.Members)
-            && info.Records.SequenceEqual(first.Records) && info.Pages.SequenceEqual(first.LastNumbers)
+            && info.Records.SequenceEqual(first.Records) && info.Receivers.SequenceEqual(first.LastNumbers)
             && info.AnnouncedIds.Equals(first.Info.AnnouncedIds))
         {
             return null;
         }
 
-        var pending = primary.GetPending(id).Where(page => KeepsAlertIds(page, first, second))
-            .Concat(other.GetPending(id).Where(page => !first.HasUsedKey(page) && KeepsAlertIds(page, second, first)));
-        return new MergedGroup(info, [.. pending.Where(page => IsStillDue(page, info))], isSettled);
+        var pending = primary.GetPending(id).Where(notification => KeepsAlertIds(notification, first, second))
+            .Concat(
+                other.GetPending(id).Where(notification => !first.HasUsedKey(notification) && KeepsAlertIds(notification, second, first)));
+        return new MergedGroup(info, [.. pending.Where(notification => IsStillDue(notification, info))], isSettled);
     }
 
-    private static void AddAnnouncedIds(IncidentInfo info, Copy first, Copy second)
+    private static void AddAnnouncedIds(AlertGroupInfo info, Copy first, Copy second)
     {
         foreach (var alertId in info.Alerts.Union(info.Records.SelectMany(record => record.Owed)))
         {
@@ -74,13 +75,13 @@ internal sealed class GroupMerger(
     }
 
     /// <summary>A recovery that must name additional IDs needs a new key, because its recipient may have seen the old one.</summary>
-    private static bool KeepsAlertIds(PagePlanned page, Copy own, Copy opposite) =>
-        page.GetKind() != NotificationKind.Resolved || page.Alerts.All(alertId => own.HasAllIdsOf(opposite, alertId));
+    private static bool KeepsAlertIds(NotificationPlanned notification, Copy own, Copy opposite) =>
+        notification.GetKind() != NotificationKind.Resolved || notification.Alerts.All(alertId => own.HasAllIdsOf(opposite, alertId));
 
-    private static bool IsStillDue(PagePlanned page, IncidentInfo info) =>
-        info.Records.FirstOrDefault(record => record.Receiver == page.Receiver && record.Recipient == page.Recipient) is { } record
-        && !page.Alerts.Except(record.Alerts.Concat(record.Owed)).Any()
-        && (page.GetKind() == NotificationKind.Resolved || !page.Alerts.Except(info.Alerts).Any());
+    private static bool IsStillDue(NotificationPlanned notification, AlertGroupInfo info) =>
+        info.Records.FirstOrDefault(r => r.Receiver == notification.Receiver && r.Recipient == notification.Recipient) is { } record
+        && !notification.Alerts.Except(record.Alerts.Concat(record.Owed)).Any()
+        && (notification.GetKind() == NotificationKind.Resolved || !notification.Alerts.Except(info.Alerts).Any());
 
     private bool IsOpen(string alertId) => alerts.GetValueOrDefault(alertId) is { State: not AlertState.Resolved };
 
@@ -102,9 +103,9 @@ internal sealed class GroupMerger(
         bool WasDelivered(MergeSide side) => side.GetDeliveries(alertId).Any(entry => DeliveryLog.IsAccepted(entry.State));
     }
 
-    private PageMark MergeRecord((string Receiver, string Address) recipient, Copy first, Copy second, HashSet<string> withdrawnIds)
+    private RecipientState MergeRecord((string Receiver, string Address) recipient, Copy first, Copy second, HashSet<string> withdrawnIds)
     {
-        var empty = new PageMark { Receiver = recipient.Receiver, Recipient = recipient.Address };
+        var empty = new RecipientState { Receiver = recipient.Receiver, Recipient = recipient.Address };
         var known = first.FindRecord(empty) ?? empty;
         var copy = second.FindRecord(empty) ?? empty;
         var accepted = known.Alerts.Where(id => !IsRecovered(id, known, first, second))
@@ -112,7 +113,7 @@ internal sealed class GroupMerger(
             .ToList();
         var owed = known.Owed.Where(id => IsStillOwed(id, known, first, second, isHandled: withdrawnIds.Contains(id)))
             .Union(copy.Owed.Where(id => IsStillOwed(id, copy, second, first, withdrawnIds.Contains(id) || first.Members.Contains(id))));
-        return new PageMark(empty)
+        return new RecipientState(empty)
         {
             Alerts = { accepted },
             Owed = { owed.Except(accepted) },
@@ -125,10 +126,10 @@ internal sealed class GroupMerger(
     }
 
     /// <param name="isHandled">Whether the alert needs no announcement from this record, but at most a recovery.</param>
-    private bool IsStillOwed(string alertId, PageMark record, Copy own, Copy opposite, bool isHandled)
+    private bool IsStillOwed(string alertId, RecipientState record, Copy own, Copy opposite, bool isHandled)
     {
         // An attempt without a result can arrive after the other seed's recovery, and resolving an incident twice is harmless.
-        if (tracksIncidents(record.Receiver))
+        if (tracksAlertState(record.Receiver))
         {
             return true;
         }
@@ -142,14 +143,14 @@ internal sealed class GroupMerger(
     }
 
     /// <summary>Returns whether the opposite seed has sent the recovery of an alert after this seed last announced it.</summary>
-    private bool IsRecovered(string alertId, PageMark record, Copy own, Copy opposite)
+    private bool IsRecovered(string alertId, RecipientState record, Copy own, Copy opposite)
     {
         if (!opposite.HasFinished(alertId, record) || !opposite.Side.HasDelivery(alertId, record, isRecovery: true))
         {
             return false;
         }
 
-        if (!tracksIncidents(record.Receiver) && opposite.Info is not null && !opposite.HasAllIdsOf(own, alertId))
+        if (!tracksAlertState(record.Receiver) && opposite.Info is not null && !opposite.HasAllIdsOf(own, alertId))
         {
             return false;
         }
@@ -158,9 +159,10 @@ internal sealed class GroupMerger(
         var failure = own.Side.FindFailure(record);
 
         // An announcement of other alerts matters only to an on-call service, where it reopens the incident of the whole group.
-        foreach (var page in own.GetAnnouncements(record).Where(page => tracksIncidents(record.Receiver) || page.Alerts.Contains(alertId)))
+        foreach (var notification in own.GetAnnouncements(record)
+            .Where(notification => tracksAlertState(record.Receiver) || notification.Alerts.Contains(alertId)))
         {
-            if (tracksIncidents(record.Receiver))
+            if (tracksAlertState(record.Receiver))
             {
                 // A crash can hide the last attempt, which would have reopened the incident.
                 return false;
@@ -168,7 +170,7 @@ internal sealed class GroupMerger(
 
             if (failure is not { MayHaveArrived: false })
             {
-                announcedMs = Math.Max(announcedMs, Math.Max(page.TimeMs, failure?.TimeMs ?? 0));
+                announcedMs = Math.Max(announcedMs, Math.Max(notification.TimeMs, failure?.TimeMs ?? 0));
             }
         }
 
@@ -186,7 +188,8 @@ internal sealed class GroupMerger(
             Info = side.FindGroup(id);
             Members = new HashSet<string>(Info?.Alerts ?? [], StringComparer.Ordinal);
             AnnouncedIds = IdReconciler.GetAnnouncedIds(Info ?? new()).ToLookup(pair => pair.AlertId, pair => pair.AnnouncedId);
-            LastNumbers = [.. (Info?.Pages ?? []).Select(mark => new PageMark { Receiver = mark.Receiver, Count = mark.Count })];
+            LastNumbers =
+                [.. (Info?.Receivers ?? []).Select(state => new RecipientState { Receiver = state.Receiver, Count = state.Count })];
             Records = Info is null ? [] : [.. new AlertGroup(Info, default).Records.Select(record => record.ToProto())];
         }
 
@@ -194,31 +197,33 @@ internal sealed class GroupMerger(
 
         public string Id { get; }
 
-        public IncidentInfo? Info { get; }
+        public AlertGroupInfo? Info { get; }
 
         public HashSet<string> Members { get; }
 
         /// <summary>Gets the IDs that this seed uses for each alert in the notifications of the group.</summary>
         public ILookup<string, string> AnnouncedIds { get; }
 
-        public List<PageMark> Records { get; }
+        public List<RecipientState> Records { get; }
 
         /// <summary>Gets the number in the latest notification key of each receiver.</summary>
-        public List<PageMark> LastNumbers { get; }
+        public List<RecipientState> LastNumbers { get; }
 
-        public PageMark? FindRecord(PageMark recipient) =>
+        public RecipientState? FindRecord(RecipientState recipient) =>
             Records.Find(record => record.Receiver == recipient.Receiver && record.Recipient == recipient.Recipient);
 
         public bool HasAllIdsOf(Copy opposite, string alertId) => !opposite.AnnouncedIds[alertId].Except(AnnouncedIds[alertId]).Any();
 
-        public bool HasUsedKey(PagePlanned page) =>
-            LastNumbers.Exists(mark => mark.Receiver == page.Receiver && mark.Count >= AlertGroup.ParseKeyNumber(page.Key));
+        public bool HasUsedKey(NotificationPlanned notification) =>
+            LastNumbers.Exists(
+                state => state.Receiver == notification.Receiver && state.Count >= AlertGroup.ParseKeyNumber(notification.Key));
 
-        public IEnumerable<PagePlanned> GetAnnouncements(PageMark record) => Side.GetPending(Id)
-            .Where(page => page.Receiver == record.Receiver && page.Recipient == record.Recipient && page.AnnouncesOpenAlerts());
+        public IEnumerable<NotificationPlanned> GetAnnouncements(RecipientState record) => Side.GetPending(Id)
+            .Where(notification => notification.Receiver == record.Receiver && notification.Recipient == record.Recipient
+            && notification.AnnouncesOpenAlerts());
 
         /// <summary>Returns whether this seed has resolved an alert, and has nothing more to tell the recipient in this group.</summary>
-        public bool HasFinished(string alertId, PageMark recipient)
+        public bool HasFinished(string alertId, RecipientState recipient)
         {
             if (Side.FindAlert(alertId) is not { State: AlertState.Resolved } alert)
             {

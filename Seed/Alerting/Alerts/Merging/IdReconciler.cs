@@ -4,15 +4,15 @@ using Google.Protobuf.Collections;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Merging;
 
 /// <summary>
-/// Rewrites two states so that the same alert, group or silence has the same ID in both, and different ones have different IDs. Two seeds
+/// Rewrites two states so that the same alert, group or mute has the same ID in both, and different ones have different IDs. Two seeds
 /// use the same ID only if one was restored from a backup, runs an earlier release or did not know all seeds.
 /// </summary>
 internal static class IdReconciler
 {
-    public static (string Id, long CreatedMs) GetIdentity(SilenceInfo silence) => (silence.Id, silence.Set?.TimeMs ?? 0);
+    public static (string Id, long CreatedMs) GetIdentity(MuteInfo mute) => (mute.Id, mute.Set?.TimeMs ?? 0);
 
     /// <summary>Returns every ID that the notifications of a group can have used, with the current ID of its alert.</summary>
-    public static IEnumerable<(string AnnouncedId, string AlertId)> GetAnnouncedIds(IncidentInfo info) => info.Alerts
+    public static IEnumerable<(string AnnouncedId, string AlertId)> GetAnnouncedIds(AlertGroupInfo info) => info.Alerts
         .Concat(info.Records.SelectMany(record => record.Owed))
         .Except(info.AnnouncedIds.Values)
         .Select(id => (id, id))
@@ -23,7 +23,7 @@ internal static class IdReconciler
     {
         ReconcileAlerts(primary, other);
         ReconcileGroups(primary, other);
-        ReconcileSilences(primary, other);
+        ReconcileMutes(primary, other);
     }
 
     private static void ReconcileAlerts(AlertsSnapshot primary, AlertsSnapshot other)
@@ -102,7 +102,7 @@ internal static class IdReconciler
     private static void KeepAnnouncedIds(
         AlertsSnapshot snapshot, Dictionary<string, string> newIds, HashSet<(string Alias, string Id)> aliases)
     {
-        foreach (var info in snapshot.Incidents.Concat(snapshot.SettledIncidents))
+        foreach (var info in snapshot.Groups.Concat(snapshot.SettledGroups))
         {
             var announced = GetAnnouncedIds(info).ToList();
             foreach (var (announcedId, alertId) in announced)
@@ -134,7 +134,7 @@ internal static class IdReconciler
             alert.Cause = GetId(alert.Cause);
         }
 
-        foreach (var info in snapshot.Incidents.Concat(snapshot.SettledIncidents))
+        foreach (var info in snapshot.Groups.Concat(snapshot.SettledGroups))
         {
             Rename(info.Alerts, newIds);
             var joinTimes = info.JoinedMs.ToList();
@@ -144,19 +144,20 @@ internal static class IdReconciler
                 info.JoinedMs[GetId(joined.Key)] = joined.Value;
             }
 
-            foreach (var record in info.Records.Concat(info.Pages))
+            foreach (var record in info.Records.Concat(info.Receivers))
             {
                 Rename(record.Alerts, newIds);
                 Rename(record.Owed, newIds);
             }
         }
 
-        foreach (var ids in snapshot.Pages.Select(page => page.Alerts).Concat(snapshot.Held.Select(held => held.Alerts)))
+        foreach (var ids in snapshot.Notifications.Select(notification => notification.Alerts)
+            .Concat(snapshot.Held.Select(held => held.Alerts)))
         {
             Rename(ids, newIds);
         }
 
-        foreach (var entry in snapshot.Deeds)
+        foreach (var entry in snapshot.OperatorEvents)
         {
             entry.AlertId = GetId(entry.AlertId);
             entry.Action?.Alert = GetId(entry.Action.Alert);
@@ -172,9 +173,9 @@ internal static class IdReconciler
             evidence.AlertId = GetId(evidence.AlertId);
         }
 
-        foreach (var silence in snapshot.Silences)
+        foreach (var mute in snapshot.Mutes)
         {
-            silence.AlertId = GetId(silence.AlertId);
+            mute.AlertId = GetId(mute.AlertId);
         }
 
         string GetId(string id) => newIds.GetValueOrDefault(id, id);
@@ -189,14 +190,14 @@ internal static class IdReconciler
 
     private static void ReconcileGroups(AlertsSnapshot primary, AlertsSnapshot other)
     {
-        var known = primary.Incidents.Concat(primary.SettledIncidents).ToList();
+        var known = primary.Groups.Concat(primary.SettledGroups).ToList();
         var usedIds = known.Select(info => info.Id).ToHashSet(StringComparer.Ordinal);
         var byKeyPrefix = known.ToLookup(GetKeyPrefix);
         var newIds = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var info in other.Incidents.Concat(other.SettledIncidents))
+        foreach (var info in other.Groups.Concat(other.SettledGroups))
         {
             var id = byKeyPrefix[GetKeyPrefix(info)].FirstOrDefault()?.Id
-                ?? (usedIds.Contains(info.Id) ? $"i{++primary.LastIncident}" : info.Id);
+                ?? (usedIds.Contains(info.Id) ? $"i{++primary.LastGroup}" : info.Id);
             if (id != info.Id)
             {
                 // On-call services identify the incident by the prefix of its keys.
@@ -212,30 +213,31 @@ internal static class IdReconciler
                 Rename(alert.GroupIds, newIds);
             }
 
-            foreach (var page in other.Pages)
+            foreach (var notification in other.Notifications)
             {
-                page.Incident = newIds.GetValueOrDefault(page.Incident, page.Incident);
+                notification.GroupId = newIds.GetValueOrDefault(notification.GroupId, notification.GroupId);
             }
         }
 
-        static (string Id, long OpenedMs) GetKeyPrefix(IncidentInfo info) => (info.KeyId.Length > 0 ? info.KeyId : info.Id, info.OpenedMs);
+        static (string Id, long OpenedMs) GetKeyPrefix(AlertGroupInfo info) =>
+            (info.KeyId.Length > 0 ? info.KeyId : info.Id, info.OpenedMs);
     }
 
-    private static void ReconcileSilences(AlertsSnapshot primary, AlertsSnapshot other)
+    private static void ReconcileMutes(AlertsSnapshot primary, AlertsSnapshot other)
     {
-        var known = primary.Silences.Concat(primary.EndedSilences).Select(GetIdentity).ToHashSet();
-        var usedIds = known.Select(silence => silence.Id).ToHashSet(StringComparer.Ordinal);
-        var renumbered = known.Except(other.Silences.Concat(other.EndedSilences).Select(GetIdentity)).ToList();
-        foreach (var silence in other.Silences.Where(silence => usedIds.Contains(silence.Id) && !known.Contains(GetIdentity(silence))))
+        var known = primary.Mutes.Concat(primary.EndedMutes).Select(GetIdentity).ToHashSet();
+        var usedIds = known.Select(mute => mute.Id).ToHashSet(StringComparer.Ordinal);
+        var renumbered = known.Except(other.Mutes.Concat(other.EndedMutes).Select(GetIdentity)).ToList();
+        foreach (var mute in other.Mutes.Where(mute => usedIds.Contains(mute.Id) && !known.Contains(GetIdentity(mute))))
         {
-            var index = renumbered.FindIndex(candidate => candidate.CreatedMs == GetIdentity(silence).CreatedMs);
+            var index = renumbered.FindIndex(candidate => candidate.CreatedMs == GetIdentity(mute).CreatedMs);
             if (index < 0)
             {
-                silence.Id = $"s{++primary.LastSilence}";
+                mute.Id = $"s{++primary.LastMute}";
                 continue;
             }
 
-            silence.Id = renumbered[index].Id;
+            mute.Id = renumbered[index].Id;
             renumbered.RemoveAt(index);
         }
     }

@@ -5,12 +5,13 @@ internal sealed class MergeSide(AlertsSnapshot snapshot)
 {
     private readonly ILookup<string, AlertInfo> _alerts = snapshot.Alerts.ToLookup(alert => alert.Id, StringComparer.Ordinal);
 
-    private readonly ILookup<string, IncidentInfo> _groups =
-        snapshot.Incidents.Concat(snapshot.SettledIncidents.Reverse()).ToLookup(info => info.Id, StringComparer.Ordinal);
+    private readonly ILookup<string, AlertGroupInfo> _groups =
+        snapshot.Groups.Concat(snapshot.SettledGroups.Reverse()).ToLookup(info => info.Id, StringComparer.Ordinal);
 
-    private readonly HashSet<string> _liveGroupIds = snapshot.Incidents.Select(info => info.Id).ToHashSet(StringComparer.Ordinal);
+    private readonly HashSet<string> _liveGroupIds = snapshot.Groups.Select(info => info.Id).ToHashSet(StringComparer.Ordinal);
 
-    private readonly ILookup<string, PagePlanned> _pending = snapshot.Pages.ToLookup(page => page.Incident, StringComparer.Ordinal);
+    private readonly ILookup<string, NotificationPlanned> _pending =
+        snapshot.Notifications.ToLookup(notification => notification.GroupId, StringComparer.Ordinal);
 
     private readonly ILookup<string, AlertDelivery> _deliveries = snapshot.Deliveries
         .SelectMany(alert => alert.Items, (alert, item) => (alert.AlertId, Item: item))
@@ -21,19 +22,19 @@ internal sealed class MergeSide(AlertsSnapshot snapshot)
     public AlertInfo? FindAlert(string id) => _alerts[id].FirstOrDefault();
 
     /// <summary>Returns a live or settled group.</summary>
-    public IncidentInfo? FindGroup(string id) => _groups[id].FirstOrDefault();
+    public AlertGroupInfo? FindGroup(string id) => _groups[id].FirstOrDefault();
 
     public bool IsLive(string groupId) => _liveGroupIds.Contains(groupId);
 
     /// <param name="groupId">The group, or an empty string for reports and summaries.</param>
-    public IEnumerable<PagePlanned> GetPending(string groupId) => _pending[groupId];
+    public IEnumerable<NotificationPlanned> GetPending(string groupId) => _pending[groupId];
 
     public IEnumerable<AlertDelivery> GetDeliveries(string alertId) => _deliveries[alertId];
 
-    public bool HasDelivery(string alertId, PageMark record, bool isRecovery) => _deliveries[alertId].Any(
+    public bool HasDelivery(string alertId, RecipientState record, bool isRecovery) => _deliveries[alertId].Any(
         entry => entry.IsRecovery == isRecovery && entry.Receiver == record.Receiver
             && entry.Recipients.FirstOrDefault("") == record.Recipient);
 
-    public RecipientFailure? FindFailure(PageMark record) =>
+    public RecipientFailure? FindFailure(RecipientState record) =>
         snapshot.RecipientFailures.FirstOrDefault(failure => failure.Receiver == record.Receiver && failure.Recipient == record.Recipient);
 }

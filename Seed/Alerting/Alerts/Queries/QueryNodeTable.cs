@@ -26,7 +26,7 @@ internal sealed class QueryNodeTable
     {
         if (!_active.TryGetValue(change.NodeId, out var entry))
         {
-            _active.Add(change.NodeId, entry = new Entry(new FleetNode { NodeId = change.NodeId, Standing = new NodeStanding() }));
+            _active.Add(change.NodeId, entry = new Entry(new FleetNode { NodeId = change.NodeId, Status = new NodeStatus() }));
         }
 
         entry.QueryNode = null;
@@ -38,7 +38,7 @@ internal sealed class QueryNodeTable
 
         if (change.Status is not null)
         {
-            entry.Node.Standing = change.Status;
+            entry.Node.Status = change.Status;
             entry.Shutdowns = change.Shutdowns;
         }
     }
@@ -46,7 +46,7 @@ internal sealed class QueryNodeTable
     public void Remove(string nodeId, bool isRetired, long nowMs)
     {
         _retired.Remove(nodeId);
-        if (_active.Remove(nodeId, out var entry) && isRetired && entry.Node is { Identity: { } identity, Standing: var status })
+        if (_active.Remove(nodeId, out var entry) && isRetired && entry.Node is { Identity: { } identity, Status: var status })
         {
             _retired[nodeId] = new RetiredNode
             {
@@ -89,7 +89,7 @@ internal sealed class QueryNodeTable
 
     private static QueryNode CreateNode(Entry entry)
     {
-        var status = entry.Node.Standing;
+        var status = entry.Node.Status;
         var labels = entry.Node.Identity.Labels;
         bool? isReporting = status.State == AvailabilityUnknown ? null : status.State is AvailabilityUp or AvailabilitySuspect;
         var mayLeave = NodeLifecycle.MayBeOff(labels) || DeviceNode.IsDeviceId(entry.Node.NodeId);

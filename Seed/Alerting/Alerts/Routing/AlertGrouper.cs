@@ -55,7 +55,7 @@ internal sealed class AlertGrouper
 
             _groupWaitStartMs.Remove(key);
             var candidates = existingGroups[key.GroupKey].Where(alertGroup => HasPolicy(alertGroup, key.Policy, context));
-            var joined = new IncidentJoined
+            var joined = new AlertsGrouped
             {
                 Id = FindJoinableGroup(candidates, context)
                     ?? $"i{context.Ids.Next(context.State.LastGroupNumber, skipped: newGroupCount++)}",
@@ -63,7 +63,7 @@ internal sealed class AlertGrouper
                 TimeMs = now.WallMs,
             };
             joined.Alerts.Add(alerts);
-            result.Events.Add(new AlertsGrouped(joined));
+            result.Events.Add(new GroupExtended(joined));
         }
 
         return result;

@@ -39,7 +39,7 @@ internal static class CancellationPlanner
     public static PlanResult PlanExpiry(PlanningContext context)
     {
         var result = new PlanResult();
-        foreach (var notification in context.Notifications.Pending.Values.Where(p => p.CanExpire() || p.Incident.Length == 0))
+        foreach (var notification in context.Notifications.Pending.Values.Where(p => p.CanExpire() || p.GroupId.Length == 0))
         {
             var expiresInMs = notification.TimeMs + MaxAgeMs - context.Now.RetentionTimeMs;
             var hasRecipient = context.Rules.HasRecipient(RecipientId.Of(notification));
@@ -52,7 +52,7 @@ internal static class CancellationPlanner
             {
                 result.IsAwaitingResult = true;
             }
-            else if (!hasRecipient && notification.Incident.Length == 0)
+            else if (!hasRecipient && notification.GroupId.Length == 0)
             {
                 result.Events.AddRange(Readdress(notification, context));
             }
@@ -90,18 +90,19 @@ internal static class CancellationPlanner
                select new NotificationRejected(pending.Key, context.FormatReason(pending, cause: ""));
     }
 
-    private static IEnumerable<DeliveryEvent> Readdress(PagePlanned notification, PlanningContext context)
+    private static IEnumerable<DeliveryEvent> Readdress(NotificationPlanned notification, PlanningContext context)
     {
         var successors = context.Rules.GetSuccessors(RecipientId.Of(notification));
         yield return CancelForMissingRecipient(notification, isStillOwed: !successors.IsEmpty, context);
         foreach (var (index, address) in successors.Index())
         {
             var key = index == 0 ? notification.Key : $"{notification.Key}.{index}";
-            yield return new NotificationPlanned(new PagePlanned(notification) { Key = key, Recipient = address });
+            yield return new NotificationAdded(new NotificationPlanned(notification) { Key = key, Recipient = address });
         }
     }
 
-    private static NotificationCanceled CancelForMissingRecipient(PagePlanned notification, bool isStillOwed, PlanningContext context)
+    private static NotificationCanceled CancelForMissingRecipient(
+        NotificationPlanned notification, bool isStillOwed, PlanningContext context)
     {
         var cause = context.Rules.PausedReceivers.Contains(notification.Receiver) ? "receiver paused" : "recipient removed";
         var reason = context.FormatReason(notification, cause);
@@ -109,7 +110,7 @@ internal static class CancellationPlanner
     }
 
     /// <summary>Returns true if the recipient has accepted none of the alerts, and the history no longer has any of them.</summary>
-    private static bool IsAboutExpiredAlerts(PagePlanned notification, AlertsState state) =>
+    private static bool IsAboutExpiredAlerts(NotificationPlanned notification, AlertsState state) =>
         state.Notifications.FindRecord(notification) is { } record
         && notification.Alerts.All(id => state.Find(id) is null && !record.Accepted.Contains(id));
 }

@@ -22,9 +22,9 @@ internal static class NotificationBuilder
         {
             NotificationKind.Resolved => "resolved",
             NotificationKind.Acknowledged => "acknowledged",
-            NotificationKind.Reminder => "still " + severity.Word(),
-            NotificationKind.Escalation => "unacknowledged " + severity.Word(),
-            _ => severity.Word(),
+            NotificationKind.Reminder => "still " + severity.ToName(),
+            NotificationKind.Escalation => "unacknowledged " + severity.ToName(),
+            _ => severity.ToName(),
         };
         if (alerts is [var single])
         {
@@ -55,13 +55,13 @@ internal static class NotificationBuilder
     }
 
     /// <summary>Returns the title of a notification about an alert group from the current state of its alerts.</summary>
-    public static string FormatTitle(PagePlanned planned, AlertsState state)
+    public static string FormatTitle(NotificationPlanned planned, AlertsState state)
     {
         var alerts = planned.Alerts.Select(state.Find).OfType<AlertInfo>().ToList();
         if (alerts.Count == 0)
         {
             // The alerts have expired from the history.
-            return planned.Title.Length > 0 ? planned.Title : $"resolved: alert group {planned.Incident}";
+            return planned.Title.Length > 0 ? planned.Title : $"resolved: alert group {planned.GroupId}";
         }
 
         var title = FormatTitle(planned.GetKind(), planned.Severity, alerts) + (planned.IsMissed ? MissedNote : "");
@@ -74,7 +74,7 @@ internal static class NotificationBuilder
     }
 
     /// <summary>Returns the alerts of notifications, most important first.</summary>
-    public static List<AlertInfo> GetAlerts(IEnumerable<PagePlanned> notifications, AlertsState state) =>
+    public static List<AlertInfo> GetAlerts(IEnumerable<NotificationPlanned> notifications, AlertsState state) =>
     [
         .. notifications.SelectMany(planned => planned.Alerts)
             .Distinct()
@@ -87,15 +87,15 @@ internal static class NotificationBuilder
 
     /// <summary>Builds the notification of one attempt. Several notifications about missed alerts are merged into a summary.</summary>
     /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>
-    public static Notification Build(List<PagePlanned> parts, AlertsState state, string externalUrl) =>
+    public static Notification Build(List<NotificationPlanned> parts, AlertsState state, string externalUrl) =>
         Build(parts is [var single] ? single : Merge(parts, state), state, externalUrl);
 
     /// <summary>Builds the complete notification from the current state of its alerts.</summary>
     /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>
-    public static Notification Build(PagePlanned planned, AlertsState state, string externalUrl = "")
+    public static Notification Build(NotificationPlanned planned, AlertsState state, string externalUrl = "")
     {
         var alerts = GetAlerts([planned], state);
-        var isGrouped = planned.Incident.Length > 0;
+        var isGrouped = planned.GroupId.Length > 0;
         var record = state.Notifications.FindRecord(planned);
         var listed = GetListedAlerts(planned, alerts, state);
         var qualifiers = AlertQualifiers.Create([.. listed.Select(entry => entry.Alert).DistinctBy(a => a.Id)], state.OpenAlerts.Values);
@@ -111,8 +111,8 @@ internal static class NotificationBuilder
             Recipient = planned.Recipient,
             TruncatedAlertCount = Math.Max(0, alerts.Count - Notification.MaxAlerts),
             Qualifiers = listed.Where(e => qualifiers.ContainsKey(e.Alert.Id)).ToDictionary(e => e.Id, e => qualifiers[e.Alert.Id]),
-            GroupId = planned.Incident,
-            AcknowledgmentId = isGrouped && alerts.Count > 1 ? AcknowledgmentTarget.Format(planned.Incident, planned.Alerts) : "",
+            GroupId = planned.GroupId,
+            AcknowledgmentId = isGrouped && alerts.Count > 1 ? AcknowledgmentTarget.Format(planned.GroupId, planned.Alerts) : "",
             IsPartial = planned.IsPartial,
             Reopens = planned.AnnouncesOpenAlerts() && record is { IsAcknowledged: true },
             FirstMessageId = record?.FirstMessageId ?? planned.FirstMessage,
@@ -125,9 +125,10 @@ internal static class NotificationBuilder
     /// Pairs each alert with the ID that the recipients of the group know. If two seeds have announced it to the same group with different
     /// IDs, its recovery lists it once for each.
     /// </summary>
-    private static List<(string Id, AlertInfo Alert)> GetListedAlerts(PagePlanned planned, List<AlertInfo> alerts, AlertsState state)
+    private static List<(string Id, AlertInfo Alert)> GetListedAlerts(
+        NotificationPlanned planned, List<AlertInfo> alerts, AlertsState state)
     {
-        var announcedIds = state.Notifications.Groups.GetValueOrDefault(planned.Incident)?.GetAnnouncedIds();
+        var announcedIds = state.Notifications.Groups.GetValueOrDefault(planned.GroupId)?.GetAnnouncedIds();
         var maxIds = planned.GetKind() == NotificationKind.Resolved ? int.MaxValue : 1;
         return
         [
@@ -146,12 +147,12 @@ internal static class NotificationBuilder
     };
 
     /// <summary>Merges notifications into a summary. Its key is derived from their keys, so that it is stable across retries.</summary>
-    private static PagePlanned Merge(List<PagePlanned> parts, AlertsState state)
+    private static NotificationPlanned Merge(List<NotificationPlanned> parts, AlertsState state)
     {
         var alerts = GetAlerts(parts, state);
         var severity = parts.Max(part => part.Severity);
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', parts.Select(part => part.Key).Order(StringComparer.Ordinal))));
-        return new PagePlanned
+        return new NotificationPlanned
         {
             Key = $"missed-{Convert.ToHexStringLower(hash, 0, 8)}/{parts[0].Receiver}/1",
             Receiver = parts[0].Receiver,

@@ -25,7 +25,7 @@ internal sealed record PlanningContext(
         [.. alertGroup.AlertIds.Select(State.OpenAlerts.GetValueOrDefault).OfType<AlertInfo>()];
 
     /// <param name="cause">Why a notification is canceled, or an empty string if its alerts have changed.</param>
-    public string FormatReason(PagePlanned notification, string cause) =>
+    public string FormatReason(NotificationPlanned notification, string cause) =>
         Notifications.Log.FormatReason(RecipientId.Of(notification), cause);
 
     /// <summary>The notifications of a recipient must not change while the result of an attempt is unknown.</summary>

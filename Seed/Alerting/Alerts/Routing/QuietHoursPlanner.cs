@@ -24,9 +24,10 @@ internal static class QuietHoursPlanner
             }
 
             var resolved = alertIds.Select(context.State.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
-            if (resolved.Count > 0 && rules.Receivers.ContainsKey(receiver) && rules.FindChannel(receiver) is not { TracksIncidents: true })
+            if (resolved.Count > 0 && rules.Receivers.ContainsKey(receiver)
+                && rules.FindChannel(receiver) is not { TracksAlertState: true })
             {
-                result.Events.Add(new NotificationPlanned(CreateSummary(receiver, resolved, now)));
+                result.Events.Add(new NotificationAdded(CreateSummary(receiver, resolved, now)));
             }
 
             result.Events.Add(new QuietHoursEnded(receiver));
@@ -35,10 +36,10 @@ internal static class QuietHoursPlanner
         return result;
     }
 
-    private static PagePlanned CreateSummary(string receiver, List<AlertInfo> resolved, ClockReading now)
+    private static NotificationPlanned CreateSummary(string receiver, List<AlertInfo> resolved, ClockReading now)
     {
         var severity = resolved.Max(alert => alert.Severity);
-        return new PagePlanned
+        return new NotificationPlanned
         {
             Key = $"quiet-{now.WallMs:x}/{receiver}/1",
             Receiver = receiver,

@@ -43,7 +43,7 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
         }
 
         var channel = context.Rules.FindChannel(recipient.Receiver);
-        var isOnCall = channel is { TracksIncidents: true };
+        var isOnCall = channel is { TracksAlertState: true };
         List<Draft> drafts = due.Count > 0 ? GetAnnouncements(due, record, isOnCall) : [];
         if (record is not null)
         {
@@ -62,7 +62,7 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
         if (context.Rules.QuietHoursByReceiver.TryGetValue(recipient.Receiver, out var quiet))
         {
             // Incident updates bypass quiet hours, because the on-call service would otherwise keep escalating.
-            drafts.RemoveAll(draft => !draft.UpdatesIncident(isOnCall) && TryDefer(draft, quiet, record));
+            drafts.RemoveAll(draft => !draft.UpdatesAlertState(isOnCall) && TryDefer(draft, quiet, record));
         }
 
         if (record is { Pending.Count: > 0 })
@@ -72,7 +72,7 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
 
         foreach (var draft in drafts.Where(draft => record?.Pending.Any(draft.Matches) != true))
         {
-            result.Events.Add(new NotificationPlanned(CreateNotification(draft, record, isOnCall)));
+            result.Events.Add(new NotificationAdded(CreateNotification(draft, record, isOnCall)));
         }
     }
 
@@ -260,16 +260,16 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
     private string DescribeOmission(AlertInfo alert) =>
         alert.Acknowledged is null ? context.Suppressions.Get(alert.Id).Describe() : "acknowledged";
 
-    private PagePlanned CreateNotification(Draft draft, RecipientRecord? record, bool isOnCall)
+    private NotificationPlanned CreateNotification(Draft draft, RecipientRecord? record, bool isOnCall)
     {
-        var plannedCount = result.Events.OfType<NotificationPlanned>().Count(e => e.Notification.Receiver == recipient.Receiver);
-        var notification = new PagePlanned
+        var plannedCount = result.Events.OfType<NotificationAdded>().Count(e => e.Notification.Receiver == recipient.Receiver);
+        var notification = new NotificationPlanned
         {
             Key = groupAlerts.Group.GetNextNotificationKey(recipient.Receiver, context.Ids, plannedCount),
             Receiver = recipient.Receiver,
             Recipient = recipient.Address,
             Kind = (int)draft.Kind,
-            Incident = groupAlerts.Group.Id,
+            GroupId = groupAlerts.Group.Id,
             Alerts = { draft.AlertIds },
             TimeMs = Now.WallMs,
             Step = draft.Step,
@@ -278,7 +278,7 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
             EarlierSeverities = { record?.Severities ?? [] },
             IsPartial = draft.IsPartial,
             IsMissed = draft.IsMissed,
-            OnlyUpdatesIncident = draft.UpdatesIncident(isOnCall),
+            OnlyUpdatesAlertState = draft.UpdatesAlertState(isOnCall),
         };
         notification.Title = NotificationBuilder.FormatTitle(notification, State);
         return notification;
@@ -307,10 +307,10 @@ internal sealed class RecipientPlanner(GroupAlerts groupAlerts, RecipientId reci
         public static Draft ForFirst(int step, List<AlertInfo> alerts) =>
             For(step == 0 ? NotificationKind.Firing : NotificationKind.Escalation, step, alerts);
 
-        public bool UpdatesIncident(bool isOnCall) =>
+        public bool UpdatesAlertState(bool isOnCall) =>
             Kind == NotificationKind.Acknowledged || (Kind == NotificationKind.Resolved && isOnCall);
 
-        public bool Matches(PagePlanned notification) => notification.GetKind() == Kind
+        public bool Matches(NotificationPlanned notification) => notification.GetKind() == Kind
             && notification.IsPartial == IsPartial
             && (notification.Severity == Severity || !notification.AnnouncesOpenAlerts())
             && notification.Alerts.Count == AlertIds.Count

@@ -30,7 +30,7 @@ internal static class ReportPlanner
 
             foreach (var period in GetDuePeriods(current, untilMs))
             {
-                var report = new PagePlanned
+                var report = new NotificationPlanned
                 {
                     // The key includes the time, so that a report resent after a clock correction is not dropped as a duplicate.
                     Key = $"report-{period.Id}-{now.WallMs:x}/{receiver}",
@@ -41,7 +41,7 @@ internal static class ReportPlanner
                     Severity = Severity.Info,
                     Report = new ReportQuery { Period = period.Id, Zone = period.Zone.Id, DecimalComma = schedule.UseDecimalComma },
                 };
-                events.Add(new NotificationPlanned(report));
+                events.Add(new NotificationAdded(report));
                 events.Add(new ReportsPlanned(receiver, period.ToMs));
             }
         }

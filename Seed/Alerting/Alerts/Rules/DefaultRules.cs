@@ -40,7 +40,7 @@ internal static class DefaultRules
             }
             else if (defaultRule is not null && rules.Find(name) is { Nodes.HasIncludes: true } edited)
             {
-                var targetKind = edited.Condition is ServiceCondition ? "checks" : "nodes";
+                var targetKind = edited.Condition is CheckCondition ? "checks" : "nodes";
                 var node = edited.Nodes.Name.Included is [var first, ..] ? HoconPath.Render([first]) : "NAME";
                 var setting = RuleOverride.GetExampleSetting(edited.Condition);
                 var problem = $"disables this default rule for all other {targetKind}. "

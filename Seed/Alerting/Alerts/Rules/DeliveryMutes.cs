@@ -5,14 +5,15 @@ internal static class DeliveryMutes
 {
     private const string RouteChange = "when rerouted";
 
-    public static IEnumerable<Mute> Find(RuleSet rules, long nowMs) => FindQuietHours(rules, nowMs).Concat(FindUnrouted(rules, nowMs));
+    public static IEnumerable<MuteListEntry> Find(RuleSet rules, long nowMs) =>
+        FindQuietHours(rules, nowMs).Concat(FindUnrouted(rules, nowMs));
 
-    private static IEnumerable<Mute> FindQuietHours(RuleSet rules, long nowMs) =>
+    private static IEnumerable<MuteListEntry> FindQuietHours(RuleSet rules, long nowMs) =>
         from receiver in rules.QuietHoursByReceiver
         from period in receiver.Value.Times
         let window = period.Hours.GetWindowAt(nowMs)
         where window.HasValue
-        select new Mute
+        select new MuteListEntry
         {
             Kind = MuteKinds.QuietHours,
             TargetType = "receiver",
@@ -20,11 +21,11 @@ internal static class DeliveryMutes
             Subject = $"receiver {receiver.Key}",
             Reason = period.BypassSeverity > Severity.Critical
                 ? "all alerts are deferred"
-                : $"alerts below {period.BypassSeverity.Word()} are deferred",
+                : $"alerts below {period.BypassSeverity.ToName()} are deferred",
             UntilMs = window.GetValueOrDefault().ToMs,
         };
 
-    private static IEnumerable<Mute> FindUnrouted(RuleSet rules, long nowMs)
+    private static IEnumerable<MuteListEntry> FindUnrouted(RuleSet rules, long nowMs)
     {
         foreach (var route in rules.WithActiveRoutes(nowMs).Routes.Where(r => !r.IsDefault && !r.Continue && r.Steps[0].Receivers.IsEmpty))
         {
@@ -38,7 +39,7 @@ internal static class DeliveryMutes
         }
     }
 
-    private static Mute CreateUnrouted(string route, string subject, string reason, long untilMs) => new()
+    private static MuteListEntry CreateUnrouted(string route, string subject, string reason, long untilMs) => new()
     {
         Kind = MuteKinds.NotRouted,
         TargetType = "route",

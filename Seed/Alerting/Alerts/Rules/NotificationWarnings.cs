@@ -1,11 +1,11 @@
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
-/// <summary>Finds the rules, receivers, routes and silences that prevent notifications from being sent.</summary>
+/// <summary>Finds the rules, receivers, routes and mutes that prevent notifications from being sent.</summary>
 internal static class NotificationWarnings
 {
     public const string Prefix = "nobody will be notified";
 
-    private static readonly string[] AvailabilityRules = ["node-unreachable", Rule.ServiceDownRuleName, "node-left"];
+    private static readonly string[] AvailabilityRules = ["node-unreachable", Rule.CheckDownRuleName, "node-left"];
 
     /// <summary>Returns the warnings, most important first. <see cref="OnCallCalendar"/> finds those that depend on the time.</summary>
     public static List<NotificationWarning> Find(RuleSet rules)
@@ -39,12 +39,12 @@ internal static class NotificationWarnings
             : [.. paused, .. ignored];
     }
 
-    /// <summary>Returns a warning for each active silence that matches all alerts.</summary>
-    public static IEnumerable<NotificationWarning> Find(IEnumerable<SilenceInfo> silences, long nowMs) =>
-        from silence in silences
-        where silence is { AlertId: "", Rule: "" or "*", Node: "" or "*", Labels.Count: 0 }
-            && silence.FromMs <= nowMs && nowMs < silence.UntilMs
-        select Create(NotificationWarningKind.Silenced, $"{Prefix}: mute {silence.Id} matches all alerts");
+    /// <summary>Returns a warning for each active mute that matches all alerts.</summary>
+    public static IEnumerable<NotificationWarning> Find(IEnumerable<MuteInfo> mutes, long nowMs) =>
+        from mute in mutes
+        where mute is { AlertId: "", Rule: "" or "*", Node: "" or "*", Labels.Count: 0 }
+            && mute.FromMs <= nowMs && nowMs < mute.UntilMs
+        select Create(NotificationWarningKind.Muted, $"{Prefix}: mute {mute.Id} matches all alerts");
 
     /// <summary>Returns a warning for each paused default rule that reports outages.</summary>
     public static IEnumerable<NotificationWarning> FindPausedRules(RuleSet rules) =>

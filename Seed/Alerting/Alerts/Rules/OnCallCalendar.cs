@@ -100,7 +100,7 @@ internal sealed class OnCallCalendar
         var groups = Severities.GroupBy(severity => DescribeReceivers(rules, severity)).ToList();
         return groups is [var all]
             ? all.Key
-            : string.Join("; ", groups.Select(group => $"{string.Join(", ", group.Select(severity => severity.Word()))}: {group.Key}"));
+            : string.Join("; ", groups.Select(group => $"{string.Join(", ", group.Select(severity => severity.ToName()))}: {group.Key}"));
     }
 
     private static string DescribeReceivers(RuleSet rules, Severity severity)

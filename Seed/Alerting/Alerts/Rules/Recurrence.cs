@@ -10,7 +10,7 @@ internal sealed record Recurrence(int Times, long WithinMs)
     /// <summary>Returns null if the option is not set, or if the condition does not support it.</summary>
     public static Recurrence? Read(ConfigBlock fields, Condition condition)
     {
-        if (condition is not (StateCondition or ThresholdCondition) or ServiceWarningCondition or LogCondition || !fields.Contains("times"))
+        if (condition is not (StateCondition or ThresholdCondition) or CheckWarningCondition or LogCondition || !fields.Contains("times"))
         {
             return null;
         }

@@ -22,7 +22,7 @@ internal static class RouteCoverageAnalyzer
     public static IEnumerable<string> DescribeUnroutedAlerts(RuleSet rules) => FindGaps(rules).Select(gap =>
         gap.Key.Coverage == Coverage.DependsOnLabels
             ? "alerts that match no route: add a catch-all route"
-            : $"{gap.Key.Severity.Word()} alerts from {(gap.Count() == 1 ? gap.First() : $"{gap.Count()} rules")}: no route matches");
+            : $"{gap.Key.Severity.ToName()} alerts from {(gap.Count() == 1 ? gap.First() : $"{gap.Count()} rules")}: no route matches");
 
     private static IEnumerable<IGrouping<(Coverage Coverage, Severity Severity), string>> FindGaps(RuleSet rules) =>
         from rule in rules.Receivers.IsEmpty ? [] : rules.Rules
@@ -56,7 +56,7 @@ internal static class RouteCoverageAnalyzer
         var problem = coverage == Coverage.None
             ? "match no route, so no notification is sent"
             : "match a route only for some nodes or labels; no notification is sent for the others";
-        return $"routes: {severity.Word()} alerts from {listed} {problem}. "
+        return $"routes: {severity.ToName()} alerts from {listed} {problem}. "
             + "Add a catch-all route { receivers = NAME }, or { receivers = [] } to drop these alerts explicitly";
     }
 }

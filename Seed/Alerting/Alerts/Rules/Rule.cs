@@ -16,7 +16,7 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public const string ReceiverFailureRuleName = "receiver-broken";
 
     /// <summary>The default rule that reports a check that is down.</summary>
-    public const string ServiceDownRuleName = "service-down";
+    public const string CheckDownRuleName = "service-down";
 
     /// <summary>The rule block as self-contained HOCON, from which another process can parse the same rule.</summary>
     public string Definition { get; init; } = "";

@@ -8,7 +8,7 @@ internal static class RuleReader
     private const int MaxNameLength = 64;
 
     public static IReadOnlyDictionary<string, Severity> Severities { get; } = new SortedDictionary<string, Severity>(
-        new[] { Severity.Info, Severity.Warning, Severity.Critical }.ToDictionary(s => s.Word()), StringComparer.Ordinal);
+        new[] { Severity.Info, Severity.Warning, Severity.Critical }.ToDictionary(s => s.ToName()), StringComparer.Ordinal);
 
     /// <summary>Parses a rule, or returns null if the rule is disabled.</summary>
     /// <param name="ruleNames">The names of all rules in the file, used to suggest a correction for a misspelled name.</param>

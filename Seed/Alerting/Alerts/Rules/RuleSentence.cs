@@ -14,7 +14,7 @@ internal static class RuleSentence
     {
         var (text, details) = rule.Condition switch
         {
-            ServiceWarningCondition warning => ($"a check {JoinAlternatives(warning.Predicates)}", []),
+            CheckWarningCondition warning => ($"a check {JoinAlternatives(warning.Predicates)}", []),
             StateCondition state => (DescribeState(state), []),
             ProcessCondition process => (DescribeProcess(process), []),
             UnitCondition unit => ($"the unit {unit.DisplayName} is not running", []),
@@ -49,7 +49,7 @@ internal static class RuleSentence
     private static string DescribeState(StateCondition condition) => condition switch
     {
         { AppliesToChecks: false, States: [AvailabilityState.AvailabilityLeft] } => "a node has been stopped",
-        _ => $"a {(condition.AppliesToChecks ? "check" : "node")} is {JoinAlternatives(condition.States.Select(state => state.Word()))}",
+        _ => $"a {(condition.AppliesToChecks ? "check" : "node")} is {JoinAlternatives(condition.States.Select(state => state.ToName()))}",
     };
 
     private static string DescribeProcess(ProcessCondition condition) => condition switch

@@ -10,16 +10,16 @@ internal static class AlertEventMapper
 {
     public static IMessage ToMessage(DeliveryEvent e) => e switch
     {
-        AlertsGrouped grouped => grouped.Joined,
-        NotificationPlanned planned => planned.Notification,
-        NotificationAccepted accepted => new PageTaken
+        GroupExtended grouped => grouped.Joined,
+        NotificationAdded planned => planned.Notification,
+        NotificationAccepted accepted => new NotificationCompleted
         {
             Key = accepted.Key,
             DeliveredMs = accepted.TimeMs,
             MessageId = accepted.MessageId,
             IsQueued = accepted.IsQueued,
         },
-        NotificationCanceled canceled => new PageTaken
+        NotificationCanceled canceled => new NotificationCompleted
         {
             Key = canceled.Key,
             Reason = canceled.Reason,
@@ -27,9 +27,9 @@ internal static class AlertEventMapper
             IsStillOwed = canceled is NotificationWithdrawn,
             IsUnacceptable = canceled is NotificationRejected,
         },
-        NotificationClosed closed => new PageTaken { Key = closed.Key, MessageId = closed.MessageId },
-        AlertsDeferred deferred => new PageHeld { Receiver = deferred.Receiver, Alerts = { deferred.AlertIds } },
-        QuietHoursEnded ended => new PageHeld { Receiver = ended.Receiver },
+        NotificationClosed closed => new NotificationCompleted { Key = closed.Key, MessageId = closed.MessageId },
+        AlertsDeferred deferred => new NotificationDeferred { Receiver = deferred.Receiver, Alerts = { deferred.AlertIds } },
+        QuietHoursEnded ended => new NotificationDeferred { Receiver = ended.Receiver },
         RecipientFailed failed => new AlertChanged { RecipientFailure = failed.Failure },
         RecipientFailureCleared { Recipient: var (receiver, address) } =>
             new AlertChanged { RecipientFailure = new RecipientFailure { Receiver = receiver, Recipient = address } },
@@ -37,13 +37,13 @@ internal static class AlertEventMapper
         {
             RecipientsChanged = new RecipientsChanged
             {
-                Incident = removed.GroupId,
+                GroupId = removed.GroupId,
                 Receiver = removed.Recipient.Receiver,
                 Removed = removed.Recipient.Address,
                 Successors = { removed.Successors },
             },
         },
-        ReportsPlanned reports => new ReportsTold { Receiver = reports.Receiver, UntilMs = reports.UntilMs },
+        ReportsPlanned reports => new ReportsSent { Receiver = reports.Receiver, UntilMs = reports.UntilMs },
         _ => throw new ArgumentException($"unsupported event: {e.GetType().Name}", nameof(e)),
     };
 
@@ -58,24 +58,24 @@ internal static class AlertEventMapper
     /// <summary>Returns the event in a message of this or any earlier release.</summary>
     public static object ToEvent(IMessage message) => message switch
     {
-        IncidentJoined joined => new AlertsGrouped(joined),
-        PagePlanned planned => new NotificationPlanned(planned),
-        PageTaken outcome => ToEvent(outcome),
-        PageHeld { Alerts.Count: 0 } held => new QuietHoursEnded(held.Receiver),
-        PageHeld held => new AlertsDeferred(held.Receiver, held.Alerts),
-        ReportsTold reports => new ReportsPlanned(reports.Receiver, reports.UntilMs),
+        AlertsGrouped joined => new GroupExtended(joined),
+        NotificationPlanned planned => new NotificationAdded(planned),
+        NotificationCompleted outcome => ToEvent(outcome),
+        NotificationDeferred { Alerts.Count: 0 } held => new QuietHoursEnded(held.Receiver),
+        NotificationDeferred held => new AlertsDeferred(held.Receiver, held.Alerts),
+        ReportsSent reports => new ReportsPlanned(reports.Receiver, reports.UntilMs),
         AlertChanged { RecipientFailure: { Error: "" } cleared } =>
             new RecipientFailureCleared(new RecipientId(cleared.Receiver, cleared.Recipient)),
         AlertChanged { RecipientFailure: { } failure } => new RecipientFailed(failure),
         AlertChanged { RecipientsChanged: { } change } =>
-            new RecipientRemoved(change.Incident, new RecipientId(change.Receiver, change.Removed), change.Successors),
+            new RecipientRemoved(change.GroupId, new RecipientId(change.Receiver, change.Removed), change.Successors),
         AlertChanged { PendingTimers: { } checkpoint } => checkpoint,
         AlertChanged { Correction: { } correction } => correction,
         AlertChanged { Evidence: { } evidence } => evidence,
         _ => message,
     };
 
-    private static DeliveryEvent ToEvent(PageTaken outcome) => outcome switch
+    private static DeliveryEvent ToEvent(NotificationCompleted outcome) => outcome switch
     {
         { DeliveredMs: > 0 } => new NotificationAccepted(outcome.Key, outcome.DeliveredMs, outcome.MessageId, outcome.IsQueued),
         { Reason: "" } => new NotificationClosed(outcome.Key, outcome.MessageId),

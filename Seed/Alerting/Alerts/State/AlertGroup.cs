@@ -14,7 +14,7 @@ internal sealed class AlertGroup
     private long _announcedMs;
     private bool _hasUnannouncedAlerts;
 
-    public AlertGroup(IncidentInfo info, ClockReading now)
+    public AlertGroup(AlertGroupInfo info, ClockReading now)
     {
         Id = info.Id;
         _keyId = info.KeyId.Length > 0 ? info.KeyId : info.Id;
@@ -28,21 +28,21 @@ internal sealed class AlertGroup
             _joinTimes[alertId] = (joinedMs, ToMonotonic(joinedMs, now));
         }
 
-        foreach (var mark in info.Records)
+        foreach (var recipientState in info.Records)
         {
-            Add(mark, now);
+            Add(recipientState, now);
         }
 
-        foreach (var mark in info.Pages)
+        foreach (var recipientState in info.Receivers)
         {
-            _lastNumberByReceiver[mark.Receiver] = mark.Count;
-            if (!HasRecord(mark.Receiver) && (IsLegacy(info) || mark.Alerts.Count > 0))
+            _lastNumberByReceiver[recipientState.Receiver] = recipientState.Count;
+            if (!HasRecord(recipientState.Receiver) && (IsLegacy(info) || recipientState.Alerts.Count > 0))
             {
-                Add(mark, now);
+                Add(recipientState, now);
             }
         }
 
-        if (info.Pages.Count > 0)
+        if (info.Receivers.Count > 0)
         {
             SetAnnouncedTime(info.AnnouncedMs > 0 ? info.AnnouncedMs : info.OpenedMs, now);
         }
@@ -67,7 +67,7 @@ internal sealed class AlertGroup
     public IReadOnlyCollection<RecipientRecord> Records => _records.Values;
 
     /// <summary>Returns true if a release before 0.6.0 wrote the group, or if it has no notifications.</summary>
-    public static bool IsLegacy(IncidentInfo info) => info.AnnouncedMs == 0;
+    public static bool IsLegacy(AlertGroupInfo info) => info.AnnouncedMs == 0;
 
     public static long ToMonotonic(long wallMs, ClockReading now) => now.MonotonicMs - Math.Max(0, now.WallMs - wallMs);
 
@@ -75,7 +75,7 @@ internal sealed class AlertGroup
         int.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>Recreates the group of a notification. Releases before 0.6.0 deleted it before its last notification was sent.</summary>
-    public static AlertGroup FromNotification(PagePlanned notification, ClockReading now)
+    public static AlertGroup FromNotification(NotificationPlanned notification, ClockReading now)
     {
         var timeText = notification.Key.Split('/')[0].Split('-')[^1];
         if (!long.TryParse(timeText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var openedMs))
@@ -83,7 +83,7 @@ internal sealed class AlertGroup
             openedMs = notification.TimeMs;
         }
 
-        return new AlertGroup(new IncidentInfo { Id = notification.Incident, OpenedMs = openedMs }, now);
+        return new AlertGroup(new AlertGroupInfo { Id = notification.GroupId, OpenedMs = openedMs }, now);
     }
 
     /// <summary>Returns the IDs by which the recipients know each alert that a merge has combined with another one.</summary>
@@ -107,7 +107,7 @@ internal sealed class AlertGroup
     public string GetNextNotificationKey(string receiver, IdSequence ids, int skipped) =>
         $"{_keyId}-{OpenedAtMs:x}/{receiver}/{ids.Next(_lastNumberByReceiver.GetValueOrDefault(receiver), skipped)}";
 
-    public bool HasUsedKey(PagePlanned notification) =>
+    public bool HasUsedKey(NotificationPlanned notification) =>
         ParseKeyNumber(notification.Key) <= _lastNumberByReceiver.GetValueOrDefault(notification.Receiver, -1);
 
     /// <summary>Returns the time from which the escalation delays of an alert are measured.</summary>
@@ -128,7 +128,7 @@ internal sealed class AlertGroup
     }
 
     /// <returns>The record of the notification's recipient.</returns>
-    public RecipientRecord Add(PagePlanned notification, ClockReading now)
+    public RecipientRecord Add(NotificationPlanned notification, ClockReading now)
     {
         _lastNumberByReceiver[notification.Receiver] =
             Math.Max(_lastNumberByReceiver.GetValueOrDefault(notification.Receiver), ParseKeyNumber(notification.Key));
@@ -140,7 +140,7 @@ internal sealed class AlertGroup
         }
 
         var record = FindRecord(RecipientId.Of(notification)) ?? Add(
-            new PageMark
+            new RecipientState
             {
                 Receiver = notification.Receiver,
                 Recipient = notification.Recipient,
@@ -161,11 +161,11 @@ internal sealed class AlertGroup
 
         foreach (var successor in removed.Successors.Where(address => !_records.ContainsKey(removed.Recipient with { Address = address })))
         {
-            Add(new PageMark(record.ToProto()) { Recipient = successor }, now);
+            Add(new RecipientState(record.ToProto()) { Recipient = successor }, now);
         }
     }
 
-    public IncidentInfo ToProto() => new()
+    public AlertGroupInfo ToProto() => new()
     {
         Id = Id,
         KeyId = _keyId == Id ? "" : _keyId,
@@ -176,7 +176,7 @@ internal sealed class AlertGroup
         JoinedMs = { _joinTimes.ToDictionary(joined => joined.Key, joined => joined.Value.WallMs) },
         AnnouncedIds = { _alertIdsByAnnouncedId },
         Records = { _records.Values.Where(record => !IsDescribedByMark(record)).Select(record => record.ToProto()) },
-        Pages = { _lastNumberByReceiver.Select(receiver => ToLegacyMark(receiver.Key, receiver.Value)) },
+        Receivers = { _lastNumberByReceiver.Select(receiver => ToLegacyMark(receiver.Key, receiver.Value)) },
     };
 
     /// <summary>
@@ -187,9 +187,9 @@ internal sealed class AlertGroup
         && !_records.Keys.Any(other => other.Receiver == record.Recipient.Receiver && other.Address.Length > 0);
 
     /// <summary>Creates a mark that treats pending notifications as sent, as seeds before 0.6.0 expect.</summary>
-    private PageMark ToLegacyMark(string receiver, int lastNumber)
+    private RecipientState ToLegacyMark(string receiver, int lastNumber)
     {
-        var mark = new PageMark { Receiver = receiver, Count = lastNumber };
+        var recipientState = new RecipientState { Receiver = receiver, Count = lastNumber };
         IEnumerable<string> alertIds = [];
         RecipientRecord? last = null;
         foreach (var record in _records.Values)
@@ -197,22 +197,22 @@ internal sealed class AlertGroup
             if (record.Recipient.Receiver == receiver)
             {
                 alertIds = last is null ? record.GetExpectedAlertIds() : alertIds.Union(record.GetExpectedAlertIds());
-                mark.TimeMs = Math.Max(mark.TimeMs, record.AcceptedMs > 0 ? record.AcceptedMs : _announcedMs);
+                recipientState.TimeMs = Math.Max(recipientState.TimeMs, record.AcceptedMs > 0 ? record.AcceptedMs : _announcedMs);
                 last = record;
             }
         }
 
-        mark.Alerts.Add(alertIds);
-        mark.Kind = (int)(mark.Alerts.Count == 0 ? NotificationKind.Resolved : NotificationKind.Firing);
-        mark.Step = last?.Step ?? 0;
-        mark.FirstMessage = last?.FirstMessageId ?? "";
-        mark.Severities.Add(last?.Severities ?? []);
-        return mark;
+        recipientState.Alerts.Add(alertIds);
+        recipientState.Kind = (int)(recipientState.Alerts.Count == 0 ? NotificationKind.Resolved : NotificationKind.Firing);
+        recipientState.Step = last?.Step ?? 0;
+        recipientState.FirstMessage = last?.FirstMessageId ?? "";
+        recipientState.Severities.Add(last?.Severities ?? []);
+        return recipientState;
     }
 
-    private RecipientRecord Add(PageMark mark, ClockReading now)
+    private RecipientRecord Add(RecipientState recipientState, ClockReading now)
     {
-        var record = new RecipientRecord(mark, now);
+        var record = new RecipientRecord(recipientState, now);
         _records[record.Recipient] = record;
         return record;
     }

@@ -44,7 +44,7 @@ internal sealed partial class AlertsState
             if (IsRemediation(_auditLog[i]))
             {
                 _auditLog[i] = _auditLog[i].Clone();
-                _auditLog[i].Word.TimeMs = correction.Apply(_auditLog[i].Word.TimeMs);
+                _auditLog[i].Attribution.TimeMs = correction.Apply(_auditLog[i].Attribution.TimeMs);
             }
         }
 

@@ -4,25 +4,25 @@ using ClusterMonitor.Seed.Storage.Journal;
 namespace ClusterMonitor.Seed.Alerting.Alerts.State;
 
 /// <summary>
-/// The event-sourced alert state: open and recently resolved alerts, silences, the audit log, and what each recipient has accepted.
+/// The event-sourced alert state: open and recently resolved alerts, mutes, the audit log, and what each recipient has accepted.
 /// The same events are applied during normal operation and recovery.
 /// </summary>
 internal sealed partial class AlertsState : IEventSourcedState
 {
     public const int MaxResolvedAlerts = 10_000;
     public const int MaxAuditEntries = 1_000;
-    public const int MaxEndedSilences = 10_000;
+    public const int MaxEndedMutes = 10_000;
 
     /// <summary>The prefix in an action's user field that indicates that the action was started by a rule.</summary>
     public const string RuleUserPrefix = "rule ";
 
     private readonly Dictionary<string, AlertInfo> _openAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<AlertKey, string> _openIdsByKey = [];
-    private readonly Dictionary<string, Silence> _silences = new(StringComparer.Ordinal);
-    private readonly Queue<SilenceInfo> _endedSilences = new();
+    private readonly Dictionary<string, Mute> _mutes = new(StringComparer.Ordinal);
+    private readonly Queue<MuteInfo> _endedMutes = new();
     private readonly Dictionary<string, string> _idsByMergedId = new(StringComparer.Ordinal);
     private readonly ResolvedAlertLog _resolvedAlerts = new(MaxResolvedAlerts);
-    private readonly List<AlertDeed> _auditLog = [];
+    private readonly List<OperatorEvent> _auditLog = [];
     private readonly FlapDetector _flapDetector = new();
     private readonly Dictionary<string, long> _reportedUntilMs = new(StringComparer.Ordinal);
 
@@ -37,13 +37,13 @@ internal sealed partial class AlertsState : IEventSourcedState
     /// <summary>The resolved alerts, oldest first.</summary>
     public IReadOnlyCollection<AlertInfo> ResolvedAlerts => _resolvedAlerts.Alerts;
 
-    public IReadOnlyDictionary<string, Silence> Silences => _silences;
+    public IReadOnlyDictionary<string, Mute> Mutes => _mutes;
 
     public NotificationState Notifications { get; }
 
     public AlertEvidenceLog Evidence { get; }
 
-    public IReadOnlyCollection<AlertDeed> AuditLog => _auditLog;
+    public IReadOnlyCollection<OperatorEvent> AuditLog => _auditLog;
 
     /// <summary>The end of the last reported period for each receiver, in Unix milliseconds.</summary>
     public IReadOnlyDictionary<string, long> ReportedUntilMs => _reportedUntilMs;
@@ -55,7 +55,7 @@ internal sealed partial class AlertsState : IEventSourcedState
     public PendingTimerTable PendingTimers { get; } = new();
 
     public long LastAlertNumber { get; private set; }
-    public long LastSilenceNumber { get; private set; }
+    public long LastMuteNumber { get; private set; }
     public long LastGroupNumber { get; private set; }
 
     public static AlertKey GetKey(AlertInfo alert) => new(alert.Rule, alert.NodeId, alert.Instance);
@@ -75,12 +75,13 @@ internal sealed partial class AlertsState : IEventSourcedState
         : [.. ResolvedAlerts.Where(alert => alert.GroupIds.Contains(groupId))];
 
     /// <summary>Returns the remediation attempted for an alert, or null if there was none.</summary>
-    public MachineAction? FindRemediation(string alertId) => _auditLog.FindLast(d => IsRemediation(d) && d.AlertId == alertId)?.Action;
+    public ActionRecord? FindRemediation(string alertId) => _auditLog.FindLast(d => IsRemediation(d) && d.AlertId == alertId)?.Action;
 
     /// <summary>Returns the number of remediations that a rule has run on a node since the given time.</summary>
     public int CountRemediationsSince(string rule, string nodeId, long sinceMs) =>
         _auditLog.Count(
-            d => IsRemediation(d) && d.Word.TimeMs >= sinceMs && d.Action.NodeId == nodeId && d.Word.Who == RuleUserPrefix + rule);
+            d => IsRemediation(d) && d.Attribution.TimeMs >= sinceMs && d.Action.NodeId == nodeId
+                && d.Attribution.User == RuleUserPrefix + rule);
 
     public void Apply(IMessage e, ClockReading now)
     {
@@ -104,13 +105,13 @@ internal sealed partial class AlertsState : IEventSourcedState
             case AlertAcknowledged acknowledged:
                 Acknowledge(acknowledged);
                 break;
-            case SilenceChanged silence:
-                ApplyChange(silence, now);
+            case MuteChanged mute:
+                ApplyChange(mute, now);
                 break;
             case DeliveryEvent delivery:
                 Apply(delivery, now);
                 break;
-            case MachineAction action:
+            case ActionRecord action:
                 RecordAuditEntry(action);
                 break;
         }
@@ -120,8 +121,8 @@ internal sealed partial class AlertsState : IEventSourcedState
     {
         var snapshot = (AlertsSnapshot)saved;
         LastAlertNumber = snapshot.LastAlert;
-        LastSilenceNumber = snapshot.LastSilence;
-        LastGroupNumber = snapshot.LastIncident;
+        LastMuteNumber = snapshot.LastMute;
+        LastGroupNumber = snapshot.LastGroup;
         foreach (var alert in snapshot.Alerts)
         {
             Add(alert);
@@ -131,14 +132,14 @@ internal sealed partial class AlertsState : IEventSourcedState
             }
         }
 
-        foreach (var silence in snapshot.Silences)
+        foreach (var mute in snapshot.Mutes)
         {
-            _silences[silence.Id] = new Silence(silence, now);
+            _mutes[mute.Id] = new Mute(mute, now);
         }
 
-        foreach (var silence in snapshot.EndedSilences)
+        foreach (var mute in snapshot.EndedMutes)
         {
-            _endedSilences.Enqueue(silence);
+            _endedMutes.Enqueue(mute);
         }
 
         foreach (var evidence in snapshot.Evidence)
@@ -147,14 +148,14 @@ internal sealed partial class AlertsState : IEventSourcedState
         }
 
         // Releases before 0.7.0 recorded the members of a group only in the group.
-        foreach (var alertGroup in snapshot.Incidents)
+        foreach (var alertGroup in snapshot.Groups)
         {
             RecordGroup(alertGroup.Id, alertGroup.Alerts);
         }
 
         Notifications.Load(snapshot, now);
         PendingTimers.Apply(snapshot.PendingTimers ?? new PendingTimers());
-        _auditLog.AddRange(snapshot.Deeds);
+        _auditLog.AddRange(snapshot.OperatorEvents);
         foreach (var stop in snapshot.Stops)
         {
             EvictedStopActions.Apply(stop);
@@ -168,22 +169,22 @@ internal sealed partial class AlertsState : IEventSourcedState
 
     public IMessage ToSnapshot(ClockReading now)
     {
-        var snapshot = new AlertsSnapshot { LastAlert = LastAlertNumber, LastSilence = LastSilenceNumber, LastIncident = LastGroupNumber };
+        var snapshot = new AlertsSnapshot { LastAlert = LastAlertNumber, LastMute = LastMuteNumber, LastGroup = LastGroupNumber };
         snapshot.Alerts.Add(ResolvedAlerts);
         snapshot.Alerts.Add(_openAlerts.Values);
-        snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
-        snapshot.EndedSilences.Add(_endedSilences);
+        snapshot.Mutes.Add(_mutes.Values.Select(s => s.Info));
+        snapshot.EndedMutes.Add(_endedMutes);
         snapshot.Evidence.Add(Evidence.All);
-        snapshot.Deeds.Add(_auditLog);
+        snapshot.OperatorEvents.Add(_auditLog);
         snapshot.Stops.Add(EvictedStopActions.All);
-        snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
+        snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsSent { Receiver = r.Key, UntilMs = r.Value }));
         Notifications.Save(snapshot);
         snapshot.PendingTimers = PendingTimers.ToSnapshot();
         return snapshot;
     }
 
-    public static bool IsCreationOf(AlertDeed entry, SilenceInfo silence) =>
-        Equals(entry.Word, silence.Set) && entry.What.EndsWith($"({silence.Id})", StringComparison.Ordinal);
+    public static bool IsCreationOf(OperatorEvent entry, MuteInfo mute) =>
+        Equals(entry.Attribution, mute.Set) && entry.Description.EndsWith($"({mute.Id})", StringComparison.Ordinal);
 
     /// <summary>Returns the number of an ID such as a17, or 0 if it has none.</summary>
     public static long ParseIdNumber(string id) =>
@@ -198,7 +199,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         Notifications.Apply(e, now);
         switch (e)
         {
-            case AlertsGrouped { Joined: var joined }:
+            case GroupExtended { Joined: var joined }:
                 LastGroupNumber = Math.Max(LastGroupNumber, ParseIdNumber(joined.Id));
                 RecordGroup(joined.Id, joined.Alerts);
                 break;
@@ -266,7 +267,7 @@ internal sealed partial class AlertsState : IEventSourcedState
             alert.SuppressionReason = changed.SuppressionReason;
             alert.ClearDelayMs = changed.ClearDelayMs;
             alert.IsEndUnobserved = changed.IsEndUnobserved;
-            alert.Told.Add(Notifications.GetNotifiedReceivers(alert.Id));
+            alert.Notified.Add(Notifications.GetNotifiedReceivers(alert.Id));
             alert.ReceiversRecorded = true;
             MoveToResolved(alert);
             Notifications.OnAlertResolved(alert.Id);
@@ -320,7 +321,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         }
 
         // An alert that an isolated seed sent to nobody may describe that seed's network, so it is no evidence of flapping.
-        if (alert is { NeedsConfirmation: true, Told.Count: 0 })
+        if (alert is { NeedsConfirmation: true, Notified.Count: 0 })
         {
             _flapDetector.Remove(GetKey(alert), alert.FiredMs);
         }
@@ -341,58 +342,64 @@ internal sealed partial class AlertsState : IEventSourcedState
         if (_openAlerts.TryGetValue(acknowledged.Id, out var alert))
         {
             alert = alert.Clone();
-            alert.Acknowledged = acknowledged.Undone ? null : acknowledged.Word;
-            alert.UnacknowledgedMs = acknowledged.Undone ? acknowledged.Word.TimeMs : alert.UnacknowledgedMs;
+            alert.Acknowledged = acknowledged.Undone ? null : acknowledged.Attribution;
+            alert.UnacknowledgedMs = acknowledged.Undone ? acknowledged.Attribution.TimeMs : alert.UnacknowledgedMs;
             _openAlerts[alert.Id] = alert;
             RecordAuditEntry(
-                acknowledged.Word,
+                acknowledged.Attribution,
                 acknowledged.Undone ? $"unacknowledged {alert.Id}" : $"acknowledged {alert.Id}",
                 alert.Id);
         }
     }
 
-    private void ApplyChange(SilenceChanged changed, ClockReading now)
+    private void ApplyChange(MuteChanged changed, ClockReading now)
     {
-        var info = changed.Silence;
-        LastSilenceNumber = Math.Max(LastSilenceNumber, ParseIdNumber(info.Id));
+        var info = changed.Mute;
+        LastMuteNumber = Math.Max(LastMuteNumber, ParseIdNumber(info.Id));
         if (changed.Ended is { } auditInfo)
         {
-            _silences.Remove(info.Id);
-            _endedSilences.Enqueue(new SilenceInfo { Id = info.Id, Set = new AlertWord { TimeMs = info.Set?.TimeMs ?? 0 } });
-            if (_endedSilences.Count > MaxEndedSilences)
+            _mutes.Remove(info.Id);
+            _endedMutes.Enqueue(new MuteInfo { Id = info.Id, Set = new Attribution { TimeMs = info.Set?.TimeMs ?? 0 } });
+            if (_endedMutes.Count > MaxEndedMutes)
             {
-                _endedSilences.Dequeue();
+                _endedMutes.Dequeue();
             }
 
-            if (auditInfo.Who.Length > 0)
+            if (auditInfo.User.Length > 0)
             {
-                RecordAuditEntry(auditInfo, $"unmuted {Silence.Describe(info)} ({info.Id})", info.AlertId);
+                RecordAuditEntry(auditInfo, $"unmuted {Mute.Describe(info)} ({info.Id})", info.AlertId);
             }
         }
         else
         {
-            if (!_silences.ContainsKey(info.Id))
+            if (!_mutes.ContainsKey(info.Id))
             {
                 RecordAuditEntry(
                     info.Set,
-                    $"muted {Silence.Describe(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})",
+                    $"muted {Mute.Describe(info)} for {Durations.Format(info.UntilMs - info.FromMs)} ({info.Id})",
                     info.AlertId);
             }
 
-            _silences[info.Id] = new Silence(info, now);
+            _mutes[info.Id] = new Mute(info, now);
         }
     }
 
-    private static bool IsRemediation(AlertDeed entry) =>
-        entry.Action is not null && entry.Word.Who.StartsWith(RuleUserPrefix, StringComparison.Ordinal);
+    private static bool IsRemediation(OperatorEvent entry) =>
+        entry.Action is not null && entry.Attribution.User.StartsWith(RuleUserPrefix, StringComparison.Ordinal);
 
-    private void RecordAuditEntry(AlertWord auditInfo, string description, string alertId) =>
-        Add(new AlertDeed { Word = auditInfo, What = description, AlertId = alertId });
+    private void RecordAuditEntry(Attribution auditInfo, string description, string alertId) =>
+        Add(new OperatorEvent { Attribution = auditInfo, Description = description, AlertId = alertId });
 
     /// <summary>Records an action as a single audit entry, which is updated when the action completes.</summary>
-    private void RecordAuditEntry(MachineAction action)
+    private void RecordAuditEntry(ActionRecord action)
     {
-        var entry = new AlertDeed { Word = action.Word, What = ActionWords.Say(action), AlertId = action.Alert, Action = action };
+        var entry = new OperatorEvent
+        {
+            Attribution = action.Attribution,
+            Description = ActionText.Format(action),
+            AlertId = action.Alert,
+            Action = action,
+        };
         var existingIndex = _auditLog.FindLastIndex(d => d.Action?.Id == action.Id);
         if (existingIndex < 0)
         {
@@ -404,7 +411,7 @@ internal sealed partial class AlertsState : IEventSourcedState
         }
     }
 
-    private void Add(AlertDeed entry)
+    private void Add(OperatorEvent entry)
     {
         _auditLog.Add(entry);
         if (_auditLog.Count > MaxAuditEntries)

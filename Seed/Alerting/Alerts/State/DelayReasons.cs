@@ -8,7 +8,7 @@ internal static class DelayReasons
     public const string AwaitingConfirmation = "waiting for agents and seeds to reconnect";
     public const string NoRoute = "no route matches";
 
-    public static string FormatMute(SilenceInfo silence) => $"muted by {silence.Set?.Who} ({silence.Id})";
+    public static string FormatMute(MuteInfo mute) => $"muted by {mute.Set?.User} ({mute.Id})";
 
     public static string FormatInhibition(string alertId) => $"inhibited by {alertId}";
 

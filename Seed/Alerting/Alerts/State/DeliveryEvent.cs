@@ -5,9 +5,9 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.State;
 /// <summary>A change to the delivery record. <see cref="AlertEventMapper"/> converts it to and from its journal message.</summary>
 internal abstract record DeliveryEvent;
 
-internal sealed record AlertsGrouped(IncidentJoined Joined) : DeliveryEvent;
+internal sealed record GroupExtended(AlertsGrouped Joined) : DeliveryEvent;
 
-internal sealed record NotificationPlanned(PagePlanned Notification) : DeliveryEvent;
+internal sealed record NotificationAdded(NotificationPlanned Notification) : DeliveryEvent;
 
 /// <param name="MessageId">The ID that the service assigned, or an empty string.</param>
 /// <param name="IsQueued">Whether the service only queues notifications, and does not report whether they arrive.</param>

@@ -9,10 +9,10 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     /// <summary>Covers the groups that can settle during a network partition, at about 1 KB of memory each.</summary>
     public const int MaxSettledGroups = 1_000;
 
-    private readonly Queue<IncidentInfo> _settledGroups = new();
+    private readonly Queue<AlertGroupInfo> _settledGroups = new();
     private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, PagePlanned> _pending = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NotificationPlanned> _pending = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _lastDeliveryMs = new(StringComparer.Ordinal);
 
@@ -20,7 +20,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
 
     /// <summary>The notifications that have been neither accepted nor abandoned, by key.</summary>
-    public IReadOnlyDictionary<string, PagePlanned> Pending => _pending;
+    public IReadOnlyDictionary<string, NotificationPlanned> Pending => _pending;
 
     /// <summary>The IDs of the alerts deferred by quiet hours, keyed by receiver.</summary>
     public IReadOnlyDictionary<string, HashSet<string>> DeferredAlerts => _deferredAlerts;
@@ -33,8 +33,8 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     public IReadOnlyList<AlertGroup> GetGroups(string alertId) => _groupsByAlert.TryGetValue(alertId, out var groups) ? groups : [];
 
     /// <summary>Returns null for a report or a summary of quiet hours, which belong to no group.</summary>
-    public RecipientRecord? FindRecord(PagePlanned notification) =>
-        _groups.GetValueOrDefault(notification.Incident)?.FindRecord(RecipientId.Of(notification));
+    public RecipientRecord? FindRecord(NotificationPlanned notification) =>
+        _groups.GetValueOrDefault(notification.GroupId)?.FindRecord(RecipientId.Of(notification));
 
     /// <summary>
     /// Returns the sorted names of the receivers that accepted a notification about the alert for at least one recipient.
@@ -54,7 +54,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     }
 
     /// <summary>Returns the open alerts that a notification announces to its recipient for the first time.</summary>
-    public IEnumerable<AlertInfo> GetOwedAlerts(PagePlanned notification) => notification.AnnouncesOpenAlerts()
+    public IEnumerable<AlertInfo> GetOwedAlerts(NotificationPlanned notification) => notification.AnnouncesOpenAlerts()
         ? GetUnacceptedAlertIds(notification).Where(IsOpen).Select(id => findAlert(id)!)
         : [];
 
@@ -65,10 +65,10 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     {
         switch (e)
         {
-            case AlertsGrouped grouped:
+            case GroupExtended grouped:
                 Join(grouped.Joined, now);
                 break;
-            case NotificationPlanned { Notification: var planned } when !_pending.ContainsKey(planned.Key):
+            case NotificationAdded { Notification: var planned } when !_pending.ContainsKey(planned.Key):
                 Plan(planned, now);
                 break;
             case NotificationAccepted accepted when _pending.Remove(accepted.Key, out var notification):
@@ -121,22 +121,22 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     public void Load(AlertsSnapshot snapshot, ClockReading now)
     {
         Log.Load(snapshot);
-        foreach (var info in snapshot.SettledIncidents)
+        foreach (var info in snapshot.SettledGroups)
         {
             _settledGroups.Enqueue(info);
         }
 
-        foreach (var info in snapshot.Incidents)
+        foreach (var info in snapshot.Groups)
         {
             var alertGroup = new AlertGroup(info, now);
             _groups[info.Id] = alertGroup;
             IndexGroup(alertGroup, info.Alerts);
         }
 
-        var currentIds = snapshot.Incidents.Where(info => !AlertGroup.IsLegacy(info)).Select(info => info.Id).ToHashSet();
-        foreach (var notification in snapshot.Pages.OrderBy(p => p.TimeMs))
+        var currentIds = snapshot.Groups.Where(info => !AlertGroup.IsLegacy(info)).Select(info => info.Id).ToHashSet();
+        foreach (var notification in snapshot.Notifications.OrderBy(p => p.TimeMs))
         {
-            AddPending(notification, isLegacy: !currentIds.Contains(notification.Incident), now);
+            AddPending(notification, isLegacy: !currentIds.Contains(notification.GroupId), now);
             SetDeliveryState(notification, DeliveryState.Sending, notification.TimeMs);
         }
 
@@ -160,21 +160,21 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
     public void Save(AlertsSnapshot snapshot)
     {
         Log.Save(snapshot);
-        snapshot.Incidents.Add(_groups.Values.Select(alertGroup => alertGroup.ToProto()));
-        snapshot.SettledIncidents.Add(_settledGroups);
-        snapshot.Pages.Add(_pending.Values);
+        snapshot.Groups.Add(_groups.Values.Select(alertGroup => alertGroup.ToProto()));
+        snapshot.SettledGroups.Add(_settledGroups);
+        snapshot.Notifications.Add(_pending.Values);
         snapshot.Held.Add(
-            _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
+            _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new NotificationDeferred { Receiver = h.Key, Alerts = { h.Value } }));
         snapshot.LastDeliveryMs.Add(_lastDeliveryMs);
     }
 
     private bool IsOpen(string alertId) => findAlert(alertId) is { State: not AlertState.Resolved };
 
-    private void Join(IncidentJoined joined, ClockReading now)
+    private void Join(AlertsGrouped joined, ClockReading now)
     {
         if (!_groups.TryGetValue(joined.Id, out var alertGroup))
         {
-            alertGroup = new AlertGroup(new IncidentInfo { Id = joined.Id, Group = joined.Group, OpenedMs = joined.TimeMs }, now);
+            alertGroup = new AlertGroup(new AlertGroupInfo { Id = joined.Id, Group = joined.Group, OpenedMs = joined.TimeMs }, now);
             _groups.Add(joined.Id, alertGroup);
         }
 
@@ -182,12 +182,12 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         IndexGroup(alertGroup, joined.Alerts);
     }
 
-    private void Plan(PagePlanned planned, ClockReading now)
+    private void Plan(NotificationPlanned planned, ClockReading now)
     {
         _deferredAlerts.GetValueOrDefault(planned.Receiver)?.ExceptWith(planned.Alerts);
 
         // A key is used twice if the notification is imported from the outbox of release 0.1.0.
-        AddPending(planned, isLegacy: _groups.GetValueOrDefault(planned.Incident)?.HasUsedKey(planned) == true, now);
+        AddPending(planned, isLegacy: _groups.GetValueOrDefault(planned.GroupId)?.HasUsedKey(planned) == true, now);
         SetDeliveryState(planned, DeliveryState.Sending, planned.TimeMs);
     }
 
@@ -197,18 +197,18 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         _deferredAlerts[receiver].UnionWith(alertIds);
     }
 
-    private IEnumerable<string> GetUnacceptedAlertIds(PagePlanned notification) =>
+    private IEnumerable<string> GetUnacceptedAlertIds(NotificationPlanned notification) =>
         FindRecord(notification) is { } record ? notification.Alerts.Where(id => !record.Accepted.Contains(id)) : notification.Alerts;
 
-    private void AddPending(PagePlanned notification, bool isLegacy, ClockReading now)
+    private void AddPending(NotificationPlanned notification, bool isLegacy, ClockReading now)
     {
         _pending[notification.Key] = notification;
-        if (notification.Incident.Length == 0)
+        if (notification.GroupId.Length == 0)
         {
             return;
         }
 
-        if (!_groups.TryGetValue(notification.Incident, out var alertGroup))
+        if (!_groups.TryGetValue(notification.GroupId, out var alertGroup))
         {
             alertGroup = AlertGroup.FromNotification(notification, now);
             _groups.Add(alertGroup.Id, alertGroup);
@@ -234,15 +234,15 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         }
     }
 
-    private void Accept(PagePlanned notification, NotificationAccepted accepted, ClockReading now)
+    private void Accept(NotificationPlanned notification, NotificationAccepted accepted, ClockReading now)
     {
         SetDeliveryState(notification, accepted.IsQueued ? DeliveryState.Accepted : DeliveryState.Delivered, accepted.TimeMs);
         var timeMs = accepted.TimeMs > 0 ? accepted.TimeMs : notification.TimeMs;
         FindRecord(notification)?.Accept(notification, timeMs, accepted.MessageId, now);
-        RemoveIfSettled(_groups.GetValueOrDefault(notification.Incident));
+        RemoveIfSettled(_groups.GetValueOrDefault(notification.GroupId));
     }
 
-    private void Cancel(PagePlanned notification, NotificationCanceled canceled)
+    private void Cancel(NotificationPlanned notification, NotificationCanceled canceled)
     {
         SetDeliveryState(notification, DeliveryState.NotDelivered, notification.TimeMs, canceled);
         List<string> waivedAlertIds = canceled switch
@@ -255,14 +255,14 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
             _ => [],
         };
         FindRecord(notification)?.Remove(notification, waivedAlertIds);
-        RemoveIfSettled(_groups.GetValueOrDefault(notification.Incident));
+        RemoveIfSettled(_groups.GetValueOrDefault(notification.GroupId));
     }
 
     /// <summary>
     /// Releases before 0.3.0 recorded delivered and abandoned notifications identically. Their open alerts are recognized by the missing
     /// text parts. For resolved alerts the distinction is irrelevant, because nothing more is sent.
     /// </summary>
-    private void Close(PagePlanned notification, NotificationClosed closed, ClockReading now)
+    private void Close(NotificationPlanned notification, NotificationClosed closed, ClockReading now)
     {
         if (closed.MessageId.Length > 0
             || notification.Alerts.Any(id => findAlert(id) is { State: not AlertState.Resolved, TextParts: null }))
@@ -279,14 +279,14 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         }
     }
 
-    private void SetDeliveryState(PagePlanned notification, DeliveryState state, long timeMs, NotificationCanceled? canceled = null)
+    private void SetDeliveryState(NotificationPlanned notification, DeliveryState state, long timeMs, NotificationCanceled? canceled = null)
     {
         if (notification.GetKind() == NotificationKind.Resolved)
         {
             SetRecoveryState(notification, state, timeMs, canceled?.Reason ?? "");
         }
 
-        if (notification.OnlyUpdatesIncident || (notification.GetKind() == NotificationKind.Reminder && !DeliveryLog.IsAccepted(state)))
+        if (notification.OnlyUpdatesAlertState || (notification.GetKind() == NotificationKind.Reminder && !DeliveryLog.IsAccepted(state)))
         {
             return;
         }
@@ -299,7 +299,7 @@ internal sealed class NotificationState(Func<string, AlertInfo?> findAlert)
         }
     }
 
-    private void SetRecoveryState(PagePlanned notification, DeliveryState state, long timeMs, string error)
+    private void SetRecoveryState(NotificationPlanned notification, DeliveryState state, long timeMs, string error)
     {
         var recipient = RecipientId.Of(notification);
         foreach (var alertId in notification.Alerts.Where(id => findAlert(id) is not null))

@@ -7,20 +7,20 @@ internal sealed class RecipientRecord
 {
     private readonly HashSet<string> _accepted;
     private readonly HashSet<string> _owed;
-    private readonly List<PagePlanned> _pending = [];
+    private readonly List<NotificationPlanned> _pending = [];
 
-    public RecipientRecord(PageMark mark, ClockReading now)
+    public RecipientRecord(RecipientState recipientState, ClockReading now)
     {
-        Recipient = new RecipientId(mark.Receiver, mark.Recipient);
-        _accepted = new HashSet<string>(mark.Alerts, StringComparer.Ordinal);
-        _owed = new HashSet<string>(mark.Owed, StringComparer.Ordinal);
-        Step = mark.Step;
-        FirstMessageId = mark.FirstMessage;
-        Severities = [.. mark.Severities];
-        IsAcknowledged = mark.IsAcknowledged;
-        if (mark.TimeMs > 0)
+        Recipient = new RecipientId(recipientState.Receiver, recipientState.Recipient);
+        _accepted = new HashSet<string>(recipientState.Alerts, StringComparer.Ordinal);
+        _owed = new HashSet<string>(recipientState.Owed, StringComparer.Ordinal);
+        Step = recipientState.Step;
+        FirstMessageId = recipientState.FirstMessage;
+        Severities = [.. recipientState.Severities];
+        IsAcknowledged = recipientState.IsAcknowledged;
+        if (recipientState.TimeMs > 0)
         {
-            SetAcceptedTime(mark.TimeMs, now);
+            SetAcceptedTime(recipientState.TimeMs, now);
         }
     }
 
@@ -35,7 +35,7 @@ internal sealed class RecipientRecord
     public IEnumerable<string> AlertIds => _accepted.Concat(_owed);
 
     /// <summary>The planned notifications that will bring the recipient up to date with the current alerts.</summary>
-    public IReadOnlyList<PagePlanned> Pending => _pending;
+    public IReadOnlyList<NotificationPlanned> Pending => _pending;
 
     public bool IsSettled => _accepted.Count + _owed.Count + _pending.Count == 0;
 
@@ -84,7 +84,7 @@ internal sealed class RecipientRecord
         return alertIds;
     }
 
-    public void Add(PagePlanned notification)
+    public void Add(NotificationPlanned notification)
     {
         _pending.Add(notification);
         Step = notification.Step;
@@ -105,7 +105,7 @@ internal sealed class RecipientRecord
     }
 
     /// <summary>Corrects a record of a release before 0.6.0, which counted a notification as accepted when it was planned.</summary>
-    public void UndoLegacyAcceptance(PagePlanned pending)
+    public void UndoLegacyAcceptance(NotificationPlanned pending)
     {
         if (pending.GetKind() is NotificationKind.Firing or NotificationKind.Escalation)
         {
@@ -123,7 +123,7 @@ internal sealed class RecipientRecord
         }
     }
 
-    public void Accept(PagePlanned notification, long timeMs, string messageId, ClockReading now)
+    public void Accept(NotificationPlanned notification, long timeMs, string messageId, ClockReading now)
     {
         _pending.Remove(notification);
         if (FirstMessageId.Length == 0)
@@ -164,7 +164,7 @@ internal sealed class RecipientRecord
     }
 
     /// <param name="waivedAlertIds">The alerts for which this kind of notification no longer needs to be sent.</param>
-    public void Remove(PagePlanned notification, IReadOnlyCollection<string> waivedAlertIds)
+    public void Remove(NotificationPlanned notification, IReadOnlyCollection<string> waivedAlertIds)
     {
         _pending.Remove(notification);
         if (notification.GetKind() == NotificationKind.Resolved)
@@ -175,7 +175,7 @@ internal sealed class RecipientRecord
         _owed.ExceptWith(waivedAlertIds);
     }
 
-    public PageMark ToProto() => new()
+    public RecipientState ToProto() => new()
     {
         Receiver = Recipient.Receiver,
         Recipient = Recipient.Address,

@@ -5,16 +5,16 @@ internal sealed class StopActionTracker
 {
     private const string ServiceSuffix = ".service";
 
-    private readonly Dictionary<(string NodeId, string Target), MachineAction> _stopActions = [];
+    private readonly Dictionary<(string NodeId, string Target), ActionRecord> _stopActions = [];
 
-    public IEnumerable<MachineAction> All => _stopActions.Values;
+    public IEnumerable<ActionRecord> All => _stopActions.Values;
 
-    public MachineAction? Find(string nodeId, string target) => _stopActions.GetValueOrDefault(GetKey(nodeId, target));
+    public ActionRecord? Find(string nodeId, string target) => _stopActions.GetValueOrDefault(GetKey(nodeId, target));
 
     /// <summary>
     /// Records a successful stop, or clears it after a successful start or restart. Actions must be applied in chronological order.
     /// </summary>
-    public void Apply(MachineAction action)
+    public void Apply(ActionRecord action)
     {
         if (action is { ExitCode: 0, Verb: "stop" })
         {

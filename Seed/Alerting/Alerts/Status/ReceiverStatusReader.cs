@@ -23,9 +23,9 @@ internal static class ReceiverStatusReader
             };
             if (failures.Contains(name))
             {
-                var trouble = ToTrouble(failures[name]);
-                status.Error = trouble.Error;
-                status.FailingSinceMs = trouble.SinceMs;
+                var receiverError = ToReceiverError(failures[name]);
+                status.Error = receiverError.Error;
+                status.FailingSinceMs = receiverError.SinceMs;
             }
             else if (state.Find(ReceiverFailureAlerts.GetKey(name)) is { } alert)
             {
@@ -45,26 +45,26 @@ internal static class ReceiverStatusReader
     }
 
     /// <summary>Returns the receivers that have a confirmed failure, sorted by name.</summary>
-    public static IReadOnlyList<ReceiverTrouble> GetTroubles(AlertsState state) =>
+    public static IReadOnlyList<ReceiverError> GetReceiverErrors(AlertsState state) =>
     [
         .. state.Notifications.Log.Failures.Values
             .Where(failure => failure.IsConfirmed)
             .GroupBy(failure => failure.Receiver)
             .OrderBy(receiver => receiver.Key, StringComparer.Ordinal)
-            .Select(ToTrouble),
+            .Select(ToReceiverError),
     ];
 
     /// <summary>A leader before 0.6.0 records the failure of a receiver only in the text of its alert.</summary>
     public static string GetLegacyError(AlertInfo failureAlert) => failureAlert.Text.Split(": ", 2)[^1];
 
     /// <summary>Counts the missed alerts of each recipient as one message, because they are merged into a summary.</summary>
-    private static int CountMessages(IEnumerable<PagePlanned> pending) =>
+    private static int CountMessages(IEnumerable<NotificationPlanned> pending) =>
         pending.DistinctBy(notification => notification.IsMissed ? notification.Recipient : notification.Key).Count();
 
-    private static ReceiverTrouble ToTrouble(IEnumerable<RecipientFailure> failures)
+    private static ReceiverError ToReceiverError(IEnumerable<RecipientFailure> failures)
     {
         var sorted = failures.OrderBy(failure => failure.Recipient, StringComparer.Ordinal).ToList();
-        return new ReceiverTrouble
+        return new ReceiverError
         {
             Receiver = sorted[0].Receiver,
             Error = SeedProblem.Summarize(sorted.GroupBy(failure => failure.Error, failure => failure.Recipient).Select(Describe)),

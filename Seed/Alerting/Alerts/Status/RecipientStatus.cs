@@ -38,9 +38,9 @@ internal sealed class DeliveryStatus(IReadOnlyDictionary<RecipientId, RecipientS
     public FailedAttempts GetFailedAttempts(RecipientId recipient, string groupId) =>
         Get(recipient).FailedAttemptsByGroup.GetValueOrDefault(groupId, FailedAttempts.None);
 
-    public bool IsInFlight(PagePlanned notification) => Get(RecipientId.Of(notification)).InFlightKeys.Contains(notification.Key);
+    public bool IsInFlight(NotificationPlanned notification) => Get(RecipientId.Of(notification)).InFlightKeys.Contains(notification.Key);
 
-    public bool IsStuck(PagePlanned notification) => Get(RecipientId.Of(notification)).StuckKeys.Contains(notification.Key);
+    public bool IsStuck(NotificationPlanned notification) => Get(RecipientId.Of(notification)).StuckKeys.Contains(notification.Key);
 
     public bool HasUnreachableRecipient(string receiver) =>
         recipients.Any(recipient => recipient.Key.Receiver == receiver && recipient.Value is { IsReachable: false, IsProbing: false });

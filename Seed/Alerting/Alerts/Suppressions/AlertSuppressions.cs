@@ -9,7 +9,7 @@ internal sealed class AlertSuppressions
     private const int MaxActionsPerAlert = 5;
 
     private readonly Dictionary<string, Suppression> _suppressions = new(StringComparer.Ordinal);
-    private readonly ILookup<string, MachineAction> _actions;
+    private readonly ILookup<string, ActionRecord> _actions;
     private readonly ClockReading _now;
 
     /// <param name="pending">The pending alerts, which have no IDs yet, and the monotonic times at which they will fire.</param>
@@ -31,9 +31,9 @@ internal sealed class AlertSuppressions
         Rules = rules;
         CurrentRules = rules.WithActiveRoutes(now.WallMs);
         PendingAlerts = pending;
-        _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
+        _actions = state.AuditLog.Select(d => d.Action).OfType<ActionRecord>().ToLookup(a => a.Alert, StringComparer.Ordinal);
         var inhibitor = new Inhibitor(rules, state.OpenAlerts.Values.Concat(pending.Select(p => p.Alert)));
-        List<Silence> silences = [.. ActiveSilences.OrderByDescending(silence => silence.Info.UntilMs)];
+        List<Mute> mutes = [.. ActiveMutes.OrderByDescending(mute => mute.Info.UntilMs)];
         foreach (var alert in state.OpenAlerts.Values)
         {
             var inhibitedBy = inhibitor.FindInhibitingAlert(alert);
@@ -41,7 +41,7 @@ internal sealed class AlertSuppressions
             var isUnsent = !state.Notifications.Log.IsSentOrPending(alert.Id);
             _suppressions.Add(alert.Id, new Suppression
             {
-                Silences = [.. silences.Where(silence => silence.Matches(alert)).Select(silence => silence.Info)],
+                Mutes = [.. mutes.Where(mute => mute.Matches(alert)).Select(mute => mute.Info)],
                 MaintenanceUntilMs = maintenanceEndsMs.Max(),
                 InhibitedBy = extender?.Apply(alert, inhibitedBy) ?? inhibitedBy,
                 RemediationWaitMs = AutoRemediation.GetRemainingWaitMs(alert, this, now),
@@ -59,10 +59,10 @@ internal sealed class AlertSuppressions
 
     public AlertsState State { get; }
 
-    public IEnumerable<Silence> ActiveSilences => State.Silences.Values.Where(s => !s.IsExpired(_now));
+    public IEnumerable<Mute> ActiveMutes => State.Mutes.Values.Where(s => !s.IsExpired(_now));
 
-    /// <inheritdoc cref="SilenceTargets.IsRemoved"/>
-    public Func<SilenceInfo, bool> IsTargetRemoved { get; init; } = static _ => false;
+    /// <inheritdoc cref="MuteTargets.IsRemoved"/>
+    public Func<MuteInfo, bool> IsTargetRemoved { get; init; } = static _ => false;
 
     public RuleSet Rules { get; }
 
@@ -74,8 +74,8 @@ internal sealed class AlertSuppressions
 
     public IReadOnlyList<(AlertInfo Alert, long DueMs)> PendingAlerts { get; }
 
-    /// <summary>Returns the silences that can match an alert. The others are kept, because a node, check or rule can come back.</summary>
-    public IEnumerable<SilenceInfo> ListSilences() => ActiveSilences.Where(CanMatch).Select(silence => silence.Info);
+    /// <summary>Returns the mutes that can match an alert. The others are kept, because a node, check or rule can come back.</summary>
+    public IEnumerable<MuteInfo> ListMutes() => ActiveMutes.Where(CanMatch).Select(mute => mute.Info);
 
     public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, Suppression.None);
 
@@ -103,15 +103,15 @@ internal sealed class AlertSuppressions
             var suppression = Get(alert.Id);
             view.TextParts = null;
             view.Suppressions.Add(suppression.Explain());
-            if (suppression.Silences is [var longest, ..])
+            if (suppression.Mutes is [var longest, ..])
             {
-                view.SilenceId = longest.Id;
-                view.SilencedUntilMs = longest.UntilMs;
+                view.MuteId = longest.Id;
+                view.MutedUntilMs = longest.UntilMs;
             }
 
             view.Held = suppression.IsInMaintenance;
             view.Cause = suppression.InhibitedBy;
-            view.Incident = alert.GroupIds.LastOrDefault("");
+            view.GroupId = alert.GroupIds.LastOrDefault("");
         }
 
         return view;
@@ -126,12 +126,12 @@ internal sealed class AlertSuppressions
         && view.RecoveryDeliveries.SequenceEqual(State.Notifications.GetRecoveryDeliveries(view))
         && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
 
-    /// <summary>Returns whether a silence can match an alert. Always true if it was created before its target existed.</summary>
-    private bool CanMatch(Silence silence) => silence.Info switch
+    /// <summary>Returns whether a mute can match an alert. Always true if it was created before its target existed.</summary>
+    private bool CanMatch(Mute mute) => mute.Info switch
     {
         { Subject: { } subject } info => State.Find(AlertsState.GetKey(subject)) is not null || !IsTargetRemoved(info),
         { AlertId.Length: > 0 } info => State.OpenAlerts.ContainsKey(info.AlertId),
-        { HadTarget: true } info => !IsTargetRemoved(info) || State.OpenAlerts.Values.Any(silence.Matches),
+        { HadTarget: true } info => !IsTargetRemoved(info) || State.OpenAlerts.Values.Any(mute.Matches),
         _ => true,
     };
 
@@ -146,10 +146,10 @@ internal sealed class AlertSuppressions
         }
 
         // For an alert that a release before 0.6.0 resolved, only the notifications that were still pending have an entry.
-        var withoutEntry = view.Told.Except(deliveries.Select(delivery => delivery.Receiver)).ToList();
+        var withoutEntry = view.Notified.Except(deliveries.Select(delivery => delivery.Receiver)).ToList();
         view.Deliveries.Add(deliveries);
         view.Deliveries.Add(withoutEntry.Select(receiver => new AlertDelivery { Receiver = receiver, State = DeliveryState.Delivered }));
-        view.Told.Clear();
-        view.Told.Add(State.Notifications.GetNotifiedReceivers(view.Id).Concat(withoutEntry).Order(StringComparer.Ordinal));
+        view.Notified.Clear();
+        view.Notified.Add(State.Notifications.GetNotifiedReceivers(view.Id).Concat(withoutEntry).Order(StringComparer.Ordinal));
     }
 }

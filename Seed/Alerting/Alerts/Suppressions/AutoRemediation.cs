@@ -19,19 +19,19 @@ internal static class AutoRemediation
     public static long GetRemainingWaitMs(AlertInfo alert, AlertSuppressions suppressions, ClockReading now) =>
         suppressions.Rules.Find(alert.Rule)?.Remediation is not { } config
             || FindRemediation(alert, config, suppressions) is not { } remediation ? 0
-        : remediation.EndedMs == 0 ? GetRemainingMs(remediation.Word.TimeMs, RemediationTimeoutMs, now)
+        : remediation.EndedMs == 0 ? GetRemainingMs(remediation.Attribution.TimeMs, RemediationTimeoutMs, now)
         : remediation.ExitCode == 0 ? GetRemainingMs(remediation.EndedMs, config.WaitMs, now)
         : 0;
 
     /// <summary>Returns the remediation actions that are due, with their start time set to the current time.</summary>
     /// <param name="getNodeName">Returns the node name for a node ID, or null if unknown.</param>
-    public static IReadOnlyList<MachineAction> CreateActions(
+    public static IReadOnlyList<ActionRecord> CreateActions(
         AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
         [
             .. GetDueActions(suppressions, getNodeName, now).DistinctBy(a => (a.NodeId, a.Verb, StopActionTracker.Normalize(a.Target))),
         ];
 
-    private static IEnumerable<MachineAction> GetDueActions(
+    private static IEnumerable<ActionRecord> GetDueActions(
         AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
             from alert in suppressions.State.OpenAlerts.Values
             let config = suppressions.Rules.Find(alert.Rule)?.Remediation
@@ -41,10 +41,10 @@ internal static class AutoRemediation
             let name = getNodeName(nodeId)
             where name is not null && !IsRateLimited(alert, config, suppressions.State, now)
                 && FindOperatorStop(alert, config, suppressions.State) is null
-            select new MachineAction
+            select new ActionRecord
             {
                 Id = GetActionId(alert),
-                Word = new AlertWord { Who = AlertsState.RuleUserPrefix + alert.Rule, TimeMs = now.WallMs },
+                Attribution = new Attribution { User = AlertsState.RuleUserPrefix + alert.Rule, TimeMs = now.WallMs },
                 NodeId = nodeId,
                 Node = name,
                 Verb = config.ActionName,
@@ -68,7 +68,7 @@ internal static class AutoRemediation
             { ExitCode: 0 } action => $"{action.Verb} of {action.Target} did not resolve the alert",
             { } action => $"{action.Verb} of {action.Target} failed: {action.Outcome}",
             null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop =>
-                $"{config.ActionName} of {config.Target} skipped: stopped by {stop.Word.Who}",
+                $"{config.ActionName} of {config.Target} skipped: stopped by {stop.Attribution.User}",
             null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) =>
                 $"{config.ActionName} of {config.Target} skipped: limit of {config.MaxAttemptsPerHour} per hour reached",
             null => null,
@@ -79,7 +79,7 @@ internal static class AutoRemediation
     /// Finds the rule's action for this alert, or an equivalent action or reboot that was still taking effect when the alert fired.
     /// Repeating the action would interrupt a service that is starting.
     /// </summary>
-    private static MachineAction? FindRemediation(AlertInfo alert, RemediationConfig config, AlertSuppressions suppressions)
+    private static ActionRecord? FindRemediation(AlertInfo alert, RemediationConfig config, AlertSuppressions suppressions)
     {
         if (suppressions.State.FindRemediation(alert.Id) is { } ruleAction)
         {
@@ -95,21 +95,22 @@ internal static class AutoRemediation
         }
 
         var bootedMs = suppressions.BootTimes.GetValueOrDefault(GetHostNodeId(alert));
-        var boot = new MachineAction { Verb = "reboot", Target = "the node", Word = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
+        var boot = new ActionRecord { Verb = "reboot", Target = "the node", Attribution = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
         return bootedMs > 0 && IsEquivalent("start") && IsRecent(boot) ? boot : null;
 
         bool IsEquivalent(string command) =>
             command == config.ActionName || (command is "start" or "restart" && config.ActionName is "start" or "restart");
 
-        bool HasResolvedAlert(MachineAction action) => action.Word.Who.StartsWith(AlertsState.RuleUserPrefix, StringComparison.Ordinal)
+        bool HasResolvedAlert(ActionRecord action) =>
+            action.Attribution.User.StartsWith(AlertsState.RuleUserPrefix, StringComparison.Ordinal)
             && suppressions.State.Find(action.Alert) is { ResolvedMs: > 0 } remediatedAlert && remediatedAlert.ResolvedMs <= alert.FiredMs;
 
-        bool IsRecent(MachineAction action) => action.Word.TimeMs < alert.FiredMs + MaxAlertAgeMs
-            && alert.FiredMs < (action.EndedMs == 0 ? action.Word.TimeMs + RemediationTimeoutMs : action.EndedMs + config.WaitMs);
+        bool IsRecent(ActionRecord action) => action.Attribution.TimeMs < alert.FiredMs + MaxAlertAgeMs
+            && alert.FiredMs < (action.EndedMs == 0 ? action.Attribution.TimeMs + RemediationTimeoutMs : action.EndedMs + config.WaitMs);
     }
 
     /// <summary>Returns the latest successful or running action on the rule's target.</summary>
-    private static MachineAction? FindLastAction(AlertInfo alert, RemediationConfig config, AlertsState state) =>
+    private static ActionRecord? FindLastAction(AlertInfo alert, RemediationConfig config, AlertsState state) =>
         state.AuditLog.Select(d => d.Action)
             .LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == GetHostNodeId(alert) && config.MatchesTarget(a.Target))
             ?? state.EvictedStopActions.Find(GetHostNodeId(alert), config.Target);
@@ -123,7 +124,7 @@ internal static class AutoRemediation
     /// <summary>
     /// Returns the operator's stop action that blocks remediation until the target is started again, or null if there is none.
     /// </summary>
-    private static MachineAction? FindOperatorStop(AlertInfo alert, RemediationConfig config, AlertsState state) =>
+    private static ActionRecord? FindOperatorStop(AlertInfo alert, RemediationConfig config, AlertsState state) =>
         FindLastAction(alert, config, state) is { Verb: "stop" } stop && config.ActionName != "stop" ? stop : null;
 
     private static string GetHostNodeId(AlertInfo alert) => alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;

@@ -6,12 +6,12 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 internal sealed record Suppression
 {
     /// <summary>Bounds the size of a list of alerts. Further mutes are counted.</summary>
-    private const int MaxListedSilences = 3;
+    private const int MaxListedMutes = 3;
 
     public static Suppression None { get; } = new();
 
-    /// <summary>The matching silences, with the one that ends last first.</summary>
-    public IReadOnlyList<SilenceInfo> Silences { get; init; } = [];
+    /// <summary>The matching mutes, with the one that ends last first.</summary>
+    public IReadOnlyList<MuteInfo> Mutes { get; init; } = [];
 
     /// <summary>The end of the maintenance, 0 if the subject is expected to be off without a window, or null if neither applies.</summary>
     public long? MaintenanceUntilMs { get; init; }
@@ -32,7 +32,7 @@ internal sealed record Suppression
 
     /// <summary>Whether the alert can be routed. Missing receivers do not count, because an escalation can reach others.</summary>
     public bool IsEmpty =>
-        Silences.Count == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0 && !IsAwaitingConfirmation;
+        Mutes.Count == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0 && !IsAwaitingConfirmation;
 
     /// <summary>Returns why the alert is not being sent and until when. The reason that ends last is first.</summary>
     public IReadOnlyList<AlertSuppression> Explain() =>
@@ -43,15 +43,15 @@ internal sealed record Suppression
 
     private IEnumerable<AlertSuppression> ListReasons()
     {
-        foreach (var silence in Silences.Take(MaxListedSilences))
+        foreach (var mute in Mutes.Take(MaxListedMutes))
         {
-            yield return Create(MuteKinds.Silenced, DelayReasons.FormatMute(silence), silence.UntilMs);
+            yield return Create(MuteKinds.Muted, DelayReasons.FormatMute(mute), mute.UntilMs);
         }
 
-        if (Silences.Count > MaxListedSilences)
+        if (Mutes.Count > MaxListedMutes)
         {
-            var others = Quantity.FormatCount(Silences.Count - MaxListedSilences, "other mute");
-            yield return Create(MuteKinds.Silenced, $"muted by {others}", Silences[MaxListedSilences].UntilMs);
+            var others = Quantity.FormatCount(Mutes.Count - MaxListedMutes, "other mute");
+            yield return Create(MuteKinds.Muted, $"muted by {others}", Mutes[MaxListedMutes].UntilMs);
         }
 
         if (MaintenanceUntilMs is { } untilMs)

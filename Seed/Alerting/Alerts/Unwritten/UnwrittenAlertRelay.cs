@@ -19,11 +19,11 @@ internal sealed class UnwrittenAlertRelay : ReceiveActor
             _links[peer.Name] = peer.Link;
             if (store.Own is { } own)
             {
-                peer.Link.Tell(new AlertsSaid { Unwritten = own }, Self);
+                peer.Link.Tell(new AlertsUpdate { Unwritten = own }, Self);
             }
         });
         Receive<PeerDisconnected>(peer => _links.Remove(peer.Name));
-        Receive<AlertsSaid>(change =>
+        Receive<AlertsUpdate>(change =>
         {
             foreach (var link in _links.Values)
             {
@@ -34,10 +34,10 @@ internal sealed class UnwrittenAlertRelay : ReceiveActor
         {
             switch (peer.Message)
             {
-                case AlertsSaid { Unwritten: { } copy }:
+                case AlertsUpdate { Unwritten: { } copy }:
                     store.SetCopy(peer.Name, copy);
                     break;
-                case AlertsSaid { WrittenId: not 0 and var id }:
+                case AlertsUpdate { WrittenId: not 0 and var id }:
                     store.Remove(id);
                     break;
             }

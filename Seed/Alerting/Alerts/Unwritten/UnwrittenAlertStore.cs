@@ -31,7 +31,7 @@ internal sealed class UnwrittenAlertStore
         }
     }
 
-    /// <summary>Receives an <see cref="AlertsSaid"/> for each change that the other seeds must know.</summary>
+    /// <summary>Receives an <see cref="AlertsUpdate"/> for each change that the other seeds must know.</summary>
     public ICanTell Subscriber { get; set; } = ActorRefs.Nobody;
 
     public UnwrittenAlerts? Own => _own;
@@ -49,7 +49,7 @@ internal sealed class UnwrittenAlertStore
         lock (_fileLock)
         {
             _own = state;
-            Subscriber.Tell(new AlertsSaid { Unwritten = state }, ActorRefs.NoSender);
+            Subscriber.Tell(new AlertsUpdate { Unwritten = state }, ActorRefs.NoSender);
             return TryWrite(state.ToByteArray());
         }
     }
@@ -58,7 +58,7 @@ internal sealed class UnwrittenAlertStore
     public void MarkWritten(ulong id)
     {
         Remove(id);
-        Subscriber.Tell(new AlertsSaid { WrittenId = id }, ActorRefs.NoSender);
+        Subscriber.Tell(new AlertsUpdate { WrittenId = id }, ActorRefs.NoSender);
     }
 
     public void Remove(ulong id)

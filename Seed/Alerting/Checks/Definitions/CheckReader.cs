@@ -169,7 +169,7 @@ internal static class CheckReader
         var usesDefault = !hasMinDaysValid && CheckCatalog.Get(check.Task.Kind).ChecksCertificate;
         check.Task.DefaultExpiryDays = usesDefault ? DefaultExpiryDays : 0;
         check.Task.AllowWarnings = usesDefault || check.Task.Kind is CheckKind.Version or CheckKind.Domain
-            || check.Task.Tls is { Days: > 0 };
+            || check.Task.Tls is { MinDaysValid: > 0 };
         return check;
     }
 

@@ -201,5 +201,5 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     }
 
     private static HoconObject ExpandAddress(HoconScalar address) =>
-        new([new((CheckTarget.ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).Word(), address)], address.Origin);
+        new([new((CheckTarget.ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).ToName(), address)], address.Origin);
 }

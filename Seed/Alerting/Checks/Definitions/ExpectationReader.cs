@@ -47,7 +47,7 @@ internal static partial class ExpectationReader
                 task.Domain = ReadDomain(fields);
                 break;
             case CheckKind.Dns:
-                task.Dns = new DnsExpected { Type = ReadText(fields, "type").ToUpperInvariant(), Server = ReadText(fields, "server") };
+                task.Dns = new DnsOptions { Type = ReadText(fields, "type").ToUpperInvariant(), Server = ReadText(fields, "server") };
                 task.Dns.Values.Add(fields.GetStrings("values"));
                 task.Dns.Match = ReadOption(fields, "match", "all", "any");
                 break;
@@ -60,7 +60,7 @@ internal static partial class ExpectationReader
                     : throw fields.CreateError("missing current version; set it with current-version = \"1.2.3\"");
                 if (fields.Contains("text") || fields.Contains("json"))
                 {
-                    task.Http = new HttpExpected { Text = ReadText(fields, "text") };
+                    task.Http = new HttpOptions { Text = ReadText(fields, "text") };
                     JsonComparisonReader.ReadVersionPath(fields, task.Http);
                 }
 

@@ -13,7 +13,7 @@ internal static partial class HttpOptionsReader
     private static readonly SearchValues<char> TokenChars =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
-    public static HttpExpected Read(ConfigBlock fields)
+    public static HttpOptions Read(ConfigBlock fields)
     {
         var http = ReadCredentials(fields);
         http.Method = ReadText(fields, "method").Trim().ToUpperInvariant();
@@ -35,16 +35,16 @@ internal static partial class HttpOptionsReader
         http.NotRegex = ReadRegex(fields, "not-regex");
         http.MinBytes = ReadSize(fields, "min-size");
         http.MaxBytes = ReadSize(fields, "max-size");
-        http.AnswerHeaders.Add(ReadHeaders(fields, "response-headers"));
+        http.ResponseHeaders.Add(ReadHeaders(fields, "response-headers"));
         ReadStatuses(fields, http);
         JsonComparisonReader.Read(fields, http);
         return http;
     }
 
     /// <summary>Reads the request headers and the credentials for basic authentication.</summary>
-    public static HttpExpected ReadCredentials(ConfigBlock fields)
+    public static HttpOptions ReadCredentials(ConfigBlock fields)
     {
-        var http = new HttpExpected { User = ReadText(fields, "user"), Password = ReadText(fields, "password") };
+        var http = new HttpOptions { User = ReadText(fields, "user"), Password = ReadText(fields, "password") };
         http.Headers.Add(ReadHeaders(fields, "headers"));
 
         // RFC 7617, section 2.
@@ -58,7 +58,7 @@ internal static partial class HttpOptionsReader
             : http;
     }
 
-    private static void ReadStatuses(ConfigBlock fields, HttpExpected http)
+    private static void ReadStatuses(ConfigBlock fields, HttpOptions http)
     {
         foreach (var status in fields.GetStrings("status").SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries)))
         {

@@ -14,7 +14,7 @@ internal static partial class JsonComparisonReader
     private const string Key = "json";
     private const string FunctionExamples = "\"len(items) > 0\" or \"has(error) = false\"";
 
-    public static void Read(ConfigBlock fields, HttpExpected http)
+    public static void Read(ConfigBlock fields, HttpOptions http)
     {
         List<JsonComparison> comparisons = fields.IsBlock(Key) ? [ReadBlock(fields.GetSection(Key)!)]
             : fields.IsBlockList(Key) ? [.. fields.GetSections(Key).Select(ReadBlock)]
@@ -37,7 +37,7 @@ internal static partial class JsonComparisonReader
     }
 
     /// <summary>Reads the single block of a version check.</summary>
-    public static void ReadVersionPath(ConfigBlock fields, HttpExpected http)
+    public static void ReadVersionPath(ConfigBlock fields, HttpOptions http)
     {
         if (fields.GetSection(Key) is { } json)
         {

@@ -10,22 +10,22 @@ internal static class TlsOptionsReader
     private static readonly string[] Keys = ["min-days-valid", "tls-skip-verify", "tls-insecure", "tls-ca", "tls-cert", "tls-key"];
 
     /// <summary>Reads the options of a URL, or returns null if none is set.</summary>
-    public static TlsExpected? ReadOptional(ConfigBlock fields) =>
+    public static TlsOptions? ReadOptional(ConfigBlock fields) =>
         Array.Exists(Keys, fields.Contains) ? Read(fields, allowsClientCertificate: true) : null;
 
-    public static TlsExpected ReadWithName(ConfigBlock fields, bool allowsClientCertificate)
+    public static TlsOptions ReadWithName(ConfigBlock fields, bool allowsClientCertificate)
     {
         var tls = Read(fields, allowsClientCertificate);
         tls.Name = ReadText(fields, "name");
         return tls;
     }
 
-    private static TlsExpected Read(ConfigBlock fields, bool allowsClientCertificate)
+    private static TlsOptions Read(ConfigBlock fields, bool allowsClientCertificate)
     {
-        var tls = new TlsExpected
+        var tls = new TlsOptions
         {
-            Days = fields.GetInt32("min-days-valid", 0, min: 0),
-            AnyChain = fields.GetBoolean("tls-skip-verify", defaultValue: false),
+            MinDaysValid = fields.GetInt32("min-days-valid", 0, min: 0),
+            SkipChainValidation = fields.GetBoolean("tls-skip-verify", defaultValue: false),
             Insecure = fields.GetBoolean("tls-insecure", defaultValue: false),
             CaPem = ReadCertificates(fields, "tls-ca"),
         };
@@ -76,7 +76,7 @@ internal static class TlsOptionsReader
         }
     }
 
-    private static void ValidateKeyPair(ConfigBlock fields, TlsExpected tls)
+    private static void ValidateKeyPair(ConfigBlock fields, TlsOptions tls)
     {
         switch (tls.CertificatePem.Length, tls.KeyPem.Length)
         {

@@ -35,7 +35,7 @@ internal sealed class AgentMesh(string seedName)
     public IEnumerable<CheckTask> GetTasks(string nodeId) => _assignedPings[nodeId].Select(p => p.Task);
 
     /// <summary>Records an agent's measurements. Returns true if the ping assignments must be recomputed.</summary>
-    public bool RecordResults(ChecksSeen report, ClockReading now)
+    public bool RecordResults(CheckResults report, ClockReading now)
     {
         if (report.RoundTripUs > 0)
         {

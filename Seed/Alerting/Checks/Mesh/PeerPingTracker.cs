@@ -32,7 +32,8 @@ internal sealed class PeerPingTracker(ClockReading createdAt)
     public long LastReportMonotonicMs { get; private set; } = createdAt.MonotonicMs;
 
     /// <summary>Gets a value indicating whether the peer has never responded and should be replaced.</summary>
-    public bool IsUnreachable => _lastResult is { Outcome: CheckOutcome.Bad, InARow: >= UnreachableThreshold } && !Latency.HasResponded;
+    public bool IsUnreachable =>
+        _lastResult is { Outcome: CheckOutcome.Failed, ConsecutiveCount: >= UnreachableThreshold } && !Latency.HasResponded;
 
     /// <summary>Returns the peer's node ID, or null if the result belongs to a regular check.</summary>
     public static string? GetPeerId(CheckResult result) => result.Check.StartsWith(TaskNamePrefix) ? result.Check[1..] : null;
@@ -66,9 +67,9 @@ internal sealed class PeerPingTracker(ClockReading createdAt)
         }
 
         _lastResult = result;
-        if (result.Outcome is CheckOutcome.Good or CheckOutcome.Bad)
+        if (result.Outcome is CheckOutcome.Passed or CheckOutcome.Failed)
         {
-            Latency.Record(result.Outcome == CheckOutcome.Good ? result.Phases?.AllUs ?? 0 : 0, now.WallMs);
+            Latency.Record(result.Outcome == CheckOutcome.Passed ? result.Phases?.TotalUs ?? 0 : 0, now.WallMs);
         }
     }
 

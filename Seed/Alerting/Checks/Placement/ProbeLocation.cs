@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Placement;
 internal sealed record ProbeLocation(
     string NodeId, string Name, ImmutableSortedDictionary<string, string> Labels, ulong Incarnation, string Host)
 {
-    public NodeStanding Status { get; init; } = new();
+    public NodeStatus Status { get; init; } = new();
 
     /// <summary>Whether the node is a device, which can host the target of a check but cannot run checks.</summary>
     public bool IsDevice => DeviceNode.IsDeviceId(NodeId);

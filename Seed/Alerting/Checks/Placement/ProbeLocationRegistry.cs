@@ -146,7 +146,7 @@ internal sealed class ProbeLocationRegistry
     }
 
     /// <summary>Records that an agent cannot or is not permitted to run a check, so that the check is reassigned.</summary>
-    public void RecordRejection(Check check, ProbeLocation location, PlaceSeen result, ClockReading now)
+    public void RecordRejection(Check check, ProbeLocation location, LocationStatus result, ClockReading now)
     {
         _rejectionsByCheck.TryAdd(check.Name, new Dictionary<string, Rejection>(StringComparer.Ordinal));
         _rejectionsByCheck[check.Name][location.NodeId] = new Rejection(
@@ -165,7 +165,7 @@ internal sealed class ProbeLocationRegistry
         location.Supports(check.Task)
             && (FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs);
 
-    public IEnumerable<PlaceSeen> GetRejectedResults(Check check) =>
+    public IEnumerable<LocationStatus> GetRejectedResults(Check check) =>
         GetLocationsWithRejection(check).Select(location => FindRejection(check, location)!.Result);
 
     public CheckReason GetNoLocationReason(Check check) =>
@@ -200,5 +200,5 @@ internal sealed class ProbeLocationRegistry
         return end > start ? address[start..end].Trim('[', ']') : "";
     }
 
-    private sealed record Rejection(ulong Revision, ulong Incarnation, long RetryAtMonotonicMs, PlaceSeen Result);
+    private sealed record Rejection(ulong Revision, ulong Incarnation, long RetryAtMonotonicMs, LocationStatus Result);
 }

@@ -71,7 +71,7 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
                 deadlineMs = Math.Min(deadlineMs, limitMs);
             }
 
-            reason = $"the job started but did not finish within its grace period of {Durations.Say(push.GraceMs)}";
+            reason = $"the job started but did not finish within its grace period of {Durations.Format(push.GraceMs)}";
         }
 
         // JobOutputRedactor recognizes the message by the words that precede it.

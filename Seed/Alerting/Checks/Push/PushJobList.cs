@@ -10,16 +10,16 @@ internal static class PushJobList
     private const int MaxJobs = 2_000;
 
     public static WorkloadList Create(
-        WorkloadsQuery query, IEnumerable<MonitoredService> services, IEnumerable<PausedCheck> paused, long nowMs)
+        WorkloadsQuery query, IEnumerable<MonitoredCheck> checks, IEnumerable<PausedCheck> paused, long nowMs)
     {
         var scope = new ScopeMatcher(query.Scope);
         List<WorkloadLine> jobs = [];
-        foreach (var service in services.Where(s => s.Check.Push is not null && scope.ContainsCheck(s.Check.Name)))
+        foreach (var check in checks.Where(s => s.Check.Push is not null && scope.ContainsCheck(s.Check.Name)))
         {
-            var host = service.HostNode is { } node && scope.ContainsNode(node.NodeId) ? node : null;
+            var host = check.HostNode is { } node && scope.ContainsNode(node.NodeId) ? node : null;
             if (query.Node.Length == 0 || query.Node == host?.NodeId || query.Node.Equals(host?.Name, StringComparison.OrdinalIgnoreCase))
             {
-                jobs.Add(CreateJob(service, host?.Name ?? "", nowMs));
+                jobs.Add(CreateJob(check, host?.Name ?? "", nowMs));
             }
         }
 
@@ -31,7 +31,7 @@ internal static class PushJobList
         return new WorkloadList
         {
             Total = jobs.Count,
-            Workloads = { jobs.OrderByDescending(job => job.InTrouble).ThenBy(job => job.Name, NaturalOrder.Comparer).Take(MaxJobs) },
+            Workloads = { jobs.OrderByDescending(job => job.HasProblem).ThenBy(job => job.Name, NaturalOrder.Comparer).Take(MaxJobs) },
         };
     }
 
@@ -39,7 +39,7 @@ internal static class PushJobList
     {
         Name = name,
         Node = node,
-        Engine = CheckKind.Push.Word(),
+        Engine = CheckKind.Push.ToName(),
         State = state,
         MemoryBytes = -1,
         MemoryLimitBytes = -1,
@@ -47,10 +47,10 @@ internal static class PushJobList
         WriteBytesPerS = -1,
     };
 
-    private static WorkloadLine CreateJob(MonitoredService service, string node, long nowMs)
+    private static WorkloadLine CreateJob(MonitoredCheck check, string node, long nowMs)
     {
-        var job = CreateLine(service.Check.Name, node, "waiting");
-        if (service.Push is not { } push)
+        var job = CreateLine(check.Check.Name, node, "waiting");
+        if (check.Push is not { } push)
         {
             return job;
         }
@@ -60,19 +60,19 @@ internal static class PushJobList
             job.State = push.State == AvailabilityState.AvailabilityJoining ? "waiting" : "good";
             job.StartedMs = push.Status.LastMs - push.Status.DurationMs;
             job.DurationMs = push.Status.DurationMs;
-            job.NextMs = service.Check.Push!.GetNextDueMs(push.Status.LastMs);
+            job.NextMs = check.Check.Push!.GetNextDueMs(push.Status.LastMs);
         }
 
         if (push.State == AvailabilityState.AvailabilityUnknown)
         {
             job.State = "unconfirmed";
-            job.InTrouble = true;
+            job.HasProblem = true;
             job.Output = push.Reason;
         }
-        else if (push.State == AvailabilityState.AvailabilityDown || (push.HasLastRunFailed && !service.Check.IsInverted))
+        else if (push.State == AvailabilityState.AvailabilityDown || (push.HasLastRunFailed && !check.Check.IsInverted))
         {
             job.State = nowMs > push.Status.DeadlineMs ? "late" : "failed";
-            job.InTrouble = true;
+            job.HasProblem = true;
             job.Output = push.Reason;
         }
 

@@ -24,7 +24,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
 
     /// <summary>The failures that the previous tick has published, by check name.</summary>
     private readonly Dictionary<string, ConfigEntry> _publishedFailures = new(StringComparer.Ordinal);
-    private IReadOnlyList<MonitoredService> _services = [];
+    private IReadOnlyList<MonitoredCheck> _checks = [];
     private IReadOnlySet<string> _names = ImmutableHashSet<string>.Empty;
     private IReadOnlyCollection<string> _pausedNames = [];
     private SeedOutage? _unrecordedOutage;
@@ -60,27 +60,27 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
     }
 
     /// <param name="names">The checks that exist, including those whose definition could not be loaded.</param>
-    public void Configure(IEnumerable<MonitoredService> services, IReadOnlySet<string> names, IReadOnlyCollection<string> pausedNames)
+    public void Configure(IEnumerable<MonitoredCheck> checks, IReadOnlySet<string> names, IReadOnlyCollection<string> pausedNames)
     {
-        var byType = services.ToLookup(service => service.Check.Push is not null);
-        _services = [.. byType[true]];
-        _names = names.Except(byType[false].Select(service => service.Check.Name)).ToHashSet(StringComparer.Ordinal);
+        var byType = checks.ToLookup(check => check.Check.Push is not null);
+        _checks = [.. byType[true]];
+        _names = names.Except(byType[false].Select(check => check.Check.Name)).ToHashSet(StringComparer.Ordinal);
         _pausedNames = pausedNames;
         _evaluatedSnapshot = null;
         _registrations = null;
         _isConfigured = true;
     }
 
-    /// <summary>Updates <see cref="MonitoredService.Push"/>, and returns the checks for which it has changed.</summary>
+    /// <summary>Updates <see cref="MonitoredCheck.Push"/>, and returns the checks for which it has changed.</summary>
     /// <param name="hasPaused">Whether the seed was paused since the previous tick. A long pause is recorded as an outage.</param>
     /// <exception cref="UserError">Too many changes are waiting for the database.</exception>
-    public List<MonitoredService> Tick(ClockReading now, bool hasPaused = false)
+    public List<MonitoredCheck> Tick(ClockReading now, bool hasPaused = false)
     {
         if (hasPaused && now.WallMs - _lastTickMs is > 0 and <= MaxTickGapMs and var pauseMs)
         {
-            foreach (var service in _services.Where(candidate => candidate.Push is not null))
+            foreach (var check in _checks.Where(candidate => candidate.Push is not null))
             {
-                service.PushPausedMs += pauseMs;
+                check.PushPausedMs += pauseMs;
             }
         }
 
@@ -116,7 +116,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
         }
 
         var snapshot = store.Current;
-        if (_services.Count == 0 || (ReferenceEquals(snapshot, _evaluatedSnapshot) && now.WallMs <= _nextDeadlineMs))
+        if (_checks.Count == 0 || (ReferenceEquals(snapshot, _evaluatedSnapshot) && now.WallMs <= _nextDeadlineMs))
         {
             return [];
         }
@@ -124,23 +124,23 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
         _evaluatedSnapshot = snapshot;
         _nextDeadlineMs = long.MaxValue;
         var outages = snapshot.GetAll(PushEntries.Outages).Values.Select(PushEntries.Read<SeedOutage>).OfType<SeedOutage>().ToList();
-        List<MonitoredService> changed = [];
-        foreach (var service in _services)
+        List<MonitoredCheck> changed = [];
+        foreach (var check in _checks)
         {
-            var previous = (service.Push, service.Error);
+            var previous = (check.Push, check.Error);
             try
             {
-                Evaluate(service, snapshot, outages, now.WallMs);
-                service.Error = null;
+                Evaluate(check, snapshot, outages, now.WallMs);
+                check.Error = null;
             }
             catch (Exception e)
             {
-                service.Error = failureLog.Report($"check {service.Check.Name}", e);
+                check.Error = failureLog.Report($"check {check.Check.Name}", e);
             }
 
-            if (previous != (service.Push, service.Error))
+            if (previous != (check.Push, check.Error))
             {
-                changed.Add(service);
+                changed.Add(check);
             }
         }
 
@@ -164,9 +164,9 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
             select PushEntries.CreateChange(kind, entry.Name, correct(value), entry.ExpiresMs);
     }
 
-    private void Evaluate(MonitoredService service, ConfigSnapshot snapshot, List<SeedOutage> outages, long nowMs)
+    private void Evaluate(MonitoredCheck check, ConfigSnapshot snapshot, List<SeedOutage> outages, long nowMs)
     {
-        var name = service.Check.Name;
+        var name = check.Check.Name;
         if (snapshot.Find<PushRegistration>(PushEntries.Registrations, name) is not { State: PushRegistrationState.Active } active)
         {
             return;
@@ -180,18 +180,18 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
             result = null;
         }
 
-        if (result?.TimeMs > Math.Max(active.SinceMs, service.Push?.Status.LastMs ?? 0))
+        if (result?.TimeMs > Math.Max(active.SinceMs, check.Push?.Status.LastMs ?? 0))
         {
-            service.PushPausedMs = 0;
+            check.PushPausedMs = 0;
         }
 
-        var observedMs = nowMs - service.PushPausedMs;
+        var observedMs = nowMs - check.PushPausedMs;
         var failure = snapshot.Find<PushReport>(PushEntries.Failures, name);
         var unhandledFailure = failure is null || snapshot.IsHandled(name, failure) ? null : failure;
-        service.Push = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, observedMs, unhandledFailure);
-        if (service.Push.ValidUntilMs < long.MaxValue)
+        check.Push = PushEvaluation.Create(check.Check, active.SinceMs, start, result, outages, observedMs, unhandledFailure);
+        if (check.Push.ValidUntilMs < long.MaxValue)
         {
-            _nextDeadlineMs = Math.Min(_nextDeadlineMs, service.Push.ValidUntilMs + service.PushPausedMs);
+            _nextDeadlineMs = Math.Min(_nextDeadlineMs, check.Push.ValidUntilMs + check.PushPausedMs);
         }
 
         if (unhandledFailure is not null && isLeader is true)
@@ -211,7 +211,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
         var snapshot = store.Current;
         var registrations = snapshot.GetAll(PushEntries.Registrations);
         List<ConfigChange> changes = ReferenceEquals(registrations, _registrations) ? [] : [.. GetRegistrationChanges(snapshot, nowMs)];
-        if (_unrecordedOutage is { } outage && _services.Count > 0)
+        if (_unrecordedOutage is { } outage && _checks.Count > 0)
         {
             // The names sort chronologically.
             var name = outage.FromMs.ToString("D15", CultureInfo.InvariantCulture);
@@ -227,7 +227,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
 
         _publishedFailures.Clear();
         _registrations = registrations;
-        if (_services.Count > 0)
+        if (_checks.Count > 0)
         {
             _unrecordedOutage = null;
         }
@@ -235,7 +235,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
 
     private IEnumerable<ConfigChange> GetRegistrationChanges(ConfigSnapshot snapshot, long nowMs)
     {
-        foreach (var check in _services.Select(service => service.Check))
+        foreach (var check in _checks.Select(monitoredCheck => monitoredCheck.Check))
         {
             var current = snapshot.Find<PushRegistration>(PushEntries.Registrations, check.Name);
 

@@ -16,93 +16,94 @@ internal sealed class CheckCorrector(
 
     /// <summary>Must be called before the transition to the state of <paramref name="result"/> is recorded.</summary>
     /// <returns>True if the history was corrected.</returns>
-    public bool Review(MonitoredService service, QuorumResult result, ClockReading now)
+    public bool Review(MonitoredCheck check, QuorumResult result, ClockReading now)
     {
-        if (service.Check.Push is not null)
+        if (check.Check.Push is not null)
         {
             return false;
         }
 
         // Agents keep probing while no seed is running, so a failure can have started during that time.
-        var reviewer = service.Reviewer ??= new OutageReviewer(
-            service.History.Transitions is [.., { To: AvailabilityUnknown } last] ? last.TimeMs : now.WallMs, isolation);
-        var name = service.Check.Name;
+        var reviewer = check.Reviewer ??= new OutageReviewer(
+            check.History.Transitions is [.., { To: AvailabilityUnknown } last] ? last.TimeMs : now.WallMs, isolation);
+        var name = check.Check.Name;
         reviewer.FailingSinceMs = state.GetFailingSinceMs(name);
-        var correction = reviewer.Review(service, result, locations, now);
+        var correction = reviewer.Review(check, result, locations, now);
         if (reviewer.FailingSinceMs != state.GetFailingSinceMs(name))
         {
-            raiseEvent(new SeedWatched { CheckFailure = new CheckFailure { Check = name, SinceMs = reviewer.FailingSinceMs ?? 0 } }, now);
+            raiseEvent(
+                new SeedLivenessMarker { CheckFailure = new CheckFailure { Check = name, SinceMs = reviewer.FailingSinceMs ?? 0 } }, now);
         }
 
-        var hasMissedOutages = RecordMissedOutages(service, now);
-        if (correction is not { } interval || !Record(service, interval, now))
+        var hasMissedOutages = RecordMissedOutages(check, now);
+        if (correction is not { } interval || !Record(check, interval, now))
         {
             return hasMissedOutages;
         }
 
-        service.PendingCorrection = interval;
+        check.PendingCorrection = interval;
         return true;
     }
 
     /// <summary>Excludes a period in which the seed was not running. Membership does the same for devices.</summary>
-    public void ExcludePause(MonitoredService service, SeedPaused pause, ClockReading now)
+    public void ExcludePause(MonitoredCheck check, SeedPaused pause, ClockReading now)
     {
-        service.Reviewer?.DiscardProbes(now);
-        if (service.History.GetTransitionAt(pause.FromMs)?.To is AvailabilityUp or AvailabilityDown)
+        check.Reviewer?.DiscardProbes(now);
+        if (check.History.GetTransitionAt(pause.FromMs)?.To is AvailabilityUp or AvailabilityDown)
         {
-            Record(service, new StateInterval(AvailabilityUnknown, pause.FromMs, pause.ToMs, PauseReason), now);
+            Record(check, new StateInterval(AvailabilityUnknown, pause.FromMs, pause.ToMs, PauseReason), now);
         }
     }
 
     /// <summary>Removes the downtime of a failure that the seed's own network has caused.</summary>
     /// <returns>True if the history was corrected.</returns>
-    public bool Excuse(MonitoredService service, StateInterval failure, ClockReading now)
+    public bool Excuse(MonitoredCheck check, StateInterval failure, ClockReading now)
     {
-        if (!service.History.GetIntervals(failure.FromMs, failure.ToMs).Any(interval => interval.State == AvailabilityDown))
+        if (!check.History.GetIntervals(failure.FromMs, failure.ToMs).Any(interval => interval.State == AvailabilityDown))
         {
             return false;
         }
 
-        service.PendingCorrection = failure;
-        return Record(service, failure, now);
+        check.PendingCorrection = failure;
+        return Record(check, failure, now);
     }
 
-    private bool RecordMissedOutages(MonitoredService service, ClockReading now)
+    private bool RecordMissedOutages(MonitoredCheck check, ClockReading now)
     {
         var isCorrected = false;
-        foreach (var outage in MissedOutageFinder.Find(service, locations, now.WallMs))
+        foreach (var outage in MissedOutageFinder.Find(check, locations, now.WallMs))
         {
-            if (!Record(service, outage, now))
+            if (!Record(check, outage, now))
             {
                 continue;
             }
 
             isCorrected = true;
-            if (service.Check.IsDevice)
+            if (check.Check.IsDevice)
             {
-                service.PendingOutages = service.PendingOutages.Add(outage);
+                check.PendingOutages = check.PendingOutages.Add(outage);
             }
         }
 
         return isCorrected;
     }
 
-    private bool Record(MonitoredService service, StateInterval interval, ClockReading now)
+    private bool Record(MonitoredCheck check, StateInterval interval, ClockReading now)
     {
-        var parts = service.History.GetDifferingParts(interval);
+        var parts = check.History.GetDifferingParts(interval);
         parts.RemoveAll(part => part.State == AvailabilityDown && part.ToMs - part.FromMs < MinBackdatingMs);
         foreach (var part in parts)
         {
             var correction = new AvailabilityCorrection
             {
-                NodeId = service.Check.Name,
+                NodeId = check.Check.Name,
                 TimeMs = now.WallMs,
                 FromMs = part.FromMs,
                 ToMs = part.ToMs,
                 State = part.State,
                 Reason = part.Reason,
             };
-            raiseEvent(new SeedWatched { AvailabilityCorrection = correction }, now);
+            raiseEvent(new SeedLivenessMarker { AvailabilityCorrection = correction }, now);
         }
 
         return parts.Count > 0;

@@ -14,12 +14,12 @@ internal sealed class ChecksState : IEventSourcedState
     private const int MaxPeriods = 20_000;
     private const int MaxOutages = 2_000;
 
-    private readonly Dictionary<string, AvailabilityHistory> _services = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AvailabilityHistory> _checks = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<string>> _usedPorts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _failingSinceMs = new(StringComparer.Ordinal);
 
     /// <summary>The history of every check that was active in the last 100 days, keyed by name.</summary>
-    public IReadOnlyDictionary<string, AvailabilityHistory> Services => _services;
+    public IReadOnlyDictionary<string, AvailabilityHistory> Checks => _checks;
 
     /// <summary>The last time that a seed is known to have been running, or 0 if never.</summary>
     public long LastActiveMs { get; private set; }
@@ -28,8 +28,8 @@ internal sealed class ChecksState : IEventSourcedState
 
     public AvailabilityHistory GetOrCreateHistory(string name)
     {
-        _services.TryAdd(name, new AvailabilityHistory { IsCheck = true });
-        return _services[name];
+        _checks.TryAdd(name, new AvailabilityHistory { IsCheck = true });
+        return _checks[name];
     }
 
     /// <summary>Returns the ports of a device that are expected to have a link.</summary>
@@ -41,14 +41,14 @@ internal sealed class ChecksState : IEventSourcedState
     /// <summary>Returns the state timeline of every check for the requested time range.</summary>
     public StateTimelines GetTimelines(StateTimelinesQuery query)
     {
-        return new StateTimelines([.. _services.Select(s => new StateTimeline(
+        return new StateTimelines([.. _checks.Select(s => new StateTimeline(
             s.Key,
             query.UseHistoricalIdentity ? ResolveCurrentName(s.Key) : s.Key,
             [.. s.Value.GetReportIntervals(0, query.FromMs, query.ToMs)]))]);
 
         string ResolveCurrentName(string name)
         {
-            while (_services.GetValueOrDefault(name)?.Transitions is [.., { RenamedTo.Length: > 0 } last])
+            while (_checks.GetValueOrDefault(name)?.Transitions is [.., { RenamedTo.Length: > 0 } last])
             {
                 name = last.RenamedTo;
             }
@@ -66,8 +66,8 @@ internal sealed class ChecksState : IEventSourcedState
 
         return new CheckTimelines
         {
-            Checks = { query.Checks.Where(_services.ContainsKey).Select(CreateTimeline) },
-            StoppedChecks = { _services.Where(check => HasStoppedSinceRange(check.Value)).Select(check => check.Key) },
+            Checks = { query.Checks.Where(_checks.ContainsKey).Select(CreateTimeline) },
+            StoppedChecks = { _checks.Where(check => HasStoppedSinceRange(check.Value)).Select(check => check.Key) },
         };
 
         bool HasStoppedSinceRange(AvailabilityHistory history) =>
@@ -75,7 +75,7 @@ internal sealed class ChecksState : IEventSourcedState
 
         CheckTimeline CreateTimeline(string name)
         {
-            var intervals = _services[name].GetReportIntervals(0, query.FromMs, query.ToMs).ToList();
+            var intervals = _checks[name].GetReportIntervals(0, query.FromMs, query.ToMs).ToList();
             var totals = AvailabilityCalculator.GetTotals(intervals);
             var outages = AvailabilityCalculator.GetOutages(intervals);
             return new CheckTimeline
@@ -119,9 +119,9 @@ internal sealed class ChecksState : IEventSourcedState
             case MaintenanceSet maintenance:
                 GetOrCreateHistory(maintenance.NodeId).MaintenanceWindows.Add(maintenance);
                 break;
-            case SeedWatched { Correction: { } correction }:
+            case SeedLivenessMarker { Correction: { } correction }:
                 LastActiveMs = correction.Apply(LastActiveMs);
-                foreach (var history in _services.Values)
+                foreach (var history in _checks.Values)
                 {
                     history.Correct(correction);
                 }
@@ -132,13 +132,13 @@ internal sealed class ChecksState : IEventSourcedState
                 }
 
                 break;
-            case SeedWatched { AvailabilityCorrection: { } correction }:
+            case SeedLivenessMarker { AvailabilityCorrection: { } correction }:
                 GetOrCreateHistory(correction.NodeId).Add(correction);
                 break;
-            case SeedWatched { CheckFailure: { } failure }:
+            case SeedLivenessMarker { CheckFailure: { } failure }:
                 _failingSinceMs[failure.Check] = failure.SinceMs;
                 break;
-            case SeedWatched watched:
+            case SeedLivenessMarker watched:
                 LastActiveMs = Math.Max(LastActiveMs, watched.TimeMs);
                 break;
             default:
@@ -150,37 +150,37 @@ internal sealed class ChecksState : IEventSourcedState
     public void Load(IMessage snapshot, ClockReading now)
     {
         var saved = (ChecksSnapshot)snapshot;
-        LastActiveMs = saved.LastWatchedMs;
-        foreach (var service in saved.Services)
+        LastActiveMs = saved.LastObservedMs;
+        foreach (var check in saved.Checks)
         {
-            var history = GetOrCreateHistory(service.Name);
-            foreach (var change in service.Transitions)
+            var history = GetOrCreateHistory(check.Name);
+            foreach (var change in check.Transitions)
             {
                 history.Add(change);
             }
 
-            history.MaintenanceWindows.AddRange(service.Maintenance);
-            _usedPorts[service.Name] = [.. service.UsedPorts];
-            _failingSinceMs[service.Name] = service.FailingSinceMs;
+            history.MaintenanceWindows.AddRange(check.Maintenance);
+            _usedPorts[check.Name] = [.. check.UsedPorts];
+            _failingSinceMs[check.Name] = check.FailingSinceMs;
         }
     }
 
     public IMessage ToSnapshot(ClockReading now)
     {
-        var snapshot = new ChecksSnapshot { LastWatchedMs = LastActiveMs };
-        var maxTransitions = AvailabilityHistory.GetTransitionLimit(_services.Values, SeedMemory.HeapBytes);
-        foreach (var (name, history) in _services.ToList())
+        var snapshot = new ChecksSnapshot { LastObservedMs = LastActiveMs };
+        var maxTransitions = AvailabilityHistory.GetTransitionLimit(_checks.Values, SeedMemory.HeapBytes);
+        foreach (var (name, history) in _checks.ToList())
         {
             history.Compact(now.RetentionTimeMs, maxTransitions);
             if (history.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var removedAtMs }]
                 && removedAtMs < now.RetentionTimeMs - AvailabilityHistory.RetentionMs)
             {
                 // The check was removed before the start of the retention period.
-                _services.Remove(name);
+                _checks.Remove(name);
                 continue;
             }
 
-            snapshot.Services.Add(new ServiceLedger
+            snapshot.Checks.Add(new CheckHistory
             {
                 Name = name,
                 Transitions = { history.Transitions },

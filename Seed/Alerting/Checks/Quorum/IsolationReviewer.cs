@@ -37,24 +37,24 @@ internal sealed class IsolationReviewer(string localNodeName)
     }
 
     /// <summary>Returns whether the seed's network may be the reason that a check is failing.</summary>
-    public bool MayExplain(MonitoredService service) => IsIsolated && HasRemoteTarget(service)
-        && service.Reviewer?.FailingSinceMs >= _isolations[^1].FromMs - SeedImpairments.MarginMs;
+    public bool MayExplain(MonitoredCheck check) => IsIsolated && HasRemoteTarget(check)
+        && check.Reviewer?.FailingSinceMs >= _isolations[^1].FromMs - SeedImpairments.MarginMs;
 
     /// <summary>Returns whether a probe has reached another host while the seed appears to be isolated.</summary>
     /// <param name="result">The result as the agent reported it. An error response also shows that the network works.</param>
-    public bool IsContradictedBy(MonitoredService service, CheckResult result, long nowMs)
+    public bool IsContradictedBy(MonitoredCheck check, CheckResult result, long nowMs)
     {
-        var startMs = nowMs - ((result.Phases?.AllUs ?? 0) / 1_000);
-        return IsIsolated && startMs >= _isolations[^1].DetectedMs && HasRemoteTarget(service)
-            && (result.Outcome == CheckOutcome.Good || result.Status > 0);
+        var startMs = nowMs - ((result.Phases?.TotalUs ?? 0) / 1_000);
+        return IsIsolated && startMs >= _isolations[^1].DetectedMs && HasRemoteTarget(check)
+            && (result.Outcome == CheckOutcome.Passed || result.Status > 0);
     }
 
-    public void Add(MonitoredService service, EndedFailure failure)
+    public void Add(MonitoredCheck check, EndedFailure failure)
     {
         var isolation = _isolations.FindLast(candidate => failure.FromMs >= candidate.FromMs - SeedImpairments.MarginMs);
-        if (isolation is not null && HasRemoteTarget(service) && failure.LastProbeMs <= isolation.ToMs)
+        if (isolation is not null && HasRemoteTarget(check) && failure.LastProbeMs <= isolation.ToMs)
         {
-            isolation.Failures[service.Check.Name] = failure;
+            isolation.Failures[check.Check.Name] = failure;
         }
     }
 
@@ -85,11 +85,11 @@ internal sealed class IsolationReviewer(string localNodeName)
         return excused;
     }
 
-    private bool HasRemoteTarget(MonitoredService service) =>
-        service.Check is { Push: null, IsInverted: false, Host: not ("" or "localhost") } check
+    private bool HasRemoteTarget(MonitoredCheck monitoredCheck) =>
+        monitoredCheck.Check is { Push: null, IsInverted: false, Host: not ("" or "localhost") } check
         && check.Task.Kind is not (CheckKind.Process or CheckKind.Command)
         && !(IPAddress.TryParse(check.Host, out var address) && IPAddress.IsLoopback(address))
-        && service.HostNode?.Name != localNodeName;
+        && monitoredCheck.HostNode?.Name != localNodeName;
 
     /// <param name="DetectedMs">The time at which the checks learned of the isolation. Earlier probes may predate it.</param>
     private sealed record Isolation(long FromMs, long DetectedMs)

@@ -19,7 +19,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
 
     public ProbeLocation Location { get; set; } = location;
 
-    public PlaceSays Status { get; private set; } = PlaceSays.Nothing;
+    public LocationResult Status { get; private set; } = LocationResult.None;
 
     /// <summary>The time of the last status change, in Unix milliseconds.</summary>
     public long StatusChangedAtMs { get; private set; } = now.WallMs;
@@ -41,10 +41,10 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>Gets or sets a value indicating whether a result is overdue, and may still be waiting in the seed's backlog.</summary>
     public bool IsOverdue { get; set; }
 
-    public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
+    public bool IsFailing => Status is LocationResult.Failed or LocationResult.Slow;
 
     /// <summary>Gets a value indicating whether the location has no result yet or has an unconfirmed failure.</summary>
-    public bool IsUndecided => Status is PlaceSays.Nothing or PlaceSays.Doubtful;
+    public bool IsUndecided => Status is LocationResult.None or LocationResult.Unconfirmed;
 
     /// <summary>Records a probe result. Returns false if the result is a duplicate.</summary>
     public bool RecordResult(CheckResult result, Check check, ClockReading currentTime)
@@ -61,25 +61,26 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         LastResult = Redact(result, check.Task.Kind);
         EndedFailures = [.. result.EndedRuns.Where(run => IsConfirmedFailure(run, check)).Select(ToSeedTime)];
         _probeStartMonotonicMs = currentTime.MonotonicMs - GetDurationMs(result);
-        if (result.Outcome == CheckOutcome.Good)
+        if (result.Outcome == CheckOutcome.Passed)
         {
             ConsecutiveSlowProbes = check.SlowWarningMs > 0 && GetDurationMs(result) > check.SlowWarningMs ? ConsecutiveSlowProbes + 1 : 0;
         }
 
-        var isSlow = result.Outcome == CheckOutcome.Good && check.MaxResponseTimeMs > 0 && GetDurationMs(result) > check.MaxResponseTimeMs;
+        var isSlow = result.Outcome == CheckOutcome.Passed && check.MaxResponseTimeMs > 0
+            && GetDurationMs(result) > check.MaxResponseTimeMs;
         _consecutiveFailures = isSlow
             ? _consecutiveFailures + 1
-            : result.Outcome == CheckOutcome.Bad ? Math.Max(_consecutiveFailures + 1, result.InARow) : 0;
+            : result.Outcome == CheckOutcome.Failed ? Math.Max(_consecutiveFailures + 1, result.ConsecutiveCount) : 0;
         var status = result.Outcome switch
         {
-            CheckOutcome.Good when !isSlow => PlaceSays.Good,
-            CheckOutcome.Good or CheckOutcome.Bad when _consecutiveFailures <= check.Retries => PlaceSays.Doubtful,
-            CheckOutcome.Good => PlaceSays.Slow,
-            CheckOutcome.Bad => PlaceSays.Bad,
-            _ => PlaceSays.NotDone,
+            CheckOutcome.Passed when !isSlow => LocationResult.Passed,
+            CheckOutcome.Passed or CheckOutcome.Failed when _consecutiveFailures <= check.Retries => LocationResult.Unconfirmed,
+            CheckOutcome.Passed => LocationResult.Slow,
+            CheckOutcome.Failed => LocationResult.Failed,
+            _ => LocationResult.NotRun,
         };
         UpdateFailedProbes(result, check, currentTime);
-        if (status == PlaceSays.Good && Status is PlaceSays.Doubtful or PlaceSays.Bad)
+        if (status == LocationResult.Passed && Status is LocationResult.Unconfirmed or LocationResult.Failed)
         {
             _recoveryMonotonicMs = currentTime.MonotonicMs;
         }
@@ -99,12 +100,12 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
 
     /// <summary>Adds the latest result to <see cref="RecentProbes"/>.</summary>
     public void CountLastResult(Check check, bool isCheckUp) => RecentProbes.Add(
-        Status == PlaceSays.Good ? null : GetFailureReason(check),
-        isServerError: isCheckUp && LastResult is { Outcome: CheckOutcome.Bad, Status: >= 500 and < 600 });
+        Status == LocationResult.Passed ? null : GetFailureReason(check),
+        isServerError: isCheckUp && LastResult is { Outcome: CheckOutcome.Failed, Status: >= 500 and < 600 });
 
     /// <summary>Returns true if this location is healthy and was not failing when the other location started its last probe.</summary>
     public bool WasHealthyDuringLastProbeOf(LocationState other) =>
-        Status == PlaceSays.Good && _recoveryMonotonicMs < other._probeStartMonotonicMs;
+        Status == LocationResult.Passed && _recoveryMonotonicMs < other._probeStartMonotonicMs;
 
     /// <summary>Returns true if the latest result is too old. The delay may have been caused by the seed.</summary>
     public bool IsLate(Check check, ClockReading currentTime) => currentTime.MonotonicMs - _lastReportMonotonicMs > check.MaxResultAgeMs;
@@ -130,27 +131,27 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>Applies <see cref="Check.IsInverted"/>. Doing this on the seed works with agents of any release.</summary>
     public static CheckResult Interpret(CheckResult result, Check check) => (check.IsInverted, result.Outcome) switch
     {
-        (true, CheckOutcome.Good) =>
-            new CheckResult(result) { Outcome = CheckOutcome.Bad, Reason = InvertedReason, Warning = null },
-        (true, CheckOutcome.Bad) => new CheckResult(result) { Outcome = CheckOutcome.Good, Phases = null, Warning = null },
+        (true, CheckOutcome.Passed) =>
+            new CheckResult(result) { Outcome = CheckOutcome.Failed, Reason = InvertedReason, Warning = null },
+        (true, CheckOutcome.Failed) => new CheckResult(result) { Outcome = CheckOutcome.Passed, Phases = null, Warning = null },
         _ => result,
     };
 
-    public string GetFailureReason(Check check) => Status != PlaceSays.Good && LastResult is { Outcome: CheckOutcome.Good }
+    public string GetFailureReason(Check check) => Status != LocationResult.Passed && LastResult is { Outcome: CheckOutcome.Passed }
         ? FormatSlowResponse(LastResult, check.MaxResponseTimeMs)
         : LastResult is { Reason.Length: > 0 } last ? last.Reason : "unknown error";
 
     /// <summary>Returns null if the threshold is 0, or if the probe failed or was fast enough.</summary>
     public static string? DescribeSlowResponse(CheckResult? result, int thresholdMs) =>
-        thresholdMs > 0 && result is { Outcome: CheckOutcome.Good } && GetDurationMs(result) > thresholdMs
+        thresholdMs > 0 && result is { Outcome: CheckOutcome.Passed } && GetDurationMs(result) > thresholdMs
             ? FormatSlowResponse(result, thresholdMs)
             : null;
 
-    public PlaceSeen ToProto() => new()
+    public LocationStatus ToProto() => new()
     {
         NodeId = Location.NodeId,
         Node = Location.Name,
-        Says = Status,
+        Result = Status,
         SinceMs = StatusChangedAtMs,
         Last = LastResult,
         RecentProbes = RecentProbes.Count,
@@ -158,14 +159,14 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     };
 
     private static bool IsConfirmedFailure(ProbeRun run, Check check) =>
-        run.Outcome == (check.IsInverted ? CheckOutcome.Good : CheckOutcome.Bad) && run.Count > check.Retries;
+        run.Outcome == (check.IsInverted ? CheckOutcome.Passed : CheckOutcome.Failed) && run.Count > check.Retries;
 
     private ProbeRun ToSeedTime(ProbeRun run) => new(run)
     {
         PreviousProbeMs = run.PreviousProbeMs - Location.Status.ClockSkewMs,
         FromMs = run.FromMs - Location.Status.ClockSkewMs,
         ToMs = run.ToMs - Location.Status.ClockSkewMs,
-        Reason = run.Outcome == CheckOutcome.Good ? InvertedReason : run.Reason,
+        Reason = run.Outcome == CheckOutcome.Passed ? InvertedReason : run.Reason,
     };
 
     private void UpdateFailedProbes(CheckResult result, Check check, ClockReading currentTime)
@@ -186,5 +187,5 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         $"response time {Quantity.Say(GetDurationMs(result) / 1000.0, "s")} exceeds the threshold of "
             + Quantity.Say(thresholdMs / 1000.0, "s");
 
-    private static long GetDurationMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
+    private static long GetDurationMs(CheckResult result) => (result.Phases?.TotalUs ?? 0) / 1_000;
 }

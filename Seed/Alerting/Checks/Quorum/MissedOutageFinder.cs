@@ -10,11 +10,11 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 internal static class MissedOutageFinder
 {
     /// <summary>Returns the unobserved periods in which a quorum of locations was failing.</summary>
-    public static List<StateInterval> Find(MonitoredService service, ProbeLocationRegistry locations, long nowMs)
+    public static List<StateInterval> Find(MonitoredCheck monitoredCheck, ProbeLocationRegistry locations, long nowMs)
     {
-        var check = service.Check;
-        var failures = service.LocationStates.SelectMany(location => location.EndedFailures)
-            .Where(failure => HasStartedUnobserved(service.History, failure))
+        var check = monitoredCheck.Check;
+        var failures = monitoredCheck.LocationStates.SelectMany(location => location.EndedFailures)
+            .Where(failure => HasStartedUnobserved(monitoredCheck.History, failure))
             .ToList();
         if (failures.Count == 0)
         {
@@ -30,7 +30,7 @@ internal static class MissedOutageFinder
             var failing = failures.FindAll(failure => failure.FromMs <= fromMs && failure.ToMs >= toMs);
             if (failing.Count >= quorum)
             {
-                outages.AddRange(service.History.GetIntervals(fromMs, Math.Min(toMs, nowMs))
+                outages.AddRange(monitoredCheck.History.GetIntervals(fromMs, Math.Min(toMs, nowMs))
                     .Where(interval => interval.State == AvailabilityUnknown)
                     .Select(interval => interval with { State = AvailabilityDown, Reason = failing[0].Reason }));
             }

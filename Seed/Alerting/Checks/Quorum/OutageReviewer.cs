@@ -31,10 +31,10 @@ internal sealed class OutageReviewer(long earliestStartMs, IsolationReviewer iso
     }
 
     /// <summary>Returns a period ending now and its corrected state, or null if no correction is needed.</summary>
-    public StateInterval? Review(MonitoredService service, QuorumResult result, ProbeLocationRegistry locations, ClockReading now)
+    public StateInterval? Review(MonitoredCheck monitoredCheck, QuorumResult result, ProbeLocationRegistry locations, ClockReading now)
     {
-        var reporting = service.LocationStates.FindAll(v => v.Status != PlaceSays.NotDone);
-        if (service.IsInMaintenance(now.WallMs))
+        var reporting = monitoredCheck.LocationStates.FindAll(v => v.Status != LocationResult.NotRun);
+        if (monitoredCheck.IsInMaintenance(now.WallMs))
         {
             FailingSinceMs = null;
             DiscardProbes(now);
@@ -46,11 +46,11 @@ internal sealed class OutageReviewer(long earliestStartMs, IsolationReviewer iso
             _lastFailedProbeMs = now.ToWallMs(lastFailedMs);
         }
 
-        var check = service.Check;
+        var check = monitoredCheck.Check;
         var quorum = Math.Min(check.Quorum, reporting.Count);
-        if (reporting.Count(v => v.Status != PlaceSays.Good) < quorum)
+        if (reporting.Count(v => v.Status != LocationResult.Passed) < quorum)
         {
-            return EndFailure(service, now);
+            return EndFailure(monitoredCheck, now);
         }
 
         var startsMs = reporting.Where(v => v.FailedProbes?.LastMonotonicMs >= _resumedMonotonicMs)
@@ -66,7 +66,7 @@ internal sealed class OutageReviewer(long earliestStartMs, IsolationReviewer iso
             return null;
         }
 
-        if (FailingSinceMs is not { } sinceMs || (!_isFailing && HasLongGap(service.History, sinceMs, now)))
+        if (FailingSinceMs is not { } sinceMs || (!_isFailing && HasLongGap(monitoredCheck.History, sinceMs, now)))
         {
             sinceMs = Math.Min(now.WallMs, Math.Max(earliestStartMs, startsMs[quorum - 1]));
         }
@@ -82,11 +82,11 @@ internal sealed class OutageReviewer(long earliestStartMs, IsolationReviewer iso
     private static Outage? FindOutage(AvailabilityHistory history, long sinceMs, ClockReading now) =>
         history.GetOutages(now.WallMs - sinceMs, now.WallMs) is [var first, ..] ? first : null;
 
-    private StateInterval? EndFailure(MonitoredService service, ClockReading now)
+    private StateInterval? EndFailure(MonitoredCheck check, ClockReading now)
     {
         StateInterval? correction = null;
-        if (_isFailing && service.History.State == AvailabilityUnknown
-            && FailingSinceMs is { } sinceMs && FindOutage(service.History, sinceMs, now) is { } outage)
+        if (_isFailing && check.History.State == AvailabilityUnknown
+            && FailingSinceMs is { } sinceMs && FindOutage(check.History, sinceMs, now) is { } outage)
         {
             // The outage was confirmed before a restart, and ended before the retries could confirm it again.
             correction = new StateInterval(AvailabilityDown, sinceMs, now.WallMs, outage.Reason);
@@ -94,14 +94,14 @@ internal sealed class OutageReviewer(long earliestStartMs, IsolationReviewer iso
 
         if (FailingSinceMs is { } fromMs)
         {
-            isolation.Add(service, new EndedFailure(fromMs, _lastFailedProbeMs, now.WallMs));
+            isolation.Add(check, new EndedFailure(fromMs, _lastFailedProbeMs, now.WallMs));
         }
 
         FailingSinceMs = null;
         _isFailing = false;
 
         // A probe that is already running may still fail.
-        earliestStartMs = now.WallMs - service.Check.Task.TimeoutMs - DeliveryDelayMs;
+        earliestStartMs = now.WallMs - check.Check.Task.TimeoutMs - DeliveryDelayMs;
         return correction;
     }
 }

@@ -26,26 +26,26 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
     /// outage.
     /// </summary>
     /// <param name="locations">All nodes, used to explain missing locations.</param>
-    public static QuorumResult Evaluate(MonitoredService service, ProbeLocationRegistry locations, long nowMs)
+    public static QuorumResult Evaluate(MonitoredCheck check, ProbeLocationRegistry locations, long nowMs)
     {
-        if (service.Check.Push is not null)
+        if (check.Check.Push is not null)
         {
-            return service.Push switch
+            return check.Push switch
             {
-                { State: AvailabilityDown } push => CreateDownResult(service, push.Reason, nowMs),
+                { State: AvailabilityDown } push => CreateDownResult(check, push.Reason, nowMs),
                 { } push => new(push.State, push.Reason),
-                null => new(service.History.State == AvailabilityUnknown ? AvailabilityUnknown : AvailabilityJoining, "loading pushes"),
+                null => new(check.History.State == AvailabilityUnknown ? AvailabilityUnknown : AvailabilityJoining, "loading pushes"),
             };
         }
 
-        List<LocationState> reporting = [.. service.LocationStates
-            .Where(v => v.Status != PlaceSays.NotDone)
+        List<LocationState> reporting = [.. check.LocationStates
+            .Where(v => v.Status != LocationResult.NotRun)
             .OrderBy(v => v.Location.Name, StringComparer.Ordinal)];
         if (reporting.Count == 0)
         {
-            var reason = service.LocationStates is [var first, ..]
-                ? first.GetFailureReason(service.Check)
-                : locations.GetNoLocationReason(service.Check);
+            var reason = check.LocationStates is [var first, ..]
+                ? first.GetFailureReason(check.Check)
+                : locations.GetNoLocationReason(check.Check);
             return new(AvailabilityUnknown, reason);
         }
 
@@ -55,43 +55,43 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
         }
 
         List<LocationState> failing = [.. reporting.Where(v => v.IsFailing)];
-        var quorum = Math.Min(service.Check.Quorum, reporting.Count);
+        var quorum = Math.Min(check.Check.Quorum, reporting.Count);
         if (failing.Count >= quorum)
         {
-            return CreateDownResult(service, failing, nowMs);
+            return CreateDownResult(check, failing, nowMs);
         }
 
         if (failing.Count + reporting.Count(v => v.IsUndecided) < quorum)
         {
-            return new(AvailabilityUp, FormatUpReason(service, failing, reporting));
+            return new(AvailabilityUp, FormatUpReason(check, failing, reporting));
         }
 
-        return service.History.State switch
+        return check.History.State switch
         {
-            AvailabilityUp => new(AvailabilityUp, FormatUpReason(service, failing, reporting)),
-            AvailabilityDown or AvailabilityExpectedOff when failing.Count > 0 => CreateDownResult(service, failing, nowMs),
-            AvailabilityDown or AvailabilityExpectedOff => new(service.History.State, service.ReasonParts),
+            AvailabilityUp => new(AvailabilityUp, FormatUpReason(check, failing, reporting)),
+            AvailabilityDown or AvailabilityExpectedOff when failing.Count > 0 => CreateDownResult(check, failing, nowMs),
+            AvailabilityDown or AvailabilityExpectedOff => new(check.History.State, check.ReasonParts),
             AvailabilityUnknown => new(AvailabilityUnknown, "waiting for first result"),
             _ => new(AvailabilityJoining, "waiting for first result"),
         };
     }
 
     /// <summary>
-    /// Returns the value for <see cref="MonitoredService.Warning"/>. One location is enough to raise a warning because each location may
+    /// Returns the value for <see cref="MonitoredCheck.Warning"/>. One location is enough to raise a warning because each location may
     /// reach a different backend. A failed probe does not clear a warning, because the probe may have failed before it could detect the
     /// problem.
     /// </summary>
-    public static CheckWarning? GetWarning(MonitoredService service) => FindFirstWarning(service.LocationStates)
-        ?? (service.LocationStates.TrueForAll(v => v.LastResult is not null)
-            && service.LocationStates.Exists(v => v.LastResult!.Outcome == CheckOutcome.Good)
+    public static CheckWarning? GetWarning(MonitoredCheck check) => FindFirstWarning(check.LocationStates)
+        ?? (check.LocationStates.TrueForAll(v => v.LastResult is not null)
+            && check.LocationStates.Exists(v => v.LastResult!.Outcome == CheckOutcome.Passed)
             ? NoWarning
             : null);
 
-    /// <summary>Returns the value for <see cref="MonitoredService.FlappingWarning"/>.</summary>
-    public static string? GetFlappingWarning(MonitoredService service)
+    /// <summary>Returns the value for <see cref="MonitoredCheck.FlappingWarning"/>.</summary>
+    public static string? GetFlappingWarning(MonitoredCheck check)
     {
-        var histories = service.LocationStates.ConvertAll(v => v.RecentProbes);
-        var quorum = Math.Max(1, Math.Min(service.Check.Quorum, histories.Count));
+        var histories = check.LocationStates.ConvertAll(v => v.RecentProbes);
+        var quorum = Math.Max(1, Math.Min(check.Check.Quorum, histories.Count));
         var flapping = histories.FindAll(h => h.IsFlapping is true);
 
         // Round robin and session affinity can send every probe of one location to the same broken backend. A 5xx status needs no quorum,
@@ -107,16 +107,16 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
         return $"{share * 100:0}% of recent probes failed: {example.LastFailureReason}";
     }
 
-    /// <summary>Returns the value for <see cref="MonitoredService.SlowWarning"/>. Retries and the quorum apply as for failures.</summary>
-    public static string? GetSlowWarning(MonitoredService service)
+    /// <summary>Returns the value for <see cref="MonitoredCheck.SlowWarning"/>. Retries and the quorum apply as for failures.</summary>
+    public static string? GetSlowWarning(MonitoredCheck monitoredCheck)
     {
-        var check = service.Check;
+        var check = monitoredCheck.Check;
         if (check.SlowWarningMs == 0)
         {
             return "";
         }
 
-        var reporting = service.LocationStates.FindAll(v => v.Status != PlaceSays.NotDone);
+        var reporting = monitoredCheck.LocationStates.FindAll(v => v.Status != LocationResult.NotRun);
         var quorum = Math.Max(1, Math.Min(check.Quorum, reporting.Count));
         var reasons = reporting.Where(v => v.ConsecutiveSlowProbes > check.Retries)
             .Select(v => LocationState.DescribeSlowResponse(v.LastResult, check.SlowWarningMs))
@@ -131,10 +131,10 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
     }
 
     /// <summary>Describes a slow response that retries have not confirmed yet, as after a restart. Failures take precedence.</summary>
-    public static string? GetUnconfirmedSlowReason(MonitoredService service) => service.LocationStates.Exists(v => v.IsFailing)
+    public static string? GetUnconfirmedSlowReason(MonitoredCheck check) => check.LocationStates.Exists(v => v.IsFailing)
         ? null
-        : service.LocationStates
-            .Select(v => LocationState.DescribeSlowResponse(v.LastResult, service.Check.SlowWarningMs))
+        : check.LocationStates
+            .Select(v => LocationState.DescribeSlowResponse(v.LastResult, check.Check.SlowWarningMs))
             .FirstOrDefault(reason => reason is not null);
 
     /// <summary>Replaces the reason of a check that is up with a warning, unless the warning is empty.</summary>
@@ -144,23 +144,23 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
     private static CheckWarning? FindFirstWarning(List<LocationState> states) =>
         states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
 
-    private static QuorumResult CreateDownResult(MonitoredService service, List<LocationState> failing, long nowMs) =>
-        CreateDownResult(service, FormatFailureReasons(service.Check, failing), nowMs);
+    private static QuorumResult CreateDownResult(MonitoredCheck check, List<LocationState> failing, long nowMs) =>
+        CreateDownResult(check, FormatFailureReasons(check.Check, failing), nowMs);
 
-    private static QuorumResult CreateDownResult(MonitoredService service, CheckReason reason, long nowMs)
+    private static QuorumResult CreateDownResult(MonitoredCheck check, CheckReason reason, long nowMs)
     {
-        if (service.History.GetMaintenanceAt(nowMs) is { } maintenance)
+        if (check.History.GetMaintenanceAt(nowMs) is { } maintenance)
         {
-            var prefix = $"maintenance{(maintenance.Why.Length == 0 ? "" : $" ({maintenance.Why})")}; ";
+            var prefix = $"maintenance{(maintenance.Reason.Length == 0 ? "" : $" ({maintenance.Reason})")}; ";
             return new(AvailabilityExpectedOff, CheckReason.Concat(prefix, reason));
         }
 
-        return service.HostNode switch
+        return check.HostNode switch
         {
             { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance =>
                 new(AvailabilityExpectedOff, Explain(nodeInMaintenance, "in maintenance")),
-            { IsUnavailable: true } unavailableNode when unavailableNode.NodeId != DeviceNode.GetId(service.Check.Name) =>
-                new(AvailabilityDown, Explain(unavailableNode, unavailableNode.Status.State.Word())),
+            { IsUnavailable: true } unavailableNode when unavailableNode.NodeId != DeviceNode.GetId(check.Check.Name) =>
+                new(AvailabilityDown, Explain(unavailableNode, unavailableNode.Status.State.ToName())),
             _ => new(AvailabilityDown, reason),
         };
 
@@ -169,12 +169,12 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
     }
 
     /// <summary>Describes a check that is up, including any failures below the quorum.</summary>
-    private static CheckReason FormatUpReason(MonitoredService service, List<LocationState> failing, List<LocationState> reporting)
+    private static CheckReason FormatUpReason(MonitoredCheck check, List<LocationState> failing, List<LocationState> reporting)
     {
-        var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
+        var healthyCount = reporting.Count(v => v.Status == LocationResult.Passed);
 
         // A check recovers before all locations have probed again, so their failures are usually out of date at that moment.
-        if (failing.Count == 0 || service.History.State == AvailabilityDown)
+        if (failing.Count == 0 || check.History.State == AvailabilityDown)
         {
             return healthyCount == 0 ? "" : CheckReason.Concat(
                 "OK",
@@ -182,13 +182,13 @@ internal readonly record struct QuorumResult(AvailabilityState State, CheckReaso
                 FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "");
         }
 
-        var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"
+        var summary = failing.Exists(v => v.Status == LocationResult.Slow) ? "slow"
             : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "unreachable"
             : "failing";
         return CheckReason.Concat(
             summary,
             ListLocations(" from ", failing, ""),
-            $": {failing[0].GetFailureReason(service.Check)}",
+            $": {failing[0].GetFailureReason(check.Check)}",
             healthyCount == 0 ? "" : CheckReason.FromCount($"; OK from {healthyCount} other{(healthyCount == 1 ? "" : "s")}"));
     }
 

@@ -96,7 +96,7 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
             notification.Timestamp,
             NotificationTextFormatter.FormatBody(notification, MaxListedAlerts),
             NotificationJsonSerializer.FormatKind(notification.Kind),
-            notification.Severity.Word());
+            notification.Severity.ToName());
 
     private sealed record ExistingFeed(string Id, IReadOnlyList<XElement> Entries);
 }

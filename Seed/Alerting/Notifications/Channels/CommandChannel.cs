@@ -113,7 +113,7 @@ internal sealed record CommandChannel(
 
         startInfo.Environment["PAGE_KEY"] = TextSanitizer.ToSingleLine(notification.Key);
         startInfo.Environment["PAGE_KIND"] = NotificationJsonSerializer.FormatKind(notification.Kind);
-        startInfo.Environment["PAGE_SEVERITY"] = notification.Severity.Word();
+        startInfo.Environment["PAGE_SEVERITY"] = notification.Severity.ToName();
         startInfo.Environment["PAGE_RECEIVER"] = notification.Receiver;
         startInfo.Environment["PAGE_TITLE"] = NotificationTextFormatter.FormatSubject(notification);
         startInfo.Environment["PAGE_LINK"] = notification.Link;

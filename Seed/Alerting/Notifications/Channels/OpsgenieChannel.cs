@@ -24,7 +24,7 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
 
     public string Destination => $"Opsgenie at {Server.DisplayText}";
 
-    public bool TracksIncidents => true;
+    public bool TracksAlertState => true;
 
     public bool AcceptsAcknowledgments => true;
 
@@ -127,7 +127,8 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
     private static string FormatNote(Notification notification) =>
         notification is { Kind: NotificationKind.Acknowledged, Alerts: [{ Acknowledged: { } acknowledgment }, ..] }
             ? TextSanitizer.ToSingleLine(
-                $"Acknowledged by {acknowledgment.Who}{(acknowledgment.Why.Length > 0 ? ": " : "")}{acknowledgment.Why}", MaxNoteLength)
+                $"Acknowledged by {acknowledgment.User}{(acknowledgment.Reason.Length > 0 ? ": " : "")}{acknowledgment.Reason}",
+                MaxNoteLength)
             : NotificationTextFormatter.FormatSubject(notification);
 
     private static JsonObject CreateAlertPayload(Notification notification) => new()

@@ -20,7 +20,7 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
 
     public string Destination => $"PagerDuty at {Server.DisplayText}";
 
-    public bool TracksIncidents => true;
+    public bool TracksAlertState => true;
 
     public bool AcceptsAcknowledgments => true;
 
@@ -67,7 +67,7 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
             _ => [("trigger", openKeys[^1])],
         };
 
-        string GetSeverityKey(Severity severity) => $"{notification.ThreadId}-{severity.Word()}";
+        string GetSeverityKey(Severity severity) => $"{notification.ThreadId}-{severity.ToName()}";
     }
 
     private static JsonObject CreatePayload(Notification notification, string routingKey, string action, string dedupKey)
@@ -82,7 +82,7 @@ internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrust
             {
                 ["summary"] = TextSanitizer.Truncate(NotificationTextFormatter.FormatTitle(notification), MaxSummaryLength),
                 ["source"] = node.Length == 0 ? "ClusterMonitor" : node,
-                ["severity"] = notification.Severity.Word(),
+                ["severity"] = notification.Severity.ToName(),
                 ["timestamp"] = notification.Timestamp.ToString("O", CultureInfo.InvariantCulture),
                 ["custom_details"] =
                     new JsonObject { ["alerts"] = ChatMessageFormatter.FormatWithoutSubject(notification, MaxDetailsLength) },

@@ -22,7 +22,7 @@ internal static partial class BodyTemplate
         ["details"] = notification => ChatMessageFormatter.FormatWithoutSubject(notification, MaxMessageLength),
         ["kind"] = notification => NotificationJsonSerializer.FormatKind(notification.Kind),
         ["resolved"] = notification => notification.Kind == NotificationKind.Resolved ? "1" : "0",
-        ["severity"] = notification => notification.Severity.Word(),
+        ["severity"] = notification => notification.Severity.ToName(),
         ["node"] = notification => string.Join(", ", notification.Alerts.Select(NotificationTextFormatter.FormatNodeName).Distinct()),
         ["name"] = notification => string.Join(", ", notification.Alerts.Select(NotificationTextFormatter.FormatDisplayName).Distinct()),
         ["rule"] = notification => string.Join(", ", notification.Alerts.Select(alert => alert.Rule).Distinct()),

@@ -20,7 +20,7 @@ internal static class NotificationJsonSerializer
         json.WriteString("key", notification.Key);
         json.WriteString("receiver", notification.Receiver);
         json.WriteString("kind", FormatKind(notification.Kind));
-        json.WriteString("severity", notification.Severity.Word());
+        json.WriteString("severity", notification.Severity.ToName());
         json.WriteString("title", notification.Title);
         json.WriteString("text", NotificationTextFormatter.FormatSubject(notification));
         json.WriteString("time", FormatTime(notification.Timestamp));
@@ -98,7 +98,7 @@ internal static class NotificationJsonSerializer
         json.WriteString("rule", alert.Rule);
         json.WriteString("node", alert.NodeId == AlertKey.SeedNode ? "" : alert.Node);
         json.WriteString("state", NotificationTextFormatter.FormatState(alert));
-        json.WriteString("severity", alert.Severity.Word());
+        json.WriteString("severity", alert.Severity.ToName());
         json.WriteString("text", alert.Text);
         WriteMap(json, "labels", alert.Labels);
         WriteMap(json, "attributes", alert.Attributes);

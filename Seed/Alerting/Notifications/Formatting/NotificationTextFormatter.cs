@@ -51,7 +51,7 @@ internal static class NotificationTextFormatter
     }
 
     private static string FormatDuration(long durationMs, bool isUpperBound) =>
-        $" (lasted {(isUpperBound ? "up to " : "")}{Durations.Say(durationMs)})";
+        $" (lasted {(isUpperBound ? "up to " : "")}{Durations.Format(durationMs)})";
 
     public static string FormatPrefix(Notification notification) => notification.Kind switch
     {
@@ -188,7 +188,7 @@ internal static class NotificationTextFormatter
         alert.CheckTitle.Length > 0 ? TextSanitizer.ToSingleLine(alert.CheckTitle, MaxSubjectLength) : FormatNodeName(alert);
 
     /// <summary>Returns the state name, such as <c>firing</c> or <c>resolved</c>, or <c>test</c> for a test notification.</summary>
-    public static string FormatState(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.Word();
+    public static string FormatState(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.ToName();
 
     public static string FormatTime(DateTimeOffset time, TimeZoneInfo zone) =>
         string.Create(CultureInfo.InvariantCulture, $"{TimeZoneInfo.ConvertTime(time, zone):yyyy-MM-dd HH:mm:ss} {zone.Id}");
@@ -214,5 +214,5 @@ internal static class NotificationTextFormatter
         return $"{(alert.State == AlertState.Resolved ? ", started" : " since")} {FormatTime(start, zone)}";
     }
 
-    private static string FormatSeverity(Severity severity) => severity.Word().ToUpperInvariant();
+    private static string FormatSeverity(Severity severity) => severity.ToName().ToUpperInvariant();
 }

@@ -81,7 +81,7 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
             }
             else if (shortenedRangeMs > 0)
             {
-                data.Warnings.Add($"showing only the last {Durations.Say(shortenedRangeMs)}, because there is no earlier data");
+                data.Warnings.Add($"showing only the last {Durations.Format(shortenedRangeMs)}, because there is no earlier data");
             }
         }
 
@@ -119,7 +119,7 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     private static string FormatOffset(long offsetMs) =>
         offsetMs % (7 * TimeSpan.MillisecondsPerDay) == 0 ? Quantity.FormatCount(offsetMs / 7 / TimeSpan.MillisecondsPerDay, "week")
         : offsetMs % TimeSpan.MillisecondsPerDay == 0 ? Quantity.FormatCount(offsetMs / TimeSpan.MillisecondsPerDay, "day")
-        : Durations.Say(offsetMs);
+        : Durations.Format(offsetMs);
 
     private static ExplorerChart Describe(Chart chart, PanelData data, long rangeMs) => new()
     {

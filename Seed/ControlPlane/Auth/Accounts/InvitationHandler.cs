@@ -41,9 +41,9 @@ internal sealed class InvitationHandler(AccountStore accounts, TimeProvider time
         var invitation = (accounts.Current.FindUser(options.UserName, time.GetUtcNow()), options) switch
         {
             ({ } user, { IsCreateOnly: false, Role: null, Lifetime: null, Nodes: [], Checks: [] }) =>
-                accounts.CreateResetLink(user.Name, request.Who),
-            ({ } user, { Role: null, Lifetime: null }) => accounts.Invite(options with { Role = user.Rights.Role }, request.Who),
-            _ => accounts.Invite(options, request.Who),
+                accounts.CreateResetLink(user.Name, request.User),
+            ({ } user, { Role: null, Lifetime: null }) => accounts.Invite(options with { Role = user.Rights.Role }, request.User),
+            _ => accounts.Invite(options, request.User),
         };
         return new SignInLink
         {

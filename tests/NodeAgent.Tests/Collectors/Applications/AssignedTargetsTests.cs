@@ -87,7 +87,7 @@ public sealed class AssignedTargetsTests : IDisposable
 
         targets.Assign("a", Assignment(("shop", Url + ", token = secret")));
 
-        Assert.True(Assert.Single(targets.Current.Rejected).InTrouble);
+        Assert.True(Assert.Single(targets.Current.Rejected).HasProblem);
         Assert.False(File.Exists(CacheFile));
     }
 

@@ -305,13 +305,13 @@ public sealed class DiscoveryTests : IDisposable
         _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
         using var agent = await StartAgentAsync();
         Assert.Equal((ApplicationUnreachable, double.NaN), (agent.Info.State, agent.GetValue("application.up")));
-        Assert.False(agent.Lines[0].InTrouble);
+        Assert.False(agent.Lines[0].HasProblem);
 
         _isResponding = true;
         await agent.TickAsync(5);
         _isResponding = false;
         await agent.TickAsync(5);
-        Assert.Equal((true, 0), (agent.Lines[0].InTrouble, agent.GetValue("application.up")));
+        Assert.Equal((true, 0), (agent.Lines[0].HasProblem, agent.GetValue("application.up")));
     }
 
     [Fact]

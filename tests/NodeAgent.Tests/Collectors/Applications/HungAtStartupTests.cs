@@ -60,7 +60,7 @@ public sealed class HungAtStartupTests : IDisposable
             [.. ApplicationCatalog.Types.Select(t => t.Name is "rabbitmq" or "haproxy" ? t : t with { Timeout = TimeSpan.FromSeconds(1) })],
             _host);
         await agent.TickAsync(3);
-        Assert.Equal((state, up, up == 0), (agent.Info.State, agent.GetValue("application.up"), agent.Lines[0].InTrouble));
+        Assert.Equal((state, up, up == 0), (agent.Info.State, agent.GetValue("application.up"), agent.Lines[0].HasProblem));
     }
 
     [Fact]

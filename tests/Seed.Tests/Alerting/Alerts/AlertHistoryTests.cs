@@ -26,16 +26,16 @@ public sealed class AlertHistoryTests
         Recover().Restart(TimeSpan.FromHours(1), snapshot);
 
         var query = new AlertsQuery { ToMs = long.MaxValue, Filter = "full" };
-        var alert = Assert.Single(((AlertsAnswer)AlertHistoryQuery.Execute(query, _scenario.GetSuppressions())).Alerts);
+        var alert = Assert.Single(((AlertsResponse)AlertHistoryQuery.Execute(query, _scenario.GetSuppressions())).Alerts);
 
-        Assert.Equal(["ops"], alert.Told);
+        Assert.Equal(["ops"], alert.Notified);
         Assert.Equal(("a is 95% full", "a has space"), (alert.FiredText, alert.Text));
     }
 
     [Fact]
     public void Only_an_alert_with_recorded_receivers_says_that_nobody_was_notified()
     {
-        _scenario.AddSilence(TimeSpan.FromHours(1), rule: "x");
+        _scenario.AddMute(TimeSpan.FromHours(1), rule: "x");
         var alert = Recover().GetAlert("a1");
         Assert.Equal("not sent: muted by ann (s1)", AlertFormatter.FormatReceivers(alert));
         Assert.Equal("no notifications sent", AlertFormatter.FormatReceivers(new AlertInfo(alert) { SuppressionReason = "" }));
@@ -50,11 +50,12 @@ public sealed class AlertHistoryTests
     [Fact]
     public void A_summary_after_quiet_hours_adds_its_receiver()
     {
-        var summary = new PagePlanned { Key = "quiet/1", Receiver = "boss", Kind = (int)NotificationKind.Resolved, Alerts = { "a1" } };
+        var summary =
+            new NotificationPlanned { Key = "quiet/1", Receiver = "boss", Kind = (int)NotificationKind.Resolved, Alerts = { "a1" } };
         Recover().Lifecycle.Emit(summary, _scenario.Now);
-        Assert.Equal(["ops"], _scenario.GetView("a1").Told);
+        Assert.Equal(["ops"], _scenario.GetView("a1").Notified);
 
-        Assert.Equal(["boss", "ops"], _scenario.Advance(1).GetView("a1").Told);
+        Assert.Equal(["boss", "ops"], _scenario.Advance(1).GetView("a1").Notified);
     }
 
     [Fact]
@@ -116,7 +117,7 @@ public sealed class AlertHistoryTests
     [Fact]
     public void A_notification_during_the_recovery_shows_the_value_that_fired()
     {
-        _scenario.AddSilence(TimeSpan.FromSeconds(40), rule: "x");
+        _scenario.AddMute(TimeSpan.FromSeconds(40), rule: "x");
         _scenario.Advance(20).SetDiskUsage("a", 0.1).Advance(30);
 
         var notification = NotificationBuilder.Build(Assert.Single(_scenario.Notifications), _scenario.EngineState);

@@ -27,7 +27,7 @@ public sealed class AlertJournalFailureTests : AlertsActorTestBase
         kit.SendSample(0.97, "id-2");
         WaitForNotifications(channel, 3);
         Assert.NotEmpty(ExpectWarning(kit, isFailing: true));
-        Assert.Contains("Acknowledged", kit.Ask<OperatorDone>(new AckAlert { Id = "a2", Who = "ann" }).Text, StringComparison.Ordinal);
+        Assert.Contains("Acknowledged", kit.Ask<CommandSucceeded>(new AckAlert { Id = "a2", User = "ann" }).Text, StringComparison.Ordinal);
 
         // Events that could not be persisted must survive an actor restart.
         kit.File.ThrowOnNextPoll = true;
@@ -37,7 +37,7 @@ public sealed class AlertJournalFailureTests : AlertsActorTestBase
         kit.RegisterNode("web-3", "id-3");
         kit.SendSample(0.98, "id-3");
         WaitForNotifications(channel, 4);
-        Assert.Equal("ann", kit.Ask<AlertsAnswer>(new AlertsQuery { Id = "a2", ToMs = long.MaxValue }).Alerts.Single().Acknowledged.Who);
+        Assert.Equal("ann", kit.Ask<AlertsResponse>(new AlertsQuery { Id = "a2", ToMs = long.MaxValue }).Alerts.Single().Acknowledged.User);
 
         Execute("DROP TRIGGER full");
         Assert.Empty(ExpectWarning(kit, isFailing: false));
@@ -49,7 +49,7 @@ public sealed class AlertJournalFailureTests : AlertsActorTestBase
         restarted.RegisterNode("web-3", "id-3");
         restarted.SendSample(0.98, "id-3");
         WaitUntil(() => restarted.GetAllAlerts() is
-            [{ Id: "a1", State: AlertState.Resolved }, { Id: "a2", Acknowledged.Who: "ann" }, { Id: "a3", State: AlertState.Firing }]);
+            [{ Id: "a1", State: AlertState.Resolved }, { Id: "a2", Acknowledged.User: "ann" }, { Id: "a3", State: AlertState.Firing }]);
         restarted.SendSample(0.5, "id-3");
         WaitForNotifications(channel, 5);
         Assert.Equal(channel.Attempted.Distinct(), channel.Attempted);

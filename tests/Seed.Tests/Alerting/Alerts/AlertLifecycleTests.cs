@@ -124,10 +124,11 @@ public sealed class AlertLifecycleTests
     public void Acknowledgment_suppresses_reminders_and_escalation()
     {
         var scenario = CreateFiringScenario();
-        Assert.IsType<OperatorDone>(scenario.Acknowledge("a1"));
+        Assert.IsType<CommandSucceeded>(scenario.Acknowledge("a1"));
         scenario.Advance(3 * 3600, stepMs: 1000);
         Assert.Single(scenario.Notifications);
-        Assert.Contains(scenario.EngineState.AuditLog, d => d is { What: "acknowledged a1", Word.Who: "ann", Word.Why: "on it" });
+        Assert.Contains(scenario.EngineState.AuditLog,
+            d => d is { Description: "acknowledged a1", Attribution.User: "ann", Attribution.Reason: "on it" });
         scenario.Acknowledge("a1", undo: true);
         scenario.Advance(10);
         Assert.Contains(NotificationKind.Escalation, GetNotificationKinds(scenario, "boss"));
@@ -145,22 +146,22 @@ public sealed class AlertLifecycleTests
     }
 
     [Fact]
-    public void Silence_expires_on_time_when_the_clock_is_set_back()
+    public void Mute_expires_on_time_when_the_clock_is_set_back()
     {
         var scenario = CreateScenario();
-        Assert.IsType<OperatorDone>(scenario.AddSilence(TimeSpan.FromMinutes(10), rule: "disk"));
+        Assert.IsType<CommandSucceeded>(scenario.AddMute(TimeSpan.FromMinutes(10), rule: "disk"));
         scenario.SetDiskUsage("web-1", 0.95).Advance(500);
         Assert.Empty(scenario.Notifications);
-        Assert.True(scenario.GetSuppressions().ToView(scenario.GetAlert("a1")).SilencedUntilMs > 0);
+        Assert.True(scenario.GetSuppressions().ToView(scenario.GetAlert("a1")).MutedUntilMs > 0);
         scenario.StepClock(TimeSpan.FromHours(-5)).Advance(110);
         Assert.Equal([NotificationKind.Firing], GetNotificationKinds(scenario));
     }
 
     [Fact]
-    public void Restart_does_not_extend_a_silence_after_the_clock_is_set_back()
+    public void Restart_does_not_extend_a_mute_after_the_clock_is_set_back()
     {
         var scenario = CreateScenario();
-        scenario.AddSilence(TimeSpan.FromMinutes(10), rule: "disk");
+        scenario.AddMute(TimeSpan.FromMinutes(10), rule: "disk");
         scenario.SetDiskUsage("web-1", 0.95).Advance(60).StepClock(TimeSpan.FromDays(-1)).Restart(TimeSpan.Zero, snapshot: true)
             .Advance(605);
         Assert.Equal([NotificationKind.Firing], GetNotificationKinds(scenario));
@@ -209,13 +210,13 @@ public sealed class AlertLifecycleTests
     }
 
     [Fact]
-    public void Rejects_invalid_acknowledge_and_silence_requests()
+    public void Rejects_invalid_acknowledge_and_mute_requests()
     {
         var scenario = CreateScenario();
         Assert.Contains("alert \"a7\" not found", Assert.IsType<QueryRefused>(scenario.Acknowledge("a7")).Text, StringComparison.Ordinal);
-        Assert.IsType<QueryRefused>(scenario.AddSilence(TimeSpan.FromHours(1)));
-        Assert.IsType<QueryRefused>(scenario.AddSilence(TimeSpan.FromDays(400), rule: "disk"));
-        Assert.IsType<QueryRefused>(scenario.AddSilence(TimeSpan.FromHours(1), alert: "a9"));
+        Assert.IsType<QueryRefused>(scenario.AddMute(TimeSpan.FromHours(1)));
+        Assert.IsType<QueryRefused>(scenario.AddMute(TimeSpan.FromDays(400), rule: "disk"));
+        Assert.IsType<QueryRefused>(scenario.AddMute(TimeSpan.FromHours(1), alert: "a9"));
     }
 
     [Fact]
@@ -223,12 +224,12 @@ public sealed class AlertLifecycleTests
     {
         var scenario = new AlertScenario(AlertScenario.Receivers + "rules.away { state = down }").AddNodes("a", "b", "c");
         scenario.SetNodeState("a", AvailabilityDown).SetNodeState("b", AvailabilityDown).SetNodeState("c", AvailabilityDown).Advance(2);
-        var groupId = scenario.Notifications[0].Incident;
-        Assert.Equal(groupId, scenario.GetSuppressions().ToView(scenario.EngineState.OpenAlerts.Values.First()).Incident);
+        var groupId = scenario.Notifications[0].GroupId;
+        Assert.Equal(groupId, scenario.GetSuppressions().ToView(scenario.EngineState.OpenAlerts.Values.First()).GroupId);
         Assert.StartsWith(
-            "Acknowledged 3 alerts", Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId)).Text, StringComparison.Ordinal);
-        Assert.All(scenario.EngineState.OpenAlerts.Values, a => Assert.Equal("ann", a.Acknowledged.Who));
-        var undoResponse = Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId, undo: true));
+            "Acknowledged 3 alerts", Assert.IsType<CommandSucceeded>(scenario.Acknowledge(groupId)).Text, StringComparison.Ordinal);
+        Assert.All(scenario.EngineState.OpenAlerts.Values, a => Assert.Equal("ann", a.Acknowledged.User));
+        var undoResponse = Assert.IsType<CommandSucceeded>(scenario.Acknowledge(groupId, undo: true));
         Assert.StartsWith("Unacknowledged 3 alerts", undoResponse.Text, StringComparison.Ordinal);
     }
 }

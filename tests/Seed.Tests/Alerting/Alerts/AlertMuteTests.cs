@@ -13,7 +13,7 @@ public sealed class AlertMuteTests
     public AlertMuteTests()
     {
         _scenario.SetDiskUsage("web-1", 0.95).Advance(60);
-        Assert.IsType<OperatorDone>(_scenario.AddSilence(TimeSpan.FromHours(1), alert: "a1"));
+        Assert.IsType<CommandSucceeded>(_scenario.AddMute(TimeSpan.FromHours(1), alert: "a1"));
     }
 
     [Theory]
@@ -22,15 +22,15 @@ public sealed class AlertMuteTests
     public void Mute_of_an_alert_covers_its_recurrence_until_it_expires(bool fromSnapshot)
     {
         _scenario.SetDiskUsage("web-1", 0.1).Advance(120).Restart(TimeSpan.FromSeconds(5), fromSnapshot).Advance(60);
-        Assert.Equal("disk on web-1 (mountpoint=/)", AlertFormatter.Format(Assert.Single(ListSilences())));
+        Assert.Equal("disk on web-1 (mountpoint=/)", AlertFormatter.Format(Assert.Single(ListMutes())));
 
         _scenario.SetDiskUsage("web-1", 0.95).Advance(600);
-        Assert.Equal("s1", _scenario.GetView("a2").SilenceId);
+        Assert.Equal("s1", _scenario.GetView("a2").MuteId);
         Assert.False(WasAnnounced("a2"));
 
         _scenario.Advance(3_000, stepMs: 5_000);
         Assert.True(WasAnnounced("a2"));
-        Assert.Empty(ListSilences());
+        Assert.Empty(ListMutes());
     }
 
     [Fact]
@@ -45,10 +45,10 @@ public sealed class AlertMuteTests
     public void Mute_is_not_listed_while_its_rule_does_not_exist()
     {
         _scenario.ReloadRules(AlertScenario.Receivers + AlertScenario.Routes).Sweep().Advance(5);
-        Assert.Empty(ListSilences());
+        Assert.Empty(ListMutes());
 
         _scenario.ReloadRules(AlertScenario.Receivers + DiskRule + AlertScenario.Routes).Advance(5);
-        Assert.Single(ListSilences());
+        Assert.Single(ListMutes());
     }
 
     [Fact]
@@ -56,38 +56,38 @@ public sealed class AlertMuteTests
     {
         _scenario.SetDiskUsage("web-1", 0.1).Advance(120);
         _scenario.Evaluator.RemoveNode(_scenario.GetAlert("a1").NodeId);
-        Assert.Empty(ListSilences());
+        Assert.Empty(ListMutes());
     }
 
     [Fact]
     public void Mute_with_patterns_is_not_listed_while_its_node_is_removed()
     {
-        _scenario.AddSilence(TimeSpan.FromHours(1), rule: "di*", node: "web-2");
-        _scenario.AddSilence(TimeSpan.FromHours(1), node: "web-*");
-        _scenario.AddSilence(TimeSpan.FromHours(1), node: "not-joined-yet");
+        _scenario.AddMute(TimeSpan.FromHours(1), rule: "di*", node: "web-2");
+        _scenario.AddMute(TimeSpan.FromHours(1), node: "web-*");
+        _scenario.AddMute(TimeSpan.FromHours(1), node: "not-joined-yet");
         _scenario.Advance(1).Restart(TimeSpan.FromSeconds(5)).Advance(60);
         _scenario.Evaluator.RemoveNode(_scenario.Evaluator.Subjects.Single(node => node.Name == "web-2").Id);
-        Assert.Equal(["s1", "s3", "s4"], ListSilences().Select(silence => silence.Id).Order());
+        Assert.Equal(["s1", "s3", "s4"], ListMutes().Select(mute => mute.Id).Order());
 
         _scenario.AddNodes("web-2");
-        Assert.Contains(ListSilences(), silence => silence.Id == "s2");
+        Assert.Contains(ListMutes(), mute => mute.Id == "s2");
     }
 
     [Fact]
     public void Mute_with_patterns_is_not_listed_while_its_rule_does_not_exist()
     {
-        _scenario.AddSilence(TimeSpan.FromHours(1), rule: "di*");
-        Assert.Equal(2, ListSilences().Count);
+        _scenario.AddMute(TimeSpan.FromHours(1), rule: "di*");
+        Assert.Equal(2, ListMutes().Count);
 
         _scenario.ReloadRules(AlertScenario.Receivers + AlertScenario.Routes).Sweep().Advance(5);
-        Assert.Empty(ListSilences());
+        Assert.Empty(ListMutes());
     }
 
     [Fact]
     public void Target_is_not_removed_until_the_nodes_and_checks_are_loaded()
     {
-        var targets = new SilenceTargets(_scenario.Evaluator);
-        SilenceInfo[] silences =
+        var targets = new MuteTargets(_scenario.Evaluator);
+        MuteInfo[] mutes =
         [
             new() { Id = "node", Subject = new AlertInfo { Rule = "disk", NodeId = "db-1" } },
             new() { Id = "check", Subject = new AlertInfo { Rule = "disk", NodeId = AlertSubject.CheckPrefix + "shop" } },
@@ -104,32 +104,32 @@ public sealed class AlertMuteTests
         targets.SetChecks(["shop"]);
         Assert.Equal(["node"], GetRemoved());
 
-        IEnumerable<string> GetRemoved() => silences.Where(targets.IsRemoved).Select(silence => silence.Id);
+        IEnumerable<string> GetRemoved() => mutes.Where(targets.IsRemoved).Select(mute => mute.Id);
     }
 
     [Fact]
     public void Mute_of_an_earlier_release_is_not_listed_after_its_alert_resolves()
     {
-        _scenario.Restart(TimeSpan.FromSeconds(5), snapshot: true, snapshot => snapshot.Silences[0].Subject = null).Advance(60);
-        Assert.Single(ListSilences());
+        _scenario.Restart(TimeSpan.FromSeconds(5), snapshot: true, snapshot => snapshot.Mutes[0].Subject = null).Advance(60);
+        Assert.Single(ListMutes());
 
         _scenario.SetDiskUsage("web-1", 0.1).Advance(120);
-        Assert.Empty(ListSilences());
+        Assert.Empty(ListMutes());
     }
 
     [Fact]
     public void Muting_an_alert_again_replaces_its_end_time()
     {
-        _scenario.AddSilence(TimeSpan.FromMinutes(5), alert: "a1");
-        Assert.Equal(_scenario.WallMs + 300_000, Assert.Single(ListSilences()).UntilMs);
+        _scenario.AddMute(TimeSpan.FromMinutes(5), alert: "a1");
+        Assert.Equal(_scenario.WallMs + 300_000, Assert.Single(ListMutes()).UntilMs);
     }
 
     [Fact]
     public void Mute_can_be_ended_by_the_ID_of_a_later_occurrence()
     {
         _scenario.SetDiskUsage("web-1", 0.1).Advance(120).SetDiskUsage("web-1", 0.95).Advance(60);
-        Assert.IsType<OperatorDone>(_scenario.Lifecycle.ExpireSilence(new EndSilence { Id = "a2", Who = "ann" }, _scenario.Now));
-        Assert.Empty(ListSilences());
+        Assert.IsType<CommandSucceeded>(_scenario.Lifecycle.ExpireMute(new EndMute { Id = "a2", User = "ann" }, _scenario.Now));
+        Assert.Empty(ListMutes());
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class AlertMuteTests
         Assert.Equal("", _scenario.GetView("a1").SuppressionReason);
     }
 
-    private List<SilenceInfo> ListSilences() => [.. _scenario.GetSuppressions().ListSilences()];
+    private List<MuteInfo> ListMutes() => [.. _scenario.GetSuppressions().ListMutes()];
 
-    private bool WasAnnounced(string id) => _scenario.GetView(id).Told.Count > 0;
+    private bool WasAnnounced(string id) => _scenario.GetView(id).Notified.Count > 0;
 }

@@ -31,7 +31,7 @@ public sealed class AlertPropertyTests
         ["switch off"] = (scenario, node) => scenario.SetNodeState(node, AvailabilityExpectedOff),
         ["maintain"] = (scenario, node) => scenario.SetMaintenance(node, TimeSpan.FromSeconds(15)),
         ["acknowledge"] = (scenario, _) => scenario.Acknowledge(scenario.EngineState.OpenAlerts.Keys.FirstOrDefault("none")),
-        ["silence"] = (scenario, node) => scenario.AddSilence(TimeSpan.FromSeconds(25), node: node),
+        ["silence"] = (scenario, node) => scenario.AddMute(TimeSpan.FromSeconds(25), node: node),
         ["set the clock back"] = (scenario, _) => scenario.StepClock(TimeSpan.FromHours(-3)),
         ["set the clock forward"] = (scenario, _) => scenario.StepClock(TimeSpan.FromHours(3)),
         ["restart"] = (scenario, _) => scenario.Restart(TimeSpan.Zero),
@@ -39,7 +39,7 @@ public sealed class AlertPropertyTests
     };
 
     [Fact]
-    public void Only_fired_alerts_resolve_notifications_are_unique_and_silences_expire_on_time()
+    public void Only_fired_alerts_resolve_notifications_are_unique_and_mutes_expire_on_time()
     {
         var step = from operation in Gen.Elements(Operations.Keys.ToArray())
                    from node in Gen.Elements(NodeNames)
@@ -48,23 +48,23 @@ public sealed class AlertPropertyTests
         Prop.ForAll(Gen.NonEmptyListOf(step).ToArbitrary(), steps =>
         {
             var scenario = new AlertScenario(Rules).AddNodes(NodeNames).Advance(2);
-            var silencedUntil = new Dictionary<string, long>();
+            var mutedUntil = new Dictionary<string, long>();
             var elapsedMs = 0L;
             foreach (var (operation, node, seconds) in steps)
             {
                 Operations[operation](scenario, node);
-                silencedUntil.TryAdd("s" + scenario.EngineState.LastSilenceNumber, elapsedMs + 25_000);
+                mutedUntil.TryAdd("s" + scenario.EngineState.LastMuteNumber, elapsedMs + 25_000);
                 scenario.Advance(seconds);
                 elapsedMs += seconds * 1000L;
-                AssertInvariants(scenario, silencedUntil, elapsedMs);
+                AssertInvariants(scenario, mutedUntil, elapsedMs);
             }
 
             scenario.Advance(120);
-            AssertInvariants(scenario, silencedUntil, elapsedMs + 120_000);
+            AssertInvariants(scenario, mutedUntil, elapsedMs + 120_000);
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300));
     }
 
-    private static void AssertInvariants(AlertScenario scenario, Dictionary<string, long> silencedUntil, long elapsedMs)
+    private static void AssertInvariants(AlertScenario scenario, Dictionary<string, long> mutedUntil, long elapsedMs)
     {
         var fired = new HashSet<string>();
         foreach (var e in scenario.Journal)
@@ -93,9 +93,9 @@ public sealed class AlertPropertyTests
         }
 
         Assert.Equal(scenario.Notifications.Count, scenario.Notifications.Select(p => p.Key).Distinct().Count());
-        foreach (var (id, until) in silencedUntil)
+        foreach (var (id, until) in mutedUntil)
         {
-            Assert.False(elapsedMs > until + 500 && scenario.EngineState.Silences.ContainsKey(id), $"silence {id} did not expire");
+            Assert.False(elapsedMs > until + 500 && scenario.EngineState.Mutes.ContainsKey(id), $"silence {id} did not expire");
         }
     }
 }

@@ -72,6 +72,6 @@ public sealed class AlertQualifierTests
     private static MetricDescriptor Describe(string metric, string attributes) => MetricDescriptor.Of(
         metric, "1", MetricKind.Gauge, 0, [.. attributes.Split(' ').Select(pair => pair.Split('=')).Select(pair => (pair[0], pair[1]))]);
 
-    private static string FormatBody(AlertScenario scenario, PagePlanned planned) =>
+    private static string FormatBody(AlertScenario scenario, NotificationPlanned planned) =>
         NotificationTextFormatter.FormatBody(NotificationBuilder.Build(planned, scenario.EngineState), maxAlerts: 10);
 }

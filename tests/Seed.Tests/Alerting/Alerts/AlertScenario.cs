@@ -84,7 +84,7 @@ internal sealed class AlertScenario
     public IReadOnlyList<IMessage> Journal => _journal;
 
     /// <summary>Gets all scheduled notifications, across restarts.</summary>
-    public IReadOnlyList<PagePlanned> Notifications => [.. _journal.OfType<PagePlanned>()];
+    public IReadOnlyList<NotificationPlanned> Notifications => [.. _journal.OfType<NotificationPlanned>()];
 
     /// <summary>
     /// Gets or sets the result of each attempt. If it is null, the attempt stays in flight until <see cref="Answer"/> is called.
@@ -131,7 +131,7 @@ internal sealed class AlertScenario
 
     public AlertScenario SetCheckState(string name, AvailabilityState state, string node = "", CheckWarning? warning = null)
     {
-        var status = new NodeStanding { State = state, SinceMs = WallMs, Reason = "refused" };
+        var status = new NodeStatus { State = state, SinceMs = WallMs, Reason = "refused" };
         _engine.Apply(new CheckStatusChanged(name, new Dictionary<string, string>(), node, status) { Warning = warning }, Now);
         return this;
     }
@@ -322,8 +322,8 @@ internal sealed class AlertScenario
     /// <summary>Completes the most recently started remediation.</summary>
     public AlertScenario CompleteRemediation(int exitCode = 0, string outcome = "active (running)")
     {
-        var started = _journal.OfType<MachineAction>().Last();
-        Lifecycle.Emit(new MachineAction(started) { EndedMs = WallMs, ExitCode = exitCode, Outcome = outcome }, Now);
+        var started = _journal.OfType<ActionRecord>().Last();
+        Lifecycle.Emit(new ActionRecord(started) { EndedMs = WallMs, ExitCode = exitCode, Outcome = outcome }, Now);
         _engine.MarkChanged();
         return this;
     }
@@ -331,11 +331,11 @@ internal sealed class AlertScenario
     /// <summary>Records a completed operator action on a node.</summary>
     public AlertScenario RecordOperatorAction(string node, string command, string target)
     {
-        var annotation = new AlertWord { Who = "ann", TimeMs = WallMs };
-        var action = new MachineAction
+        var annotation = new Attribution { User = "ann", TimeMs = WallMs };
+        var action = new ActionRecord
         {
             Id = (ulong)WallMs,
-            Word = annotation,
+            Attribution = annotation,
             NodeId = node,
             Verb = command,
             Target = target,
@@ -352,18 +352,18 @@ internal sealed class AlertScenario
     }
 
     public object Acknowledge(string id, bool undo = false) =>
-        _engine.ExecuteCommand(new AckAlert { Id = id, Who = "ann", Why = "on it", Undo = undo }, Now);
+        _engine.ExecuteCommand(new AckAlert { Id = id, User = "ann", Reason = "on it", Undo = undo }, Now);
 
-    public object AddSilence(TimeSpan duration, string rule = "", string node = "", string alert = "")
+    public object AddMute(TimeSpan duration, string rule = "", string node = "", string alert = "")
     {
         var ms = (long)duration.TotalMilliseconds;
         return _engine.ExecuteCommand(
-            new SetSilence { Rule = rule, Node = node, AlertId = alert, ForMs = ms, Who = "ann", Why = "noise" }, Now);
+            new SetMute { Rule = rule, Node = node, AlertId = alert, ForMs = ms, User = "ann", Reason = "noise" }, Now);
     }
 
     public AlertInfo GetAlert(string id) => EngineState.Find(id) ?? throw new InvalidOperationException($"Alert {id} not found.");
 
-    public object EndSilence(string id) => _engine.ExecuteCommand(new EndSilence { Id = id, Who = "ann" }, Now);
+    public object EndMute(string id) => _engine.ExecuteCommand(new EndMute { Id = id, User = "ann" }, Now);
 
     public AlertScenario SetIsolation(bool hasLostPeers, bool hasLostAgents = false)
     {
@@ -403,12 +403,12 @@ internal sealed class AlertScenario
 
         var events = _engine.DrainEvents();
         _journal.AddRange(events);
-        Release(events.OfType<PagePlanned>(), isNew: true);
+        Release(events.OfType<NotificationPlanned>(), isNew: true);
         while (_engine.StartDueAttempts(Now) is { Count: > 0 } attempts)
         {
             foreach (var attempt in attempts)
             {
-                List<PagePlanned> parts = [.. attempt.Select(queued => queued.Planned)];
+                List<NotificationPlanned> parts = [.. attempt.Select(queued => queued.Planned)];
                 Send(new SendNotification(NotificationBuilder.Build(parts, EngineState, ""), [.. parts.Select(part => part.Key)]));
             }
         }
@@ -416,7 +416,7 @@ internal sealed class AlertScenario
         _journal.AddRange(_engine.DrainEvents());
     }
 
-    private void Release(IEnumerable<PagePlanned> notifications, bool isNew)
+    private void Release(IEnumerable<NotificationPlanned> notifications, bool isNew)
     {
         foreach (var planned in notifications)
         {
@@ -446,8 +446,8 @@ internal sealed class AlertScenario
     {
         var engine = new AlertEngine(alertsState, Now, _failureLog, new Random(1)) { Ids = Ids };
         engine.Evaluator.SetRules(Rules, Now);
-        engine.SilenceTargets.AreNodesLoaded = true;
-        engine.SilenceTargets.SetChecks([]);
+        engine.MuteTargets.AreNodesLoaded = true;
+        engine.MuteTargets.SetChecks([]);
         return engine;
     }
 
@@ -460,7 +460,7 @@ internal sealed class AlertScenario
     private void PublishStatus(string name)
     {
         var (state, since, maintenance) = _statuses[name];
-        var status = new NodeStanding { State = state, SinceMs = since, Reason = "simulated failure", MaintenanceUntilMs = maintenance };
+        var status = new NodeStatus { State = state, SinceMs = since, Reason = "simulated failure", MaintenanceUntilMs = maintenance };
         _engine.Apply(new NodeStatusChanged(name, null, status), Now);
     }
 

@@ -24,7 +24,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
             alert.NodeId = Guid.NewGuid().ToString();
             alert.Instance = "mountpoint=/var/lib/postgresql";
             alert.Metric = "system.filesystem.utilization";
-            alert.Incident = "i1";
+            alert.GroupId = "i1";
             state.Apply(new AlertFired { Alert = alert }, Now);
         }
 
@@ -59,7 +59,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     public void A_storm_does_not_hide_other_nodes_or_acknowledged_alerts()
     {
         var suppressions = CreateAlertStorm(AlertState.Firing);
-        suppressions.State.Apply(new AlertAcknowledged { Id = "a1", Word = new AlertWord() }, Now);
+        suppressions.State.Apply(new AlertAcknowledged { Id = "a1", Attribution = new Attribution() }, Now);
 
         var frame = CreateFrame(suppressions);
 
@@ -113,7 +113,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         var log = new EventLog();
         var query = log.CreateAlertsQuery(5_000, 10_000);
 
-        log.AppendAlerts(query, (AlertsAnswer)AlertHistoryQuery.Execute(query, suppressions));
+        log.AppendAlerts(query, (AlertsResponse)AlertHistoryQuery.Execute(query, suppressions));
 
         Assert.Equal("resolved", Assert.Single(log.Lines).ToLabel);
         Assert.False(log.HasOmittedAlerts);
@@ -123,9 +123,9 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     public void The_history_filter_matches_the_group_of_an_open_alert()
     {
         var suppressions = CreateAlertStorm(AlertState.Firing);
-        suppressions.State.Apply(new IncidentJoined { Id = "i1", Alerts = { "a2" } }, Now);
+        suppressions.State.Apply(new AlertsGrouped { Id = "i1", Alerts = { "a2" } }, Now);
 
-        var history = (AlertsAnswer)AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs, Filter = "i1" }, suppressions);
+        var history = (AlertsResponse)AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs, Filter = "i1" }, suppressions);
 
         Assert.Equal("a2", Assert.Single(history.Alerts).Id);
     }
@@ -138,7 +138,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     {
         var query = new AlertsQuery { ToMs = Now.WallMs, Filter = filter, ResolvedOnly = resolvedOnly };
 
-        var history = (AlertsAnswer)AlertHistoryQuery.Execute(query, CreateAlertStorm(AlertState.Firing));
+        var history = (AlertsResponse)AlertHistoryQuery.Execute(query, CreateAlertStorm(AlertState.Firing));
 
         Assert.Equal((listedCount, omittedCount), (history.Alerts.Count, history.Omitted));
     }
@@ -163,7 +163,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         table.Update(suppressions, "", Now.WallMs);
         var previous = table.OpenAlerts.Alerts!;
         suppressions.State.Apply(new AlertChanged { Id = "a1", State = AlertState.Firing, Text = "changed" }, Now);
-        suppressions.State.Apply(new IncidentJoined { Id = "i1", Alerts = { "a2" } }, Now);
+        suppressions.State.Apply(new AlertsGrouped { Id = "i1", Alerts = { "a2" } }, Now);
 
         table.Update(suppressions, "", Now.WallMs);
 
@@ -198,7 +198,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
 
         Assert.Equal("a0", Assert.Single(frame.Alerts).Id);
         Assert.Equal(new AlertCounts { Warning = 1 }, frame.Counts);
-        Assert.Equal("a0", Assert.Single(Assert.IsType<AlertsAnswer>(history).Alerts).Id);
+        Assert.Equal("a0", Assert.Single(Assert.IsType<AlertsResponse>(history).Alerts).Id);
     }
 
     private static AlertsFrame CreateFrame(AlertSuppressions suppressions)

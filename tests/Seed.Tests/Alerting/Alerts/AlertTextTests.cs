@@ -153,7 +153,7 @@ public sealed class AlertTextTests
         Assert.Equal(["i1", "", "i1", "i1"], scenario.Notifications.Select(GetIncident));
         Assert.Empty(scenario.EngineState.Notifications.Groups);
 
-        string GetIncident(PagePlanned planned)
+        string GetIncident(NotificationPlanned planned)
         {
             var json = NotificationJsonSerializer.Serialize(NotificationBuilder.Build(planned, scenario.EngineState));
             return (string)System.Text.Json.Nodes.JsonNode.Parse(json)!["incident"]!;
@@ -174,7 +174,7 @@ public sealed class AlertTextTests
     }
 
     private static CheckStatusChanged CreateCheck(AvailabilityState state) =>
-        new("check-21", new Dictionary<string, string>(), "", new NodeStanding { State = state, Reason = "status 502" })
+        new("check-21", new Dictionary<string, string>(), "", new NodeStatus { State = state, Reason = "status 502" })
         {
             Title = "官网首页",
             Target = "https://shop.example/",

@@ -25,20 +25,20 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         Assert.Equal("critical: web-1: / is 95% full", notification.Title);
         Assert.Equal("a1", Assert.Single(notification.Alerts).Id);
         kit.ConfirmDelivery(notification);
-        WaitUntil(() => kit.GetFrame() is { Alerts: [{ Told.Count: > 0 }] });
+        WaitUntil(() => kit.GetFrame() is { Alerts: [{ Notified.Count: > 0 }] });
 
         var frame = kit.GetFrame();
         var alert = Assert.Single(frame.Alerts);
         Assert.Equal(("a1", AlertState.Firing, "web-1"), (alert.Id, alert.State, alert.Node));
         Assert.Equal(1, frame.Counts.Critical);
-        Assert.Equal(["ops"], alert.Told);
+        Assert.Equal(["ops"], alert.Notified);
 
         Assert.Contains(
-            "Acknowledged a1", kit.Ask<OperatorDone>(new AckAlert { Id = "a1", Who = "ann" }).Text, StringComparison.Ordinal);
+            "Acknowledged a1", kit.Ask<CommandSucceeded>(new AckAlert { Id = "a1", User = "ann" }).Text, StringComparison.Ordinal);
         var pull = new AlertsPull { SeedIncarnation = frame.SeedIncarnation, KnownVersion = frame.Version, MaxWaitMs = 5_000 };
         var next = kit.Ask<AlertsFrame>(pull);
         Assert.False(next.Full);
-        Assert.Equal("ann", Assert.Single(next.Alerts).Acknowledged.Who);
+        Assert.Equal("ann", Assert.Single(next.Alerts).Acknowledged.User);
         Assert.Equal(1, next.Counts.Acknowledged);
     }
 
@@ -52,16 +52,16 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         b.AwaitRecovery();
 
         a.Alerts.Tell(new PeerConnected("b", link.Ref), ActorRefs.NoSender);
-        ExpectMessage(message => message.All is not null);
+        ExpectMessage(message => message.Full is not null);
         b.Alerts.Tell(new PeerConnected("a", link.Ref), ActorRefs.NoSender);
 
         b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
         a.Alerts.Tell(new PeerMessage("b", ExpectMessage(message => message.SnapshotRequested)), ActorRefs.NoSender);
-        b.Alerts.Tell(new PeerMessage("a", ExpectMessage(message => message.All is not null)), ActorRefs.NoSender);
+        b.Alerts.Tell(new PeerMessage("a", ExpectMessage(message => message.Full is not null)), ActorRefs.NoSender);
 
         Assert.Equal("a1", Assert.Single(b.GetAllAlerts()).Id);
 
-        AlertsSaid ExpectMessage(Predicate<AlertsSaid> isMatch) => link.FishForMessage(isMatch, TimeSpan.FromSeconds(90));
+        AlertsUpdate ExpectMessage(Predicate<AlertsUpdate> isMatch) => link.FishForMessage(isMatch, TimeSpan.FromSeconds(90));
     }
 
     [Fact]
@@ -161,12 +161,12 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         var kit = Start();
         kit.Answer(kit.FireDiskAlert(), DeliveryResult.Rejected("refused"));
         Assert.Equal("boss", kit.ExpectNotification().Receiver);
-        Assert.Equal("refused", Assert.Single(kit.GetFrame().Troubles).Error);
+        Assert.Equal("refused", Assert.Single(kit.GetFrame().ReceiverErrors).Error);
 
-        kit.Alerts.Tell(new AlertsSaid { Tested = new ReceiverTested { Receiver = "ops", Recipients = { "" } } }, ActorRefs.NoSender);
+        kit.Alerts.Tell(new AlertsUpdate { Tested = new ReceiverTested { Receiver = "ops", Recipients = { "" } } }, ActorRefs.NoSender);
         kit.ConfirmDelivery(kit.ExpectNotification());
 
-        WaitUntil(() => kit.GetFrame() is { Troubles.Count: 0, Counts.Critical: 1 });
+        WaitUntil(() => kit.GetFrame() is { ReceiverErrors.Count: 0, Counts.Critical: 1 });
     }
 
     [Fact]
@@ -179,9 +179,9 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         var rejected = a.FireDiskAlert();
         a.Answer(rejected, DeliveryResult.Rejected("refused"));
         Assert.Equal("boss", a.ExpectNotification().Receiver);
-        WaitUntil(() => b.GetFrame().Troubles is [{ Receiver: "ops", Error: "refused" }]);
+        WaitUntil(() => b.GetFrame().ReceiverErrors is [{ Receiver: "ops", Error: "refused" }]);
 
-        b.Alerts.Tell(new AlertsSaid { Tested = new ReceiverTested { Receiver = "ops", Recipients = { "" } } }, ActorRefs.NoSender);
+        b.Alerts.Tell(new AlertsUpdate { Tested = new ReceiverTested { Receiver = "ops", Recipients = { "" } } }, ActorRefs.NoSender);
 
         Assert.Equal(rejected.Key, a.ExpectNotification().Key);
     }
@@ -195,7 +195,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         // The follower shows the same alert with the same ID and sends no notifications.
         b.SendSample(0.97);
         a.ConfirmDelivery(sent);
-        WaitUntil(() => b.GetFrame() is { Counts.Critical: 1, Alerts: [{ Id: "a1", Told: ["ops"] }] });
+        WaitUntil(() => b.GetFrame() is { Counts.Critical: 1, Alerts: [{ Id: "a1", Notified: ["ops"] }] });
 
         // After failover, the new leader sends the resolution and does not resend the delivered notification.
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
@@ -212,7 +212,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     {
         var (a, b) = StartLeaderAndFollower();
         var sent = a.FireDiskAlert();
-        WaitUntil(() => b.GetFrame() is { Alerts: [{ Told: [], Deliveries: [{ State: DeliveryState.Sending }] }] });
+        WaitUntil(() => b.GetFrame() is { Alerts: [{ Notified: [], Deliveries: [{ State: DeliveryState.Sending }] }] });
         b.Alerts.Tell(new LeaderElected("b", null), ActorRefs.NoSender);
         Assert.Equal(sent.Key, b.ExpectNotification().Key);
     }
@@ -235,21 +235,21 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     [Fact]
     public void Reelected_leader_drops_pending_notifications_delivered_by_another_seed()
     {
-        var peerMessages = new ConcurrentQueue<AlertsSaid>();
+        var peerMessages = new ConcurrentQueue<AlertsUpdate>();
         var seed = Start();
         seed.RegisterNode();
         seed.Alerts.Tell(new PeerConnected("b", new FakePeers(peerMessages.Enqueue)), ActorRefs.NoSender);
         seed.SendSample(0.95);
         var sent = seed.ExpectNotification();
-        WaitUntil(() => seed.GetFrame() is { Alerts: [{ Told: [], Deliveries: [{ State: DeliveryState.Sending }] }] });
+        WaitUntil(() => seed.GetFrame() is { Alerts: [{ Notified: [], Deliveries: [{ State: DeliveryState.Sending }] }] });
 
         seed.Alerts.Tell(new LeaderElected("b", RemoteAddress), ActorRefs.NoSender);
-        seed.Alerts.Tell(new PeerMessage("b", new AlertsSaid { All = new AlertsSnapshot() }), ActorRefs.NoSender);
+        seed.Alerts.Tell(new PeerMessage("b", new AlertsUpdate { Full = new AlertsSnapshot() }), ActorRefs.NoSender);
         peerMessages.Clear();
         seed.Alerts.Tell(new LeaderElected("a", null), ActorRefs.NoSender);
 
-        WaitUntil(() => peerMessages.Any(s => s.All is not null));
-        Assert.Empty(peerMessages.First(s => s.All is not null).All.Pages);
+        WaitUntil(() => peerMessages.Any(s => s.Full is not null));
+        Assert.Empty(peerMessages.First(s => s.Full is not null).Full.Notifications);
     }
 
     [Fact]
@@ -260,10 +260,10 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
         var thisMonth = ReportPeriod.FromTimestamp(
             ReportPeriodKind.Month, TimeZoneInfo.Utc, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        var sent = new ReportsTold { Receiver = "ops", UntilMs = thisMonth.Previous.FromMs };
+        var sent = new ReportsSent { Receiver = "ops", UntilMs = thisMonth.Previous.FromMs };
         b.AwaitRecovery();
         b.Alerts.Tell(
-            new PeerMessage("a", new AlertsSaid { All = new AlertsSnapshot { Reports = { sent } } }), ActorRefs.NoSender);
+            new PeerMessage("a", new AlertsUpdate { Full = new AlertsSnapshot { Reports = { sent } } }), ActorRefs.NoSender);
         b.ReportProbe.ExpectMsg<QuotasUpdated>(TimeSpan.FromSeconds(30));
         b.ReportProbe.ExpectNoMsg(TimeSpan.FromMilliseconds(500));
 
@@ -294,8 +294,8 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     }
 
     /// <summary>Intercepts the replication messages that the alerts actor sends to peer seeds.</summary>
-    private sealed class FakePeers(Action<AlertsSaid> onMessage) : ICanTell
+    private sealed class FakePeers(Action<AlertsUpdate> onMessage) : ICanTell
     {
-        public void Tell(object message, IActorRef? sender) => onMessage((AlertsSaid)message);
+        public void Tell(object message, IActorRef? sender) => onMessage((AlertsUpdate)message);
     }
 }

@@ -88,14 +88,14 @@ internal sealed class AlertsTestKit : AkkaTestKit
         Answer(notification, DeliveryResult.Delivered());
 
         // The response to this request is sent only after all earlier events are persisted.
-        Ask<OperatorDone>(new SetSilence { Rule = "none", ForMs = 1 });
+        Ask<CommandSucceeded>(new SetMute { Rule = "none", ForMs = 1 });
     }
 
     public void RegisterNode(string name = "web-1", string id = "id-1")
     {
         // Samples sent before recovery completes are dropped, and tests do not resend them every second as agents do.
         AwaitRecovery();
-        var status = new NodeStanding { State = AvailabilityUp };
+        var status = new NodeStatus { State = AvailabilityUp };
         Alerts.Tell(new NodeStatusChanged(id, new NodeIdentity { Name = name }, status), ActorRefs.NoSender);
     }
 
@@ -123,7 +123,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
     public AlertsFrame GetFrame() => Ask<AlertsFrame>(new AlertsPull());
 
     /// <summary>Returns all alerts, including resolved ones.</summary>
-    public IReadOnlyList<AlertInfo> GetAllAlerts() => Ask<AlertsAnswer>(new AlertsQuery { ToMs = long.MaxValue }).Alerts;
+    public IReadOnlyList<AlertInfo> GetAllAlerts() => Ask<AlertsResponse>(new AlertsQuery { ToMs = long.MaxValue }).Alerts;
 
     public T Ask<T>(object request) => Alerts.Ask<T>(request, Timeout).Result;
 

@@ -68,13 +68,13 @@ public sealed class CheckAlertTests
     }
 
     [Fact]
-    public void Node_maintenance_and_silences_suppress_check_alerts_and_removal_resolves_them()
+    public void Node_maintenance_and_mutes_suppress_check_alerts_and_removal_resolves_them()
     {
         var scenario = new AlertScenario(Rules).AddNodes("web-1").SetMaintenance("web-1", TimeSpan.FromMinutes(5)).Advance(3);
         scenario.SetCheckState("shop", AvailabilityDown, node: "web-1").Advance(30);
         Assert.Empty(scenario.Notifications);
 
-        scenario.AddSilence(TimeSpan.FromHours(1), node: "mail*");
+        scenario.AddMute(TimeSpan.FromHours(1), node: "mail*");
         scenario.SetCheckState("mail-1", AvailabilityDown).Advance(30);
         Assert.Empty(scenario.Notifications);
         Assert.Equal(2, scenario.EngineState.OpenAlerts.Count);

@@ -41,7 +41,7 @@ public sealed class CollectorErrorTests
     public void The_fields_of_an_error_decide_which_source_failed(string owner, string collector, string subject, string text, bool failed)
     {
         var metric = MetricDescriptor.Of("container.memory.working_set", "By", MetricKind.Gauge, 0, (owner, "shop"));
-        var sampled = new NodeSampleReceived("n1", 1, Schema, new Sample(0, [1], []), new NodeVitals())
+        var sampled = new NodeSampleReceived("n1", 1, Schema, new Sample(0, [1], []), new NodeSummary())
         {
             CollectorErrors = CollectorErrorReader.Read([new() { Collector = collector, Subject = subject, Text = text }], [text], Schema),
         };

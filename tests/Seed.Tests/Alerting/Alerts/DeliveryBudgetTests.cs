@@ -45,7 +45,7 @@ public sealed class DeliveryBudgetTests
         state.Load(new AlertsSnapshot { Alerts = { CreateAlerts(1_000, AlertState.Resolved, receiverCount) } }, Now);
         var suppressions = new AlertSuppressions(state, RuleSet.Empty, [], _ => null, new Dictionary<string, long>(), Now);
 
-        var history = (AlertsAnswer)AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs }, suppressions);
+        var history = (AlertsResponse)AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs }, suppressions);
 
         Assert.InRange(history.CalculateSize(), 1, MaxFrameBytes * 7 / 8);
         Assert.Equal((listsAll, 1_000, "a999"), (history.Omitted == 0, history.Alerts.Count + history.Omitted, history.Alerts[^1].Id));

@@ -33,7 +33,7 @@ public sealed class DeviceAlertTests
     {
         Report("hw.status", 1);
         var checks = new ChecksScenario($"ups-1 {{ snmp = ups.example, community = public, exclude-mibs = {mib} }}", "a");
-        _scenario.Apply(checks.Engine.Services["ups-1"].ToStatusChange(_scenario.WallMs));
+        _scenario.Apply(checks.Engine.Checks["ups-1"].ToStatusChange(_scenario.WallMs));
         Report("system.uptime", 1);
         Assert.Equal(expectedOpenAlerts, _scenario.EngineState.OpenAlerts.Count);
     }

@@ -68,7 +68,7 @@ public sealed class EphemeralNodeAlertTests
     {
         foreach (var name in names)
         {
-            var status = new NodeStanding { State = state, SinceMs = _scenario.WallMs, Ephemeral = true };
+            var status = new NodeStatus { State = state, SinceMs = _scenario.WallMs, Ephemeral = true };
             _scenario.Apply(new NodeStatusChanged(name, new NodeIdentity { Name = name }, status)
             {
                 PoolMember = new NodePresence("web-*", state, _scenario.WallMs, _mayBeOff),

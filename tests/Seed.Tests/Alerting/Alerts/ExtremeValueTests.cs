@@ -16,7 +16,7 @@ public sealed class ExtremeValueTests
 
     /// <summary>Excludes the conditions on states, which have no value, and queries, which have their own test.</summary>
     public static TheoryData<string> SeriesConditions =>
-        [.. ConditionCatalog.Keys.Except(["state", "service", ServiceWarningCondition.Key, QueryCondition.Key])];
+        [.. ConditionCatalog.Keys.Except(["state", "service", CheckWarningCondition.Key, QueryCondition.Key])];
 
     [Theory]
     [InlineData(double.PositiveInfinity, "s", "+Inf")]
@@ -34,7 +34,7 @@ public sealed class ExtremeValueTests
         [
             Quantity.Say(value, unit),
             PanelUnits.Format(value, unit),
-            Durations.Say((long)value),
+            Durations.Format((long)value),
             PrometheusJsonWriter.FormatValue(value),
             Quantity.Measure(value, unit, buffer).ToString(),
             Quantity.Summary(value, unit, buffer).ToString(),

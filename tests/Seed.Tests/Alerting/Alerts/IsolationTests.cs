@@ -54,7 +54,7 @@ public sealed class IsolationTests
     public void A_failure_that_a_job_has_reported_is_not_delayed()
     {
         var scenario = AlertScenario.WithOpsRoute("rules.service-down { service = down, for = 5s, clear-for = 5s }");
-        var status = new NodeStanding { State = AvailabilityDown, SinceMs = scenario.WallMs };
+        var status = new NodeStatus { State = AvailabilityDown, SinceMs = scenario.WallMs };
         scenario.SetIsolation(hasLostPeers: true).SetIsolation(hasLostPeers: false);
 
         scenario.Apply(new CheckStatusChanged("backup", new Dictionary<string, string>(), "", status) { IsFailureReported = true });

@@ -63,7 +63,7 @@ public sealed class NodeLeftTests
         var now = new ClockReading(100 * DayMs, 0);
         var engine = new AlertEngine(new AlertsState(), now, TestFailureLog.Strict, new Random(1));
         engine.Evaluator.SetRules(RuleSetReader.Read(HoconReader.Read(DefaultRules, "rules.conf")), now);
-        var status = new NodeStanding { State = AvailabilityLeft, SinceMs = 70 * DayMs };
+        var status = new NodeStatus { State = AvailabilityLeft, SinceMs = 70 * DayMs };
         engine.Apply(new NodeStatusChanged("a", new NodeIdentity { Name = "a" }, status) { LeftBeforeUpgrade = leftBeforeUpgrade }, now);
         engine.Tick(new ClockReading(101 * DayMs, DayMs));
         Assert.Equal(expectedAlerts, engine.State.OpenAlerts.Count);
@@ -73,11 +73,11 @@ public sealed class NodeLeftTests
     public void Departure_cutoff_is_set_once_and_survives_a_snapshot()
     {
         var membership = new MembershipState();
-        membership.Apply(new SeedWatched { TimeMs = 10 * DayMs });
+        membership.Apply(new SeedLivenessMarker { TimeMs = 10 * DayMs });
         var cutoffMs = membership.GetDepartureCutoffMs(20 * DayMs);
         Assert.Equal((20 * DayMs) - 3_600_000, cutoffMs);
 
-        membership.Apply(new SeedWatched { TimeMs = 20 * DayMs, DepartureCutoffMs = cutoffMs });
+        membership.Apply(new SeedLivenessMarker { TimeMs = 20 * DayMs, DepartureCutoffMs = cutoffMs });
         var restored = new MembershipState();
         restored.Load(membership.ToSnapshot(20 * DayMs));
         Assert.Equal(cutoffMs, restored.GetDepartureCutoffMs(30 * DayMs));

@@ -30,9 +30,9 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
     [Fact]
     public void Replicates_message_IDs_to_peer_seeds()
     {
-        var accepted = new PageTaken { Key = "i1-5/ops/1", MessageId = "m1" };
+        var accepted = new NotificationCompleted { Key = "i1-5/ops/1", MessageId = "m1" };
 
-        var update = AlertsSaid.Parser.ParseFrom(AlertReplicationMapper.ToMessage([accepted]).ToByteArray());
+        var update = AlertsUpdate.Parser.ParseFrom(AlertReplicationMapper.ToMessage([accepted]).ToByteArray());
 
         Assert.Equal([accepted], AlertReplicationMapper.GetEvents(update));
     }

@@ -33,9 +33,9 @@ public sealed class RenamedNodeAlertTests
     }
 
     [Fact]
-    public void A_silence_follows_its_node_when_two_names_are_swapped()
+    public void A_mute_follows_its_node_when_two_names_are_swapped()
     {
-        _scenario.AddSilence(TimeSpan.FromHours(1), node: "WEB-1");
+        _scenario.AddMute(TimeSpan.FromHours(1), node: "WEB-1");
         Rename("web-1", "web-2");
         Rename("web-2", "web-1");
 
@@ -45,9 +45,9 @@ public sealed class RenamedNodeAlertTests
     }
 
     [Fact]
-    public void A_rename_that_alerting_missed_moves_the_alert_and_its_silence()
+    public void A_rename_that_alerting_missed_moves_the_alert_and_its_mute()
     {
-        _scenario.AddSilence(TimeSpan.FromHours(1), node: "web-1");
+        _scenario.AddMute(TimeSpan.FromHours(1), node: "web-1");
         _scenario.SetDiskUsage("web-1", 0.95).Advance(3);
         Rename("web-1", "shop");
         _scenario.Evaluator.PreviousNames.Clear();
@@ -59,22 +59,22 @@ public sealed class RenamedNodeAlertTests
     [Fact]
     public void A_check_with_the_same_name_as_the_node_stays_muted()
     {
-        _scenario.SetCheckState("web-1", AvailabilityUp).AddSilence(TimeSpan.FromHours(1), node: "web-1");
+        _scenario.SetCheckState("web-1", AvailabilityUp).AddMute(TimeSpan.FromHours(1), node: "web-1");
         Rename("web-1", "shop");
 
-        var silences = _scenario.Advance(10).EngineState.Silences.Values.Select(silence => silence.Info).ToList();
+        var mutes = _scenario.Advance(10).EngineState.Mutes.Values.Select(mute => mute.Info).ToList();
 
-        Assert.Equal([("s1", "shop"), ("s2", "web-1")], silences.Select(silence => (silence.Id, silence.Node)).Order());
-        Assert.Equal(silences[0].UntilMs, silences[1].UntilMs);
+        Assert.Equal([("s1", "shop"), ("s2", "web-1")], mutes.Select(mute => (mute.Id, mute.Node)).Order());
+        Assert.Equal(mutes[0].UntilMs, mutes[1].UntilMs);
     }
 
     [Fact]
-    public void A_replaced_node_leaves_its_silence_to_its_successor()
+    public void A_replaced_node_leaves_its_mute_to_its_successor()
     {
-        _scenario.AddSilence(TimeSpan.FromHours(1), node: "web-1");
+        _scenario.AddMute(TimeSpan.FromHours(1), node: "web-1");
         Rename("web-1", "web-1~ab12");
 
-        Assert.Equal("web-1", Assert.Single(_scenario.Sweep().EngineState.Silences.Values).Info.Node);
+        Assert.Equal("web-1", Assert.Single(_scenario.Sweep().EngineState.Mutes.Values).Info.Node);
     }
 
     [Fact]

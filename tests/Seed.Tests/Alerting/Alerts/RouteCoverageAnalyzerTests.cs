@@ -61,8 +61,8 @@ public sealed class RouteCoverageAnalyzerTests
     [InlineData("*", "web-*", 5, false)]
     [InlineData("disk", "*", 5, false)]
     [InlineData("*", "*", 10, false)]
-    public void Reports_a_silence_that_matches_all_alerts(string rule, string node, long nowMs, bool isReported) =>
-        Assert.Equal(isReported, NotificationWarnings.Find([new SilenceInfo { Rule = rule, Node = node, UntilMs = 10 }], nowMs).Any());
+    public void Reports_a_mute_that_matches_all_alerts(string rule, string node, long nowMs, bool isReported) =>
+        Assert.Equal(isReported, NotificationWarnings.Find([new MuteInfo { Rule = rule, Node = node, UntilMs = 10 }], nowMs).Any());
 
     [Theory]
     [InlineData("node-unreachable", "off", true)]

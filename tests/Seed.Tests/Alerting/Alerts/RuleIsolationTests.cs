@@ -63,7 +63,7 @@ public sealed class RuleIsolationTests
     [Fact]
     public void Invalid_samples_affect_only_their_node()
     {
-        _scenario.Apply(new NodeStatusChanged("b", new NodeIdentity { Name = "b" }, new NodeStanding { State = AvailabilityUp }));
+        _scenario.Apply(new NodeStatusChanged("b", new NodeIdentity { Name = "b" }, new NodeStatus { State = AvailabilityUp }));
         var schema = new MetricSchema([MetricDescriptor.Of(Metric, "1", MetricKind.Gauge, -4)]);
         var valid = NodeSampledFactory.Create("b", schema, new Sample(_scenario.WallMs, [1], []), [], _scenario.WallMs);
         _scenario.Evaluator.EvaluateSample(valid with { Sample = new Sample(_scenario.WallMs, [], []) }, _scenario.Now);

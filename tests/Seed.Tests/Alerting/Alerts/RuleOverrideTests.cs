@@ -83,9 +83,9 @@ public sealed class RuleOverrideTests : IDisposable
         Assert.Equal("fast", Assert.Single(scenario.Advance(30).EngineState.OpenAlerts.Values).Node);
 
         var query = new ReplayQuery { Name = "away", Rule = scenario.Rules.Find("away")!.Definition, ToMs = 100_000 };
-        var down = new NodeStanding { State = AvailabilityDown };
-        FleetNode[] nodes = [.. names.Select(n => new FleetNode { NodeId = n, Identity = new NodeIdentity { Name = n }, Standing = down })];
-        var response = RuleBacktester.ReplayStates(RuleBacktester.ParseRule(query), query, nodes, nodes, new EventsAnswer());
+        var down = new NodeStatus { State = AvailabilityDown };
+        FleetNode[] nodes = [.. names.Select(n => new FleetNode { NodeId = n, Identity = new NodeIdentity { Name = n }, Status = down })];
+        var response = RuleBacktester.ReplayStates(RuleBacktester.ParseRule(query), query, nodes, nodes, new EventsResponse());
         Assert.Equal([("fast", 10_000L), ("slow", 60_000L)], response.Firings.Select(f => (f.Node, f.FromMs)));
     }
 

@@ -121,7 +121,7 @@ public sealed class RuleSetReaderTests
     }
 
     [Fact]
-    public void Routes_and_silences_match_node_names_case_insensitively()
+    public void Routes_and_mutes_match_node_names_case_insensitively()
     {
         var alert = new AlertInfo { Id = "a1", Rule = "disk", Node = "Web-1" };
         var routes = AlertScenario.ParseRules(
@@ -130,9 +130,9 @@ public sealed class RuleSetReaderTests
         Assert.All(routes, r => Assert.True(r.Labels.Matches(key => AlertFields.GetValue(alert, key))));
 
         var (now, untilMs) = (new ClockReading(0, 0), 60_000);
-        Assert.True(new Silence(new SilenceInfo { Node = "WEB-1", UntilMs = untilMs }, now).Matches(alert));
-        Assert.True(new Silence(new SilenceInfo { Labels = { ["node"] = "web*" }, UntilMs = untilMs }, now).Matches(alert));
-        Assert.False(new Silence(new SilenceInfo { Rule = "DISK", UntilMs = untilMs }, now).Matches(alert));
+        Assert.True(new Mute(new MuteInfo { Node = "WEB-1", UntilMs = untilMs }, now).Matches(alert));
+        Assert.True(new Mute(new MuteInfo { Labels = { ["node"] = "web*" }, UntilMs = untilMs }, now).Matches(alert));
+        Assert.False(new Mute(new MuteInfo { Rule = "DISK", UntilMs = untilMs }, now).Matches(alert));
     }
 
     [Fact]

@@ -183,7 +183,7 @@ public sealed class SeedProblemAlertTests
     [InlineData(AvailabilityState.AvailabilityJoining)]
     public void A_connected_node_without_samples_raises_an_alert(AvailabilityState state)
     {
-        var status = new NodeStanding { State = state, SinceMs = Now.WallMs };
+        var status = new NodeStatus { State = state, SinceMs = Now.WallMs };
         _engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, status), Now);
         Run(seconds: 25);
         Assert.Empty(_problems.GetWarning());
@@ -207,7 +207,7 @@ public sealed class SeedProblemAlertTests
 
         string GetWarningAfter(AvailabilityState state, int seconds)
         {
-            var status = new NodeStanding { State = state, SinceMs = Now.WallMs };
+            var status = new NodeStatus { State = state, SinceMs = Now.WallMs };
             _engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, status), Now);
             Run(seconds);
             return _problems.GetWarning();

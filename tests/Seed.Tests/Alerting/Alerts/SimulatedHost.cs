@@ -72,7 +72,7 @@ internal sealed class SimulatedHost : IDisposable
     /// <summary>The answer of the container engines, which the privileged helper queries, or null if there is no engine.</summary>
     public EngineReport? Engines { get; set; }
 
-    public IReadOnlyList<PagePlanned> Notifications => _scenario.Notifications;
+    public IReadOnlyList<NotificationPlanned> Notifications => _scenario.Notifications;
 
     public IReadOnlyList<string> CollectorErrors => [.. _collectors!.Failures.Select(error => error.Text)];
 

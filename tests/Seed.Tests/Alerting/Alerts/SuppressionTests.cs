@@ -15,13 +15,13 @@ public sealed class SuppressionTests
     {
         _scenario.SetDiskUsage("web-1", 0.95).Advance(5);
         var nowMs = _scenario.WallMs;
-        _scenario.AddSilence(TimeSpan.FromMinutes(30), alert: "a1");
-        _scenario.AddSilence(TimeSpan.FromDays(7), rule: "disk");
+        _scenario.AddMute(TimeSpan.FromMinutes(30), alert: "a1");
+        _scenario.AddMute(TimeSpan.FromDays(7), rule: "disk");
         _scenario.SetMaintenance("web-1", TimeSpan.FromHours(2));
 
         var view = GetView("a1");
 
-        Assert.Equal(("s2", nowMs + (7 * TimeSpan.MillisecondsPerDay)), (view.SilenceId, view.SilencedUntilMs));
+        Assert.Equal(("s2", nowMs + (7 * TimeSpan.MillisecondsPerDay)), (view.MuteId, view.MutedUntilMs));
         Assert.Equal(
             [("muted by ann (s2)", 7 * 24 * 60), ("in maintenance", 120), ("muted by ann (s1)", 30)],
             view.Suppressions.Select(cause => (cause.Reason, (int)((cause.UntilMs - nowMs) / TimeSpan.MillisecondsPerMinute))));
@@ -30,11 +30,11 @@ public sealed class SuppressionTests
     [Fact]
     public void A_view_is_outdated_when_a_shorter_mute_is_added()
     {
-        _scenario.AddSilence(TimeSpan.FromDays(7), rule: "disk");
+        _scenario.AddMute(TimeSpan.FromDays(7), rule: "disk");
         var view = _scenario.SetDiskUsage("web-1", 0.95).Advance(5).GetSuppressions().ToView(_scenario.GetAlert("a1"));
         Assert.True(_scenario.GetSuppressions().IsUpToDate(view));
 
-        _scenario.AddSilence(TimeSpan.FromMinutes(30), alert: "a1");
+        _scenario.AddMute(TimeSpan.FromMinutes(30), alert: "a1");
 
         Assert.False(_scenario.GetSuppressions().IsUpToDate(view));
     }
@@ -45,7 +45,7 @@ public sealed class SuppressionTests
         _scenario.SetDiskUsage("web-1", 0.95).Advance(5);
         for (var hours = 1; hours <= 5; hours++)
         {
-            _scenario.AddSilence(TimeSpan.FromHours(hours), rule: "disk");
+            _scenario.AddMute(TimeSpan.FromHours(hours), rule: "disk");
         }
 
         Assert.Equal("muted by 2 other mutes", GetView("a1").Suppressions[^1].Reason);
@@ -55,19 +55,19 @@ public sealed class SuppressionTests
     public void Unmuting_names_what_still_suppresses_the_alert()
     {
         _scenario.SetDiskUsage("web-1", 0.95).Advance(5);
-        _scenario.AddSilence(TimeSpan.FromHours(1), node: "web-1");
-        _scenario.AddSilence(TimeSpan.FromHours(8), alert: "a1");
+        _scenario.AddMute(TimeSpan.FromHours(1), node: "web-1");
+        _scenario.AddMute(TimeSpan.FromHours(8), alert: "a1");
         const string Remaining = @"\. Notifications are still suppressed for a1: muted by ann \(s1\) until [-: \d]+ UTC$";
 
-        Assert.Matches($"^Unmuted disk on web-1 .*{Remaining}", Assert.IsType<OperatorDone>(_scenario.EndSilence("a1")).Text);
-        Assert.Matches($"^a1 has no mute of its own{Remaining}", Assert.IsType<QueryRefused>(_scenario.EndSilence("a1")).Text);
-        Assert.Equal("Unmuted node web-1", Assert.IsType<OperatorDone>(_scenario.EndSilence("s1")).Text);
+        Assert.Matches($"^Unmuted disk on web-1 .*{Remaining}", Assert.IsType<CommandSucceeded>(_scenario.EndMute("a1")).Text);
+        Assert.Matches($"^a1 has no mute of its own{Remaining}", Assert.IsType<QueryRefused>(_scenario.EndMute("a1")).Text);
+        Assert.Equal("Unmuted node web-1", Assert.IsType<CommandSucceeded>(_scenario.EndMute("s1")).Text);
     }
 
     [Fact]
     public void A_user_with_a_scope_sees_when_a_mute_ends_but_not_who_created_it()
     {
-        _scenario.AddSilence(TimeSpan.FromHours(1), rule: "disk");
+        _scenario.AddMute(TimeSpan.FromHours(1), rule: "disk");
         _scenario.SetDiskUsage("web-1", 0.95).Advance(5);
         var scope = new ScopeMatcher(new ResolvedScope { Nodes = { ["web-1"] = "web-1" } });
 
@@ -108,10 +108,10 @@ public sealed class SuppressionTests
     [InlineData("", "*")]
     public void An_empty_label_matcher_is_rejected(string name, string value)
     {
-        var request = new SetSilence { Labels = { [name] = value }, ForMs = 60_000 };
+        var request = new SetMute { Labels = { [name] = value }, ForMs = 60_000 };
 
-        Assert.IsType<QueryRefused>(_scenario.Lifecycle.CreateSilence(request, _scenario.Now, hasTarget: true));
-        Assert.Empty(_scenario.EngineState.Silences);
+        Assert.IsType<QueryRefused>(_scenario.Lifecycle.CreateMute(request, _scenario.Now, hasTarget: true));
+        Assert.Empty(_scenario.EngineState.Mutes);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class UnassignedCheckAlertTests
     {
         var checks = new ChecksScenario("""shop { tcp = "shop.example:80", locations = 1, quorum = 1 }""", "a", "b");
         var location = checks.Locations.Single();
-        var report = ChecksScenario.CreateReport($"id-{location}", checks.Shop.Check.Task, 1, CheckOutcome.NotDone, "status 503", 1, 0);
+        var report = ChecksScenario.CreateReport($"id-{location}", checks.Shop.Check.Task, 1, CheckOutcome.NotRun, "status 503", 1, 0);
         report.Results[0].Inconclusive = true;
         checks.Engine.Apply(report, checks.Now);
         Publish(checks.Advance(1000));
@@ -81,9 +81,9 @@ public sealed class UnassignedCheckAlertTests
 
     private void Publish(ChecksScenario checks, int seconds = 400)
     {
-        foreach (var service in checks.Engine.DrainChangedServices())
+        foreach (var check in checks.Engine.DrainChangedChecks())
         {
-            _alerts.Apply(service.ToStatusChange(checks.Now.WallMs));
+            _alerts.Apply(check.ToStatusChange(checks.Now.WallMs));
         }
 
         _alerts.Advance(seconds);

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.History;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
-/// <summary>Tests the warnings for names in the config or in silences that match no node, check or rule.</summary>
+/// <summary>Tests the warnings for names in the config or in mutes that match no node, check or rule.</summary>
 public sealed class UnmatchedNameTests
 {
     private readonly List<string> _warnings = [];
@@ -19,7 +19,7 @@ public sealed class UnmatchedNameTests
         _monitor = new UnmatchedNameMonitor(NoLogger.Instance, _warnings.Add);
         _monitor.Reset(default);
         _evaluator.UpdateIdentity("1", new NodeIdentity { Name = "web-1", Labels = { ["dc"] = "fra" } }, default);
-        _evaluator.UpdateCheckStatus(new CheckStatusChanged("shop", new Dictionary<string, string>(), "", new NodeStanding()), default);
+        _evaluator.UpdateCheckStatus(new CheckStatusChanged("shop", new Dictionary<string, string>(), "", new NodeStatus()), default);
     }
 
     [Theory]
@@ -45,7 +45,7 @@ public sealed class UnmatchedNameTests
     {
         _nowMs = 10_000;
         SetRules("maintenance.m { nodes = imported, days = sunday }");
-        _evaluator.UpdateCheckStatus(new CheckStatusChanged("imported", new Dictionary<string, string>(), "", new NodeStanding()), default);
+        _evaluator.UpdateCheckStatus(new CheckStatusChanged("imported", new Dictionary<string, string>(), "", new NodeStatus()), default);
         Assert.Empty(RunMonitor());
     }
 
@@ -66,18 +66,18 @@ public sealed class UnmatchedNameTests
     }
 
     [Fact]
-    public void A_silence_can_name_a_paused_check()
+    public void A_mute_can_name_a_paused_check()
     {
         var scenario = AlertScenario.WithOpsRoute("rules.away.state = down")
             .SetKnownChecks(new ChecksConfigured([], [new() { Name = "mail" }]));
-        var response = Assert.IsType<OperatorDone>(scenario.AddSilence(TimeSpan.FromHours(1), "", "mail"));
+        var response = Assert.IsType<CommandSucceeded>(scenario.AddMute(TimeSpan.FromHours(1), "", "mail"));
         Assert.EndsWith("(s1)", response.Text, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Reports_a_status_page_component_as_paused_if_its_check_has_never_run()
     {
-        var query = new ServicesQuery { Services = { new ServiceParts { Check = "mail" } } };
+        var query = new ComponentsQuery { Components = { new ComponentSource { Check = "mail" } } };
         Assert.Equal("check \"mail\" is paused", ComponentUptimeCalculator.Calculate(query, [], [], ["mail"], 100).Unmatched[0]);
     }
 
@@ -93,17 +93,17 @@ public sealed class UnmatchedNameTests
     [InlineData("", "web1", "(s1). Warning: no node or check matches \"web1\"; did you mean web-1?")]
     [InlineData("awy", "", "(s1). Warning: no rule matches \"awy\"; did you mean away?")]
     [InlineData("aw*", "WEB-1", "(s1)")]
-    public void Creates_a_silence_that_matches_nothing_and_returns_a_warning(string rule, string node, string expectedSuffix)
+    public void Creates_a_mute_that_matches_nothing_and_returns_a_warning(string rule, string node, string expectedSuffix)
     {
         var scenario = AlertScenario.WithOpsRoute("rules.away.state = down").AddNodes("web-1");
-        Assert.EndsWith(expectedSuffix, Assert.IsType<OperatorDone>(scenario.AddSilence(TimeSpan.FromHours(1), rule, node))
+        Assert.EndsWith(expectedSuffix, Assert.IsType<CommandSucceeded>(scenario.AddMute(TimeSpan.FromHours(1), rule, node))
             .Text, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Reports_status_page_components_without_a_matching_check_or_node()
     {
-        ServiceParts[] components =
+        ComponentSource[] components =
             [new() { Check = "shop.example" }, new() { Check = "shop" }, new() { Node = "old" }, new() { Nodes = "role=db" }];
         StateTimeline[] nodes = [new(
             "1", "old", [new StateInterval(AvailabilityUp, 0, 50, "")]) { Identity = new NodeIdentity { Name = "old" } }];
@@ -114,7 +114,7 @@ public sealed class UnmatchedNameTests
                 (2, "node \"old\" not found"),
                 (3, "no node matches \"role=db\""),
             ],
-            ComponentUptimeCalculator.Calculate(new ServicesQuery { Services = { components } }, nodes, checks, [], 100)
+            ComponentUptimeCalculator.Calculate(new ComponentsQuery { Components = { components } }, nodes, checks, [], 100)
                 .Unmatched.Select(u => (u.Key, u.Value)));
     }
 
@@ -124,9 +124,9 @@ public sealed class UnmatchedNameTests
         StateTimeline[] nodes = [new(
             "1", "web", [new StateInterval(AvailabilityUp, 0, 100, "")]) { Identity = new NodeIdentity { Name = "web" } }];
         var uptime = ComponentUptimeCalculator.Calculate(
-            new ServicesQuery { Services = { new ServiceParts { Node = "WEB", Needs = 1 } } }, nodes, [], [], 100);
+            new ComponentsQuery { Components = { new ComponentSource { Node = "WEB", MinUp = 1 } } }, nodes, [], [], 100);
         Assert.Empty(uptime.Unmatched);
-        Assert.Equal(ServiceState.Works, uptime.Services[0].GetCurrentState());
+        Assert.Equal(ComponentState.Operational, uptime.Components[0].GetCurrentState());
     }
 
     private List<string> RunMonitor(string? rules = null)

@@ -42,7 +42,7 @@ public sealed class UnwrittenAlertTests : AlertsActorTestBase
         _file.IsFailing = true;
         FireAlert(kit);
 
-        var acknowledgment = kit.Ask<QueryRefused>(new AckAlert { Id = "a1", Who = "ann" });
+        var acknowledgment = kit.Ask<QueryRefused>(new AckAlert { Id = "a1", User = "ann" });
         var mute = kit.Ask<QueryRefused>(CreateMute("wiki"));
         Assert.StartsWith("the acknowledgment is not stored", acknowledgment.Text, StringComparison.Ordinal);
         Assert.StartsWith("the mute is not stored", mute.Text, StringComparison.Ordinal);
@@ -75,7 +75,7 @@ public sealed class UnwrittenAlertTests : AlertsActorTestBase
         Kill(RunDuringOutage());
         SetJournalFailing(false);
         var leader = Start(new FakeStateFile());
-        leader.Ask<OperatorDone>(CreateMute("shop"));
+        leader.Ask<CommandSucceeded>(CreateMute("shop"));
 
         if (returnsAsLeader)
         {
@@ -90,8 +90,8 @@ public sealed class UnwrittenAlertTests : AlertsActorTestBase
         WaitUntil(() => !leader.Unwritten.All.Any());
         leader.Dispose();
         var restarted = Start(new FakeStateFile());
-        Assert.Equal(["shop", "wiki"], restarted.GetFrame().Silences.Select(mute => mute.Node).Order());
-        Assert.Equal(2, restarted.GetFrame().Silences.DistinctBy(mute => mute.Id).Count());
+        Assert.Equal(["shop", "wiki"], restarted.GetFrame().Mutes.Select(mute => mute.Node).Order());
+        Assert.Equal(2, restarted.GetFrame().Mutes.DistinctBy(mute => mute.Id).Count());
         AssertOnlyRecoveryFollows(restarted);
     }
 
@@ -103,13 +103,13 @@ public sealed class UnwrittenAlertTests : AlertsActorTestBase
         former.Sys.EventStream.Subscribe(conflicts, typeof(JournalWriteConflict));
         Execute("CREATE TRIGGER cut_off BEFORE INSERT ON journal WHEN instr(NEW.message, CAST('wiki' AS BLOB)) "
             + "BEGIN SELECT RAISE(ABORT, 'cut off'); END");
-        former.Ask<OperatorDone>(CreateMute("wiki"));
+        former.Ask<CommandSucceeded>(CreateMute("wiki"));
 
-        Start(new FakeStateFile()).Ask<OperatorDone>(CreateMute("shop"));
+        Start(new FakeStateFile()).Ask<CommandSucceeded>(CreateMute("shop"));
 
         conflicts.ExpectMsg<JournalWriteConflict>(Timeout);
         former.Dispose();
-        Assert.Equal("wiki", Assert.Single(UnwrittenAlertsCodec.Decode(_file.OpenStore().Own!).Silences).Node);
+        Assert.Equal("wiki", Assert.Single(UnwrittenAlertsCodec.Decode(_file.OpenStore().Own!).Mutes).Node);
     }
 
     [Fact]
@@ -137,14 +137,14 @@ public sealed class UnwrittenAlertTests : AlertsActorTestBase
         Assert.Equal(snapshot, UnwrittenAlertsCodec.Decode(state));
     }
 
-    private static SetSilence CreateMute(string node) => new() { Node = node, ForMs = 3_600_000, Who = "ann" };
+    private static SetMute CreateMute(string node) => new() { Node = node, ForMs = 3_600_000, User = "ann" };
 
     private static void AssertRestored(AlertsTestKit kit)
     {
         var alert = Assert.Single(kit.GetAllAlerts());
-        Assert.Equal("ann", alert.Acknowledged?.Who);
-        Assert.Equal(["ops"], alert.Told);
-        Assert.Equal("wiki", Assert.Single(kit.GetFrame().Silences).Node);
+        Assert.Equal("ann", alert.Acknowledged?.User);
+        Assert.Equal(["ops"], alert.Notified);
+        Assert.Equal("wiki", Assert.Single(kit.GetFrame().Mutes).Node);
     }
 
     private void AssertOnlyRecoveryFollows(AlertsTestKit kit)
@@ -164,8 +164,8 @@ public sealed class UnwrittenAlertTests : AlertsActorTestBase
         var kit = Start(_file);
         SetJournalFailing(true);
         FireAlert(kit);
-        kit.Ask<OperatorDone>(new AckAlert { Id = "a1", Who = "ann" });
-        kit.Ask<OperatorDone>(CreateMute("wiki"));
+        kit.Ask<CommandSucceeded>(new AckAlert { Id = "a1", User = "ann" });
+        kit.Ask<CommandSucceeded>(CreateMute("wiki"));
         return kit;
     }
 
@@ -173,7 +173,7 @@ public sealed class UnwrittenAlertTests : AlertsActorTestBase
     {
         kit.RegisterNode();
         kit.SendSample(0.95);
-        WaitUntil(() => kit.GetAllAlerts() is [{ Told.Count: 1 }]);
+        WaitUntil(() => kit.GetAllAlerts() is [{ Notified.Count: 1 }]);
     }
 
     /// <summary>Stops a seed without letting it save anything.</summary>

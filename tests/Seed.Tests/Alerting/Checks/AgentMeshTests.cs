@@ -59,7 +59,7 @@ public sealed class AgentMeshTests
         void Join(int i) => engine.Apply(new NodeStatusChanged(
             $"id-{i}",
             new NodeIdentity { Name = $"n{i}", Incarnation = 1, Address = $"akka.tls://monitor@n{i}.example:4100" },
-            new NodeStanding { State = AvailabilityUp }));
+            new NodeStatus { State = AvailabilityUp }));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class AgentMeshTests
         var unresponsive = _mesh.GetTasks(from).First();
         for (var i = 1; i <= 3; i++)
         {
-            Assert.Equal(i == 3, ReportResult(from, unresponsive, CheckOutcome.Bad, "no reply to 3 pings", 0, i));
+            Assert.Equal(i == 3, ReportResult(from, unresponsive, CheckOutcome.Failed, "no reply to 3 pings", 0, i));
         }
 
         _mesh.UpdateAssignments(agents, _now);
@@ -125,7 +125,7 @@ public sealed class AgentMeshTests
 
         var refused = _mesh.GetTasks(from).First();
         Assert.False(
-            ReportResult(from, refused, CheckOutcome.NotDone, "checks are disabled on this node (monitor.agent.checks is off)", 0, 9));
+            ReportResult(from, refused, CheckOutcome.NotRun, "checks are disabled on this node (monitor.agent.checks is off)", 0, 9));
         Assert.Contains(
             _mesh.CreateFrame(_now).Pairs,
             p =>
@@ -147,13 +147,13 @@ public sealed class AgentMeshTests
             foreach (var task in _mesh.GetTasks("id-" + from))
             {
                 var elapsedUs = getRoundTripUs(from, task.Peer);
-                ReportResult("id-" + from, task, elapsedUs > 0 ? CheckOutcome.Good : CheckOutcome.Bad, elapsedUs > 0
+                ReportResult("id-" + from, task, elapsedUs > 0 ? CheckOutcome.Passed : CheckOutcome.Failed, elapsedUs > 0
                     ? ""
                     : "no reply to 3 pings", elapsedUs, 1);
             }
         }
 
-        _mesh.RecordResults(new ChecksSeen { NodeId = "id-a", RoundTripUs = 2_000 }, _now);
+        _mesh.RecordResults(new CheckResults { NodeId = "id-a", RoundTripUs = 2_000 }, _now);
     }
 
     private bool ReportResult(string from, CheckTask task, CheckOutcome outcome, string reason, long roundTripUs, int consecutiveCount) =>

@@ -88,7 +88,7 @@ public sealed class CheckAssignmentPlannerTests
     private static List<ProbeLocation> CreateAgents(int count) => [.. Enumerable.Range(1, count).Select(i =>
         new ProbeLocation($"id-{i}", $"agent-{i}", ImmutableSortedDictionary<string, string>.Empty, 1, "")
         {
-            Status = new NodeStanding { State = AvailabilityUp },
+            Status = new NodeStatus { State = AvailabilityUp },
         })];
 
     private static IReadOnlyList<Check> CreateChecks(int count, string extraConfig) => CheckReader.Read(HoconReader.Read(

@@ -115,10 +115,10 @@ public sealed class CheckCorrectionTests
         foreach (var (node, probes) in new[] { ("a", a), ("b", b), ("a", a + "+") })
         {
             var runs = new ProbeRunTracker();
-            var report = new ChecksSeen();
+            var report = new CheckResults();
             foreach (var (index, probe) in $"+{probes}+".Index())
             {
-                var outcome = probe == '+' ? CheckOutcome.Good : CheckOutcome.Bad;
+                var outcome = probe == '+' ? CheckOutcome.Passed : CheckOutcome.Failed;
                 report = ChecksScenario.CreateReport(
                     $"id-{node}", scenario.Shop.Check.Task, lastHeardMs + (index * 10_000), outcome, "refused", 1, 0);
                 runs.Record(report.Results[0], maxGapMs: 10_000);
@@ -132,10 +132,10 @@ public sealed class CheckCorrectionTests
     }
 
     [Theory]
-    [InlineData("other.example", CheckOutcome.Good, "", true)]
-    [InlineData("other.example", CheckOutcome.Bad, "HTTP 502", true)]
-    [InlineData("other.example", CheckOutcome.Bad, "timed out", false)]
-    [InlineData("localhost", CheckOutcome.Good, "", false)]
+    [InlineData("other.example", CheckOutcome.Passed, "", true)]
+    [InlineData("other.example", CheckOutcome.Failed, "HTTP 502", true)]
+    [InlineData("other.example", CheckOutcome.Failed, "timed out", false)]
+    [InlineData("localhost", CheckOutcome.Passed, "", false)]
     public void A_probe_that_reaches_another_host_during_an_isolation_is_reported(
         string otherHost, CheckOutcome outcome, string reason, bool expected)
     {
@@ -144,7 +144,7 @@ public sealed class CheckCorrectionTests
         scenario.SetCondition(new SeedCondition { IsolatedSinceMs = scenario.Now.WallMs }).Fail(2);
         Assert.Equal(SeedCondition.IsolationReason, scenario.Shop.ToStatusChange(scenario.Now.WallMs).SeedImpairment);
 
-        var task = scenario.Engine.Services["other"].Check.Task;
+        var task = scenario.Engine.Checks["other"].Check.Task;
         scenario.Engine.Apply(ChecksScenario.CreateReport("id-seed", task, scenario.Now.WallMs, outcome, reason, 1, 0), scenario.Now);
 
         Assert.Equal(expected, scenario.RemoteContacts.IdleMs is not null);
@@ -155,7 +155,7 @@ public sealed class CheckCorrectionTests
     {
         var alerts = AlertScenario.WithOpsRoute("rules.n { state = down }, rules.c { service = down }, grouping.by = [rule, node]\n")
             .AddNodes("a", "b");
-        var down = new NodeStanding { State = AvailabilityDown, SinceMs = alerts.Now.WallMs };
+        var down = new NodeStatus { State = AvailabilityDown, SinceMs = alerts.Now.WallMs };
         var check = new ChecksScenario(Shop, "seed").Shop.ToStatusChange(alerts.Now.WallMs);
 
         alerts.Apply(check with { Status = down, SeedImpairment = SeedCondition.IsolationReason });
@@ -178,7 +178,7 @@ public sealed class CheckCorrectionTests
 
         var alerts = AlertScenario.WithOpsRoute("rules.x { service = down }\n");
         var failingSinceMs = alerts.Now.WallMs - 30_000;
-        var down = new NodeStanding { State = AvailabilityDown, SinceMs = alerts.Now.WallMs };
+        var down = new NodeStatus { State = AvailabilityDown, SinceMs = alerts.Now.WallMs };
         alerts.Apply(status with { Status = down, FailingSinceMs = failingSinceMs });
 
         Assert.Equal(failingSinceMs, alerts.Advance(10).GetAlert("a1").SinceMs);
@@ -191,7 +191,7 @@ public sealed class CheckCorrectionTests
             .Restart(Shop, 0).SetNodeState("zebra", AvailabilityUp).Fail(4);
         var query = new EventsQuery { FromMs = scenario.Now.WallMs, ToMs = long.MaxValue, IncludeCorrections = true };
         var transitions = scenario.Shop.History.Transitions;
-        var events = new EventsAnswer { Services = { transitions } }.AddCorrections(query, CorrectionEvents.Find(query, transitions, true));
+        var events = new EventsResponse { Checks = { transitions } }.AddCorrections(query, CorrectionEvents.Find(query, transitions, true));
         var log = new EventLog();
 
         var line = Assert.Single(log.Append(events), l => l.Correction is not null);

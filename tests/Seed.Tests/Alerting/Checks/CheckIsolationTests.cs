@@ -10,9 +10,9 @@ public sealed class CheckIsolationTests
         {
             LogError = log.Add,
         };
-        var mail = scenario.ProbeSuccessfully(2).Engine.Services["mail"];
-        var report = ChecksScenario.CreateReport("id-a", scenario.Shop.Check.Task, scenario.Now.WallMs, CheckOutcome.Good, "", 5, 1);
-        report.MergeFrom(ChecksScenario.CreateReport("id-a", mail.Check.Task, scenario.Now.WallMs, CheckOutcome.Good, "", 5, 1));
+        var mail = scenario.ProbeSuccessfully(2).Engine.Checks["mail"];
+        var report = ChecksScenario.CreateReport("id-a", scenario.Shop.Check.Task, scenario.Now.WallMs, CheckOutcome.Passed, "", 5, 1);
+        report.MergeFrom(ChecksScenario.CreateReport("id-a", mail.Check.Task, scenario.Now.WallMs, CheckOutcome.Passed, "", 5, 1));
 
         scenario.Shop.LocationStates.Insert(0, null!);
         scenario.Engine.Apply(report, scenario.Now);

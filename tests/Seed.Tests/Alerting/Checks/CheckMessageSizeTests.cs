@@ -17,17 +17,17 @@ public sealed class CheckMessageSizeTests
     public async Task The_largest_check_list_is_sent_in_pages()
     {
         var check = CreateFailingCheck(locations: 3);
-        var checks = Enumerable.Range(0, CheckReader.MaxChecks).Select(i => new ServiceInfo(check) { Name = $"shop-{i:00000}" }).ToList();
+        var checks = Enumerable.Range(0, CheckReader.MaxChecks).Select(i => new CheckInfo(check) { Name = $"shop-{i:00000}" }).ToList();
         var sizes = new List<int>();
 
         var merged = await CheckListReader.ReadAsync(new ChecksPull(), pull =>
         {
-            var page = ChecksFramePaginator.TrimToPage(new ChecksFrame { Services = { checks } }, pull.After, MaxFrameBytes);
+            var page = ChecksFramePaginator.TrimToPage(new ChecksFrame { Checks = { checks } }, pull.After, MaxFrameBytes);
             sizes.Add(page.CalculateSize());
             return Task.FromResult(page);
         });
 
-        Assert.Equal(checks.Select(c => c.Name), merged.Services.Select(c => c.Name));
+        Assert.Equal(checks.Select(c => c.Name), merged.Checks.Select(c => c.Name));
         Assert.Empty(merged.Problem);
         Assert.InRange(sizes.Count, 2, 3);
         Assert.All(sizes, size => Assert.InRange(size, 1, MaxFrameBytes));
@@ -41,14 +41,14 @@ public sealed class CheckMessageSizeTests
         var scenario = CreateScenario(string.Concat(Enumerable.Range(0, 1_100).Select(i => $"shop-{i:0000} {{ {settings} }}\n")), 1);
 
         Assert.InRange(Assert.Single(scenario.Engine.Assigner.GetAssignments([])).Value.CalculateSize(), 2 << 20, MaxFrameBytes);
-        Assert.Contains("3 MiB of check settings", scenario.Engine.Services["shop-1099"].Reason, StringComparison.Ordinal);
+        Assert.Contains("3 MiB of check settings", scenario.Engine.Checks["shop-1099"].Reason, StringComparison.Ordinal);
     }
 
-    private static ServiceInfo CreateFailingCheck(int locations)
+    private static CheckInfo CreateFailingCheck(int locations)
     {
         var scenario = CreateScenario(Shop, locations).Probe(_ => "connect timed out after 5s").Probe(_ => "connect timed out after 5s");
         Assert.Equal(locations, scenario.Locations.Count());
-        return Assert.Single(scenario.Engine.CreateFrame(0, scenario.Now.WallMs).Services);
+        return Assert.Single(scenario.Engine.CreateFrame(0, scenario.Now.WallMs).Checks);
     }
 
     /// <summary>Uses IDs of 32 hexadecimal digits, as agents do.</summary>

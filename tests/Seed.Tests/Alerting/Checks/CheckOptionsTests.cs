@@ -42,7 +42,7 @@ public sealed class CheckOptionsTests : ConfigTestBase
     public void Http_option_is_read_and_requires_a_current_agent(string option, string expected)
     {
         var task = Read(Http + option);
-        Assert.Equal(JsonParser.Default.Parse<HttpExpected>(expected), task.Http);
+        Assert.Equal(JsonParser.Default.Parse<HttpOptions>(expected), task.Http);
         Assert.Equal((false, true), (OldAgent.Supports(task), (OldAgent with { TaskVersion = 1 }).Supports(task)));
     }
 
@@ -66,7 +66,7 @@ public sealed class CheckOptionsTests : ConfigTestBase
         Assert.Equal("the selected agents do not support all options of this check; upgrade them", scenario.Shop.Reason);
 
         var identity = new NodeIdentity { Name = "new", Incarnation = 1, CheckTaskVersion = 1 };
-        scenario.Engine.Apply(new NodeStatusChanged("id-new", identity, new NodeStanding { State = AvailabilityState.AvailabilityUp }));
+        scenario.Engine.Apply(new NodeStatusChanged("id-new", identity, new NodeStatus { State = AvailabilityState.AvailabilityUp }));
         var assignments = scenario.SetNodeState("other", AvailabilityState.AvailabilityUp).Engine.Assigner.GetAssignments([]);
         Assert.Equal(["id-new"], assignments.Where(a => a.Value.Tasks.Count > 0).Select(a => a.Key));
     }

@@ -105,7 +105,7 @@ public sealed class CheckReaderTests
             c { version = "https://c.example/", runs = "1.2", text = "Latest: " }
             d { version = "https://d.example/", runs = "1.2", json { path = tag_name } }
             """);
-        Assert.Equal((14, true), (checks[0].Task.Tls.Days, checks[0].Task.Tls.AnyChain));
+        Assert.Equal((14, true), (checks[0].Task.Tls.MinDaysValid, checks[0].Task.Tls.SkipChainValidation));
         Assert.Null(checks[1].Task.Tls);
         Assert.Equal(["Latest: ", "tag_name"], [checks[2].Task.Http.Text, checks[3].Task.Http.JsonPath]);
     }

@@ -17,12 +17,12 @@ public sealed class CheckReasonTests
     public void A_scope_hides_nodes_by_their_fields_whatever_the_wording()
     {
         var reason = CheckReason.Concat("refused", CheckReason.FromNodes(" as seen by ", ["db-1", "web-1"], ".", omittedCount: 2));
-        var check = new ServiceInfo { Name = "shop", Standing = new NodeStanding { Reason = reason.Text }, ReasonParts = { reason.Parts } };
+        var check = new CheckInfo { Name = "shop", Status = new NodeStatus { Reason = reason.Text }, ReasonParts = { reason.Parts } };
 
-        var filtered = Assert.Single(new ResponseFilter(CreateScope(["web-1"])).Filter(new ChecksFrame { Services = { check } }).Services);
+        var filtered = Assert.Single(new ResponseFilter(CreateScope(["web-1"])).Filter(new ChecksFrame { Checks = { check } }).Checks);
 
         Assert.Equal("refused as seen by db-1, web-1 and 2 more.", reason.Text);
-        Assert.Equal("refused as seen by web-1.", filtered.Standing.Reason);
+        Assert.Equal("refused as seen by web-1.", filtered.Status.Reason);
         Assert.Empty(filtered.ReasonParts);
     }
 

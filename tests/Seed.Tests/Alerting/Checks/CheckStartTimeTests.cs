@@ -8,7 +8,7 @@ public sealed class CheckStartTimeTests
 
     private readonly ChecksScenario _scenario = new ChecksScenario(Shop, "a").ProbeSuccessfully(2);
 
-    private long SinceMs => _scenario.Shop.ToInfo(_scenario.Now.WallMs, [], includeHistory: false).Standing.StartMs;
+    private long SinceMs => _scenario.Shop.ToInfo(_scenario.Now.WallMs, [], includeHistory: false).Status.StartMs;
 
     [Theory]
     [InlineData(false, false)]
@@ -39,7 +39,7 @@ public sealed class CheckStartTimeTests
         _scenario.Fail(2);
 
         var info = _scenario.Shop.ToInfo(_scenario.Now.WallMs, [], includeHistory: true);
-        Assert.Equal((firstFailureMs, firstFailureMs), (info.Standing.StartMs, Assert.Single(info.Outages).FromMs));
+        Assert.Equal((firstFailureMs, firstFailureMs), (info.Status.StartMs, Assert.Single(info.Outages).FromMs));
     }
 
     [Theory]

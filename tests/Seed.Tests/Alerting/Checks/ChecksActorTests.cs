@@ -17,31 +17,31 @@ public sealed class ChecksActorTests : DataFolderTestBase
     {
         using (var harness = new ActorHarness(Folder.Path))
         {
-            harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+            harness.ReportFromAllLocations(CheckOutcome.Passed, "", 1);
             harness.WaitForState(AvailabilityUp);
-            harness.ReportFromAllLocations(CheckOutcome.Bad, "connect timed out", 2);
+            harness.ReportFromAllLocations(CheckOutcome.Failed, "connect timed out", 2);
             Assert.StartsWith("connect timed out (from a, b", harness.WaitForState(AvailabilityDown).Reason, StringComparison.Ordinal);
             harness.AwaitAssert(() =>
             {
-                var outage = Assert.Single(harness.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Services[0].Outages);
+                var outage = Assert.Single(harness.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Checks[0].Outages);
                 Assert.InRange(outage.ToMs - outage.FromMs, 100, long.MaxValue);
             }, ActorHarness.WaitTimeout);
 
             Assert.Equal(
                 [AvailabilityUp, AvailabilityDown],
-                harness.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }).Services.Select(e => e.To).TakeLast(2));
+                harness.Ask<EventsResponse>(new EventsQuery { ToMs = long.MaxValue }).Checks.Select(e => e.To).TakeLast(2));
             Assert.Equal(QueryRefusal.UnknownNode, harness.Ask<QueryRefused>(new EventsQuery { Node = "shoe", ToMs = 1 }).Reason);
 
             // The response is sent only after the event is persisted, so all earlier events are persisted as well.
-            harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop" });
+            harness.Ask<CommandSucceeded>(new SetMaintenance { Node = "shop" });
         }
 
         // The first instance stopped without a shutdown message.
         using var restarted = new ActorHarness(Folder.Path);
-        var recovered = restarted.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Services[0];
-        Assert.Equal(AvailabilityUnknown, recovered.Standing.State);
+        var recovered = restarted.Ask<ChecksFrame>(new ChecksPull { Check = "shop" }).Checks[0];
+        Assert.Equal(AvailabilityUnknown, recovered.Status.State);
         Assert.StartsWith("connect timed out (from a, b", Assert.Single(recovered.Outages).Reason, StringComparison.Ordinal);
-        restarted.ReportFromAllLocations(CheckOutcome.Bad, "connect timed out", 9);
+        restarted.ReportFromAllLocations(CheckOutcome.Failed, "connect timed out", 9);
         restarted.WaitForState(AvailabilityDown);
     }
 
@@ -49,7 +49,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
     public void Keeps_the_previous_checks_and_reports_an_error_when_the_file_is_invalid()
     {
         using var harness = new ActorHarness(Folder.Path);
-        harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+        harness.ReportFromAllLocations(CheckOutcome.Passed, "", 1);
         harness.WaitForState(AvailabilityUp);
         WriteChecksFile("shop = \"ftp://shop.example/\"\n");
         harness.Config.Reload();
@@ -57,7 +57,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
         {
             var frame = harness.Ask<ChecksFrame>(new ChecksPull());
             Assert.Contains("checks.conf:1:8", frame.Problem, StringComparison.Ordinal);
-            Assert.Equal("https://shop.example/", Assert.Single(frame.Services).Target);
+            Assert.Equal("https://shop.example/", Assert.Single(frame.Checks).Target);
         }, TimeSpan.FromSeconds(20));
     }
 
@@ -94,35 +94,35 @@ public sealed class ChecksActorTests : DataFolderTestBase
     public void Runs_a_check_on_demand_and_reports_expected_off_during_maintenance()
     {
         using var harness = new ActorHarness(Folder.Path);
-        harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+        harness.ReportFromAllLocations(CheckOutcome.Passed, "", 1);
         harness.WaitForState(AvailabilityUp);
 
-        harness.Checks.Tell(new TryCheck { Check = "shop" }, harness.TestActor);
+        harness.Checks.Tell(new TestCheck { Check = "shop" }, harness.TestActor);
         var testPlan = harness.Nodes.FishForMessage<CheckAssignmentsChanged>(
             p => p.Assignments.Count == 3 && p.Assignments.Values.All(a => a.Tasks.Any(t => t.Once)), ActorHarness.WaitTimeout);
         foreach (var (id, assigned) in testPlan.Assignments)
         {
-            harness.ReportResult(id, assigned.Tasks.Single(t => t.Once), CheckOutcome.Good, "", 1);
+            harness.ReportResult(id, assigned.Tasks.Single(t => t.Once), CheckOutcome.Passed, "", 1);
         }
 
-        var testResult = harness.FishForMessage<CheckTried>(_ => true, ActorHarness.WaitTimeout);
-        Assert.Equal(["a", "b", "c"], testResult.Places.Select(p => p.Node));
-        Assert.All(testResult.Places, p => Assert.Equal(7_000, p.Last.Phases.ConnectUs));
+        var testResult = harness.FishForMessage<CheckTestResult>(_ => true, ActorHarness.WaitTimeout);
+        Assert.Equal(["a", "b", "c"], testResult.Locations.Select(p => p.Node));
+        Assert.All(testResult.Locations, p => Assert.Equal(7_000, p.Last.Phases.ConnectUs));
 
         Assert.Contains(
             "is in maintenance",
-            harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop", ForMs = 60_000 }).Text,
+            harness.Ask<CommandSucceeded>(new SetMaintenance { Node = "shop", ForMs = 60_000 }).Text,
             StringComparison.Ordinal);
-        harness.ReportFromAllLocations(CheckOutcome.Bad, "refused", 2);
+        harness.ReportFromAllLocations(CheckOutcome.Failed, "refused", 2);
         harness.WaitForState(AvailabilityExpectedOff);
-        Assert.Equal(QueryRefusal.UnknownNode, harness.Ask<QueryRefused>(new TryCheck { Check = "shoe" }).Reason);
+        Assert.Equal(QueryRefusal.UnknownNode, harness.Ask<QueryRefused>(new TestCheck { Check = "shoe" }).Reason);
     }
 
     [Fact]
     public void Returns_the_state_periods_of_the_requested_checks()
     {
         using var harness = new ActorHarness(Folder.Path);
-        harness.ReportFromAllLocations(CheckOutcome.Bad, "refused", 2);
+        harness.ReportFromAllLocations(CheckOutcome.Failed, "refused", 2);
         harness.WaitForState(AvailabilityDown);
 
         var timeline = Assert.Single(
@@ -141,16 +141,16 @@ public sealed class ChecksActorTests : DataFolderTestBase
         long stoppingMs;
         using (var harness = new ActorHarness(Folder.Path, livenessIntervalMs: int.MaxValue))
         {
-            harness.ReportFromAllLocations(CheckOutcome.Good, "", 1);
+            harness.ReportFromAllLocations(CheckOutcome.Passed, "", 1);
             var upMs = harness.WaitForState(AvailabilityUp).SinceMs;
             harness.AwaitCondition(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > upMs, ActorHarness.WaitTimeout);
             stoppingMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
             harness.Checks.Tell(new SeedStopping(), ActorRefs.NoSender);
-            harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop" });
+            harness.Ask<CommandSucceeded>(new SetMaintenance { Node = "shop" });
         }
 
         using var restarted = new ActorHarness(Folder.Path);
-        var gap = restarted.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }).Services.Last(e => e.To == AvailabilityUnknown);
+        var gap = restarted.Ask<EventsResponse>(new EventsQuery { ToMs = long.MaxValue }).Checks.Last(e => e.To == AvailabilityUnknown);
         Assert.InRange(gap.TimeMs, stoppingMs, long.MaxValue);
     }
 
@@ -191,7 +191,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
             {
                 Checks.Tell(
                     new NodeStatusChanged(
-                        "id-" + name, new NodeIdentity { Name = name, Incarnation = 1 }, new NodeStanding { State = AvailabilityUp }),
+                        "id-" + name, new NodeIdentity { Name = name, Incarnation = 1 }, new NodeStatus { State = AvailabilityUp }),
                     TestActor);
             }
         }
@@ -217,7 +217,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
             Checks.Tell(
                 ChecksScenario.CreateReport(id, task, _probeTimeMs, outcome, reason, consecutiveCount, durationUs: 7_000), TestActor);
 
-        public NodeStanding WaitForState(AvailabilityState state) =>
+        public NodeStatus WaitForState(AvailabilityState state) =>
             Alerts.FishForMessage<CheckStatusChanged>(s => s.Status.State == state, WaitTimeout).Status;
 
         public T Ask<T>(object request)

@@ -19,7 +19,7 @@ public sealed class ChecksEngineTests
         scenario.Probe(FailInTokyo).Probe(FailInTokyo).Probe(FailInTokyo);
         Assert.Equal(
             (AvailabilityUp, "unreachable from tokyo: connect timed out; OK from 4 others"), (scenario.State, scenario.Shop.Reason));
-        Assert.Equal(PlaceSays.Bad, scenario.Shop.LocationStates.Single(v => v.Location.Name == "tokyo").Status);
+        Assert.Equal(LocationResult.Failed, scenario.Shop.LocationStates.Single(v => v.Location.Name == "tokyo").Status);
         Assert.DoesNotContain(scenario.Events, e => e is StateChanged { To: AvailabilityDown });
 
         static string? FailInTokyo(string location) => location == "tokyo" ? "connect timed out" : null;
@@ -105,8 +105,8 @@ public sealed class ChecksEngineTests
         scenario.Probe(p => p == first ? "not allowed to probe this target" : null);
         Assert.DoesNotContain(first, scenario.Locations);
         Assert.Equal(3, scenario.Locations.Count());
-        var info = scenario.Engine.GetServiceInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: false);
-        Assert.Equal("not allowed to probe this target", Assert.Single(info.Places, p => p.Says == PlaceSays.NotDone).Last.Reason);
+        var info = scenario.Engine.GetCheckInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: false);
+        Assert.Equal("not allowed to probe this target", Assert.Single(info.Locations, p => p.Result == LocationResult.NotRun).Last.Reason);
 
         // If no agent is permitted to run the check, the refusal becomes the status reason.
         scenario.Probe(_ => "not allowed to probe this target").Probe(_ => "not allowed to probe this target");
@@ -123,7 +123,7 @@ public sealed class ChecksEngineTests
         Assert.Equal("a", Assert.Single(scenario.Engine.Assigner.GetLocations(scenario.Shop.Check)).Name);
 
         scenario.Engine.Apply(
-            ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Good, "", 1, 50), scenario.Now);
+            ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Passed, "", 1, 50), scenario.Now);
 
         Assert.Equal(AvailabilityUp, scenario.Advance().ProbeSuccessfully().State);
     }
@@ -135,7 +135,7 @@ public sealed class ChecksEngineTests
         Assert.Null(scenario.Shop.Warning);
         var task = Assert.Single(scenario.ProbeSuccessfully().Engine.Assigner.GetAssignments([])["id-a"].Tasks);
         Assert.True(task.AllowWarnings);
-        var report = ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Good, "", 2, 50);
+        var report = ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Passed, "", 2, 50);
         report.Results[0].Warning = new CheckWarning { Kind = CheckWarningKind.Certificate, Text = "expires soon" };
 
         scenario.Engine.Apply(report, scenario.Now);
@@ -211,7 +211,7 @@ public sealed class ChecksEngineTests
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
         scenario.Engine.ApplyMaintenance(
-            scenario.Shop, new SetMaintenance { ForMs = 60_000, Why = "database upgrade", Who = "anna" }, scenario.Now);
+            scenario.Shop, new SetMaintenance { ForMs = 60_000, Reason = "database upgrade", User = "anna" }, scenario.Now);
         Assert.Equal(AvailabilityUp, scenario.State);
         scenario.Probe(_ => "refused").Probe(_ => "refused");
         Assert.Equal(
@@ -225,35 +225,35 @@ public sealed class ChecksEngineTests
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
         scenario.LoadChecks("shop = \"https://new.example/\"");
-        Assert.All(scenario.Shop.LocationStates, v => Assert.Equal(PlaceSays.Nothing, v.Status));
+        Assert.All(scenario.Shop.LocationStates, v => Assert.Equal(LocationResult.None, v.Status));
         Assert.Equal(AvailabilityUp, scenario.State);
         var knownVersion = scenario.Engine.Version;
         scenario.LoadChecks("other = \"https://new.example/\"");
-        Assert.Equal(AvailabilityLeft, scenario.ChecksState.Services["shop"].State);
+        Assert.Equal(AvailabilityLeft, scenario.ChecksState.Checks["shop"].State);
         var frame = scenario.Engine.CreateFrame(knownVersion, 0);
-        Assert.Equal((true, "other"), (frame.Full, Assert.Single(frame.Services).Name));
+        Assert.Equal((true, "other"), (frame.Full, Assert.Single(frame.Checks).Name));
         Assert.Equal(
-            (false, 0), (scenario.Engine.CreateFrame(frame.Version, 0).Full, scenario.Engine.CreateFrame(frame.Version, 0).Services.Count));
+            (false, 0), (scenario.Engine.CreateFrame(frame.Version, 0).Full, scenario.Engine.CreateFrame(frame.Version, 0).Checks.Count));
     }
 
     [Fact]
     public void Paused_check_is_reported_as_paused_until_it_is_deleted()
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
-        var transitions = scenario.ChecksState.Services["shop"].Transitions.Count;
+        var transitions = scenario.ChecksState.Checks["shop"].Transitions.Count;
         scenario.LoadChecks("", "shop").LoadChecks("", "shop");
         Assert.Equal("check \"shop\" is paused", GetStatusPageWarning("shop"));
 
         scenario.LoadChecks("").LoadChecks("");
         Assert.Equal("check \"shop\" not found", GetStatusPageWarning());
         Assert.Equal(
-            ["check paused", "check removed"], scenario.ChecksState.Services["shop"].Transitions.Skip(transitions).Select(t => t.Reason));
+            ["check paused", "check removed"], scenario.ChecksState.Checks["shop"].Transitions.Skip(transitions).Select(t => t.Reason));
 
         string GetStatusPageWarning(params string[] pausedNames)
         {
             var nowMs = scenario.Now.WallMs + 1;
             var timelines = scenario.ChecksState.GetTimelines(new StateTimelinesQuery(0, nowMs)).Timelines;
-            var query = new ServicesQuery { Services = { new ServiceParts { Check = "shop" } } };
+            var query = new ComponentsQuery { Components = { new ComponentSource { Check = "shop" } } };
             return ComponentUptimeCalculator.Calculate(query, [], timelines, pausedNames, nowMs).Unmatched[0];
         }
     }
@@ -263,7 +263,7 @@ public sealed class ChecksEngineTests
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
         scenario.LoadChecks(ShopConfig.Replace("shop {", "store {", StringComparison.Ordinal));
-        Assert.Equal("check renamed to store", scenario.ChecksState.Services["shop"].Transitions[^1].Reason);
+        Assert.Equal("check renamed to store", scenario.ChecksState.Checks["shop"].Transitions[^1].Reason);
         var query = new StateTimelinesQuery(0, scenario.Now.WallMs + 1);
         Assert.Equal(["shop", "store"], scenario.ChecksState.GetTimelines(query).Timelines.Select(l => l.Name));
         Assert.Equal(["store", "store"], scenario.ChecksState.GetTimelines(query with { UseHistoricalIdentity = true })

@@ -35,14 +35,14 @@ internal sealed class ChecksScenario
 
     public ClockReading Now { get; private set; } = new(StartMs, 1_000);
 
-    public MonitoredService Shop => Engine.Services["shop"];
+    public MonitoredCheck Shop => Engine.Checks["shop"];
 
     public AvailabilityState State => Shop.History.State;
 
     /// <summary>The sorted names of the agents that are assigned to the <c>shop</c> check.</summary>
     public IEnumerable<string> Locations => Shop.LocationStates.Select(v => v.Location.Name).Order();
 
-    public static ChecksSeen CreateReport(
+    public static CheckResults CreateReport(
         string nodeId, CheckTask task, long timeMs, CheckOutcome outcome, string reason, int consecutiveCount, long durationUs) => new()
         {
             NodeId = nodeId,
@@ -57,8 +57,8 @@ internal sealed class ChecksScenario
                 Outcome = outcome,
                 Reason = reason,
                 Status = reason.Split(' ') is ["HTTP", var code] ? int.Parse(code, System.Globalization.CultureInfo.InvariantCulture) : 0,
-                InARow = consecutiveCount,
-                Phases = new CheckPhases { ConnectUs = durationUs, AllUs = durationUs },
+                ConsecutiveCount = consecutiveCount,
+                Phases = new CheckPhases { ConnectUs = durationUs, TotalUs = durationUs },
             },
         },
         };
@@ -74,7 +74,7 @@ internal sealed class ChecksScenario
     {
         var identity = new NodeIdentity { Name = name, Incarnation = 1, Address = $"akka.tls://monitor@{host ?? name + ".example"}:4100" };
         identity.PollsDevices = pollsDevices;
-        var status = new NodeStanding { State = state, SinceMs = Now.WallMs, MaintenanceUntilMs = maintenanceUntilMs };
+        var status = new NodeStatus { State = state, SinceMs = Now.WallMs, MaintenanceUntilMs = maintenanceUntilMs };
         Engine.Apply(new NodeStatusChanged(id ?? "id-" + name, identity, status));
         return Advance();
     }
@@ -82,7 +82,7 @@ internal sealed class ChecksScenario
     /// <summary>Restarts the seed and the agents' probes. No agent is connected afterward.</summary>
     public ChecksScenario Restart(string checks, long offlineMs, bool useSnapshot = false)
     {
-        var liveness = new SeedWatched { TimeMs = Now.WallMs };
+        var liveness = new SeedLivenessMarker { TimeMs = Now.WallMs };
         ChecksState.Apply(liveness, Now);
         Events.Add(liveness);
         var recovered = new ChecksState();
@@ -147,9 +147,9 @@ internal sealed class ChecksScenario
         foreach (var view in Shop.LocationStates.ToList())
         {
             var (node, reason) = (view.Location.Name, getFailureReason(view.Location.Name));
-            var outcome = reason is null ? CheckOutcome.Good
-                : reason.StartsWith("not allowed", StringComparison.Ordinal) ? CheckOutcome.NotDone
-                : CheckOutcome.Bad;
+            var outcome = reason is null ? CheckOutcome.Passed
+                : reason.StartsWith("not allowed", StringComparison.Ordinal) ? CheckOutcome.NotRun
+                : CheckOutcome.Failed;
             var key = (node, reason is null ? "good" : "bad");
             _consecutiveCounts.Remove((node, reason is null ? "bad" : "good"));
             _consecutiveCounts[key] = _consecutiveCounts.GetValueOrDefault(key) + 1;

@@ -113,7 +113,7 @@ public sealed class DeviceCheckTests
         foreach (var (name, kind) in new[] { ("http", CheckKind.Http), ("ping", CheckKind.Ping) })
         {
             var identity = new NodeIdentity { Name = name, Incarnation = 1, PollsDevices = true, CheckKinds = { (int)kind } };
-            scenario.Engine.Apply(new NodeStatusChanged("id-" + name, identity, new NodeStanding { State = AvailabilityUp }));
+            scenario.Engine.Apply(new NodeStatusChanged("id-" + name, identity, new NodeStatus { State = AvailabilityUp }));
         }
 
         var assignments = scenario.SetNodeState("old", AvailabilityUp, pollsDevices: false).Engine.Assigner.GetAssignments([]);
@@ -135,7 +135,7 @@ public sealed class DeviceCheckTests
     {
         var scenario = new ChecksScenario("shop = \"192.0.2.1\"", "a");
         scenario.Engine.Apply(new NodeStatusChanged(
-            DeviceNode.GetId("switch"), new NodeIdentity { Name = "switch" }, new NodeStanding { State = AvailabilityUp }));
+            DeviceNode.GetId("switch"), new NodeIdentity { Name = "switch" }, new NodeStatus { State = AvailabilityUp }));
         Assert.Equal(["a"], scenario.Advance().Locations);
     }
 
@@ -214,8 +214,8 @@ public sealed class DeviceCheckTests
 
         ReportReading(scenario, poller);
         Assert.Equal([7], scenario.Shop.TakeDeviceStatus().Values!.Reading.Values);
-        var info = scenario.Engine.GetServiceInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: true);
-        Assert.All(info.Places, place => Assert.Equal((null, 0UL), (place.Last.Device, place.Last.Revision)));
+        var info = scenario.Engine.GetCheckInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: true);
+        Assert.All(info.Locations, location => Assert.Equal((null, 0UL), (location.Last.Device, location.Last.Revision)));
         Assert.DoesNotContain("hunter2", info.ToString(), StringComparison.Ordinal);
     }
 
@@ -249,7 +249,7 @@ public sealed class DeviceCheckTests
 
     private static void ReportReading(ChecksScenario scenario, string node)
     {
-        var report = ChecksScenario.CreateReport("id-" + node, scenario.Shop.Check.Task, 1, CheckOutcome.Good, "", 1, 1);
+        var report = ChecksScenario.CreateReport("id-" + node, scenario.Shop.Check.Task, 1, CheckOutcome.Passed, "", 1, 1);
         report.Results[0].Device = new DeviceReading { Values = { 7 } };
         scenario.Engine.Apply(report, scenario.Now);
     }

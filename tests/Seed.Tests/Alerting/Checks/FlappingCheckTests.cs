@@ -80,7 +80,7 @@ public sealed class FlappingCheckTests
     public void Only_an_outage_of_the_same_check_inhibits_the_warning(string failedCheck, bool isSent)
     {
         _alerts.AddNode("web").SetCheckState(failedCheck, AvailabilityDown, node: "web");
-        var status = new NodeStanding { State = failedCheck == "shop" ? AvailabilityDown : AvailabilityUp, SinceMs = _alerts.WallMs };
+        var status = new NodeStatus { State = failedCheck == "shop" ? AvailabilityDown : AvailabilityUp, SinceMs = _alerts.WallMs };
         _alerts.Apply(new CheckStatusChanged("shop", new Dictionary<string, string>(), "web", status) { FlappingWarning = "50%" });
 
         _alerts.Advance(60);
@@ -106,9 +106,9 @@ public sealed class FlappingCheckTests
         for (var probe = 0; probe < count; probe++)
         {
             _checks.Probe(location => fails(probe, location) ? reason : null);
-            foreach (var service in _checks.Engine.DrainChangedServices())
+            foreach (var check in _checks.Engine.DrainChangedChecks())
             {
-                _alerts.Apply(service.ToStatusChange(_alerts.WallMs));
+                _alerts.Apply(check.ToStatusChange(_alerts.WallMs));
             }
 
             _alerts.Advance(secondsPerProbe);

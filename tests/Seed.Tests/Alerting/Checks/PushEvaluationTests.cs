@@ -57,7 +57,7 @@ public sealed class PushEvaluationTests
         var started = start is null ? null : new PushReport(At(start));
         var evaluation = PushEvaluation.Create(Read(settings), At("03-01 00:00"), started, result, [], At(now));
 
-        Assert.StartsWith(expected, $"{evaluation.State.Word()}: {evaluation.Reason}", StringComparison.Ordinal);
+        Assert.StartsWith(expected, $"{evaluation.State.ToName()}: {evaluation.Reason}", StringComparison.Ordinal);
     }
 
     [Theory]

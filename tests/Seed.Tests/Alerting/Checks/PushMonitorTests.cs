@@ -121,7 +121,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
         var alert = Assert.Single(alerts.EngineState.OpenAlerts.Values);
         Assert.Equal(("check-unconfirmed", Severity.Warning), (alert.Rule, alert.Severity));
         Assert.Matches("^shop: the run due at .* is unconfirmed: the seed was offline$", alert.Text);
-        var jobs = PushJobList.Create(new WorkloadsQuery(), _checks.Engine.Services.Values, [], _checks.Now.WallMs);
+        var jobs = PushJobList.Create(new WorkloadsQuery(), _checks.Engine.Checks.Values, [], _checks.Now.WallMs);
         Assert.Equal("unconfirmed", Assert.Single(jobs.Workloads).State);
 
         Push(Token);
@@ -294,7 +294,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
         var ahead = now with { WallMs = now.WallMs + (10 * TimeSpan.MillisecondsPerDay) };
         Load("", "shop");
         _checks.LoadChecks(Config);
-        _monitor.Configure(_checks.Engine.Services.Values, _checks.Engine.Services.Keys.ToHashSet(), []);
+        _monitor.Configure(_checks.Engine.Checks.Values, _checks.Engine.Checks.Keys.ToHashSet(), []);
         _monitor.Tick(ahead);
         Push(Token);
 
@@ -353,7 +353,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
     private void Load(string config, params string[] paused)
     {
         _checks.LoadChecks(config, paused);
-        _monitor.Configure(_checks.Engine.Services.Values, _checks.Engine.Services.Keys.ToHashSet(), paused);
+        _monitor.Configure(_checks.Engine.Checks.Values, _checks.Engine.Checks.Keys.ToHashSet(), paused);
         Advance(0);
     }
 
@@ -364,10 +364,10 @@ public sealed class PushMonitorTests : DataFolderTestBase
             _time.Advance(TimeSpan.FromSeconds(Math.Min(second, 1)));
             _checks.Advance(Math.Min(second, 1) * 1000);
             _timer.Fire();
-            foreach (var service in _monitor.Tick(_checks.Now))
+            foreach (var check in _monitor.Tick(_checks.Now))
             {
-                _checks.Engine.Refresh(service, _checks.Now);
-                _alerts?.Apply(service.ToStatusChange(_checks.Now.WallMs));
+                _checks.Engine.Refresh(check, _checks.Now);
+                _alerts?.Apply(check.ToStatusChange(_checks.Now.WallMs));
             }
 
             _alerts?.Advance(1);

@@ -56,7 +56,7 @@ public sealed class ResumedCheckTests
     {
         var scenario = new ChecksScenario(Shop, "a").LoadChecks("", "shop").LoadChecks("");
 
-        var last = scenario.ChecksState.Services["shop"].Transitions[^1];
+        var last = scenario.ChecksState.Checks["shop"].Transitions[^1];
 
         Assert.Equal((ChecksConfigured.RemovedReason, "web"), (last.Reason, last.Labels["team"]));
     }

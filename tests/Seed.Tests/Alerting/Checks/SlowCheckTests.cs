@@ -17,9 +17,9 @@ public sealed class SlowCheckTests
     {
         _checks.Probe(_ => null, 1500);
 
-        var service = Assert.Single(_checks.Engine.DrainChangedServices());
-        Assert.StartsWith("response time 1.5s", service.Reason, StringComparison.Ordinal);
-        Assert.Null(service.SlowWarning);
+        var check = Assert.Single(_checks.Engine.DrainChangedChecks());
+        Assert.StartsWith("response time 1.5s", check.Reason, StringComparison.Ordinal);
+        Assert.Null(check.SlowWarning);
     }
 
     [Fact]
@@ -65,9 +65,9 @@ public sealed class SlowCheckTests
         for (var probe = 0; probe < count; probe++)
         {
             _checks.Probe(_ => null, durationMs);
-            foreach (var service in _checks.Engine.DrainChangedServices())
+            foreach (var check in _checks.Engine.DrainChangedChecks())
             {
-                _alerts.Apply(service.ToStatusChange(_alerts.WallMs));
+                _alerts.Apply(check.ToStatusChange(_alerts.WallMs));
             }
 
             _alerts.Advance(secondsPerProbe);

@@ -64,7 +64,7 @@ public sealed class UsedPortTests
     private long[] Report(DeviceReading reading)
     {
         var device = _scenario.Shop;
-        var report = ChecksScenario.CreateReport(device.PollerId!, device.Check.Task, _scenario.Now.WallMs, CheckOutcome.Good, "", 1, 1);
+        var report = ChecksScenario.CreateReport(device.PollerId!, device.Check.Task, _scenario.Now.WallMs, CheckOutcome.Passed, "", 1, 1);
         report.Results[0].Device = reading;
         _scenario.Engine.Apply(report, _scenario.Now);
         _scenario.Advance(1_000);

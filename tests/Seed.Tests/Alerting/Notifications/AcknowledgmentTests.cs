@@ -16,7 +16,7 @@ public sealed class AcknowledgmentTests
     {
         Kind = NotificationKind.Acknowledged,
         Severity = Severity.Info,
-        Alerts = [new AlertInfo(NotificationTestData.CreateAlert()) { Acknowledged = new AlertWord { Who = "ann", Why = "on it" } }],
+        Alerts = [new AlertInfo(NotificationTestData.CreateAlert()) { Acknowledged = new Attribution { User = "ann", Reason = "on it" } }],
     };
 
     [Theory]

@@ -20,9 +20,9 @@ internal sealed class FakeChannel : IChannel
 
     public ImmutableArray<string> Recipients { get; init; } = [""];
 
-    public bool TracksIncidents { get; init; }
+    public bool TracksAlertState { get; init; }
 
-    public bool AcceptsAcknowledgments => TracksIncidents;
+    public bool AcceptsAcknowledgments => TracksAlertState;
 
     public bool ThrowOnClose { get; init; }
 

@@ -79,7 +79,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
     public void Sends_conventional_and_unreserved_names_alongside_the_legacy_names(string name, string attribute, string expected)
     {
         var schema = new MetricSchema([CreateGauge(name, "1", 0, (attribute, "value"))]);
-        var sampled = new NodeSampleReceived("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals());
+        var sampled = new NodeSampleReceived("n-1", 1, schema, new Sample(60_000, [1], []), new NodeSummary());
 
         var request = Assert.Single(OtlpMetricsConverter.CreateRequests([new OutputSample(new NodeIdentity(), sampled, null)]));
 
@@ -199,7 +199,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
     }
 
     private static NodeSampleReceived CreateSampledEvent(long timeMs, long[] values) =>
-        new("n-1", 1, Schema, new Sample(timeMs, values, []), new NodeVitals());
+        new("n-1", 1, Schema, new Sample(timeMs, values, []), new NodeSummary());
 
     private static MetricDescriptor CreateGauge(string name, string unit, int scale, params (string Key, string Value)[] attributes) =>
         MetricDescriptor.Of(name, unit, MetricKind.Gauge, scale, attributes);

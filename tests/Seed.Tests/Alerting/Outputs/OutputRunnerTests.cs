@@ -80,7 +80,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         progress = progress with { Changes = progress.Changes.Add("node:n-1", new ChangeCheckpoint(progress.SinceMs, 1)) };
         _eventStore.AddAlertEvent(new Random(1), nowMs + 1);
         _eventStore.AddStateChange("n-1", AvailabilityDown, nowMs);
-        _source.Tell(new NodeStatusChanged("n-1", null, new NodeStanding { State = AvailabilityDown, SinceMs = nowMs }), null);
+        _source.Tell(new NodeStatusChanged("n-1", null, new NodeStatus { State = AvailabilityDown, SinceMs = nowMs }), null);
         var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));
         var feed = new EventFeed(_source, new OutputEventSources(actor, actor, actor), progress, time);
 
@@ -97,7 +97,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         _eventStore.AddStateChange("n-1", AvailabilityDown, downMs + 2_000);
         var progress = OutputProgress.StartingAt(downMs);
         progress = progress with { Changes = progress.Changes.Add("node:n-1", new ChangeCheckpoint(downMs + 1_000, 1)) };
-        _source.Tell(new NodeStatusChanged("n-1", null, new NodeStanding { State = AvailabilityDown, SinceMs = downMs }), null);
+        _source.Tell(new NodeStatusChanged("n-1", null, new NodeStatus { State = AvailabilityDown, SinceMs = downMs }), null);
         var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));
         var feed = new EventFeed(_source, new OutputEventSources(actor, actor, actor), progress, time);
 
@@ -132,7 +132,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         var id = Nodes[random.Next(Nodes.Length)];
         var state = random.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
         _eventStore.AddStateChange(id, state, timeMs);
-        _source.Tell(new NodeStatusChanged(id, null, new NodeStanding { State = state, SinceMs = timeMs }), null);
+        _source.Tell(new NodeStatusChanged(id, null, new NodeStatus { State = state, SinceMs = timeMs }), null);
     }
 
     /// <summary>Holds the availability and alert history that the runner queries.</summary>
@@ -194,7 +194,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         {
             lock (_lock)
             {
-                return _changes.Select(c => (Subject: $"node:{c.NodeId}", Text: $"node.{c.To.Word()}.{c.Name}"))
+                return _changes.Select(c => (Subject: $"node:{c.NodeId}", Text: $"node.{c.To.ToName()}.{c.Name}"))
                     .Concat(
                         _alertEvents.Select(s => s.Split(' ')).Select(s => (Subject: $"alert:{s[0]}", Text: $"alert.{s[1]}.warning.r.n")))
                     .GroupBy(t => t.Subject)
@@ -206,7 +206,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         {
             lock (_lock)
             {
-                return new EventsAnswer { Transitions = { _changes.Where(c => c.NodeId == query.Node && c.TimeMs >= query.FromMs) } };
+                return new EventsResponse { Transitions = { _changes.Where(c => c.NodeId == query.Node && c.TimeMs >= query.FromMs) } };
             }
         }
 
@@ -214,7 +214,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         {
             lock (_lock)
             {
-                return new AlertsAnswer { Alerts = { _alerts.Where(a => a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs) } };
+                return new AlertsResponse { Alerts = { _alerts.Where(a => a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs) } };
             }
         }
     }

@@ -78,7 +78,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
         var source = new OutputStateCache();
         var schema = new MetricSchema([MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0)]);
         source.Tell(new NodeStatusChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
-        source.Tell(new NodeSampleReceived("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals()), null);
+        source.Tell(new NodeSampleReceived("n-1", 1, schema, new Sample(60_000, [1], []), new NodeSummary()), null);
         var eventSource = Sys.ActorOf(Props.Create(() => new EmptyEventSource()));
         var dependencies = new OutputDependencies(
             source,
@@ -101,8 +101,8 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
     {
         public EmptyEventSource()
         {
-            Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
-            Receive<AlertsQuery>(_ => Sender.Tell(new AlertsAnswer()));
+            Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
+            Receive<AlertsQuery>(_ => Sender.Tell(new AlertsResponse()));
         }
     }
 }

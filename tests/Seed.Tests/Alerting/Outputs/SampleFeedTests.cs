@@ -54,6 +54,6 @@ public sealed class SampleFeedTests
     private void PublishSample(int second, MetricSchema schema, long[] values, ulong incarnation = 1)
     {
         _source.Tell(new NodeStatusChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
-        _source.Tell(new NodeSampleReceived("n-1", incarnation, schema, new Sample(second * 1_000, values, []), new NodeVitals()), null);
+        _source.Tell(new NodeSampleReceived("n-1", incarnation, schema, new Sample(second * 1_000, values, []), new NodeSummary()), null);
     }
 }

@@ -55,13 +55,13 @@ public sealed class AvailabilityAgreementTests
             var status = node.GetStatus(NowMs);
             if (isCheck)
             {
-                status = new MonitoredService(new Check("shop", new CheckTask()), history).ToStatus(NowMs);
+                status = new MonitoredCheck(new Check("shop", new CheckTask()), history).ToStatus(NowMs);
                 var states = ((CheckTimelines)checks.GetTimelines(new CheckTimelinesQuery { Checks = { "shop" }, ToMs = NowMs })).Checks[0];
                 Assert.Equal(expected, new AvailabilityRatio(states.Availability, states.Unobserved));
                 Assert.Equal(outages, states.Outages.Select(o => (o.FromMs, o.ToMs)));
             }
 
-            var api = new NodeDto(FleetRow.From(new FleetNode { NodeId = "shop", Identity = node.ToIdentity(), Standing = status }));
+            var api = new NodeDto(FleetRow.From(new FleetNode { NodeId = "shop", Identity = node.ToIdentity(), Status = status }));
             Assert.Equal(expected, new AvailabilityRatio(api.Availability.Month!.Value, api.Unobserved.Month));
             Assert.Equal(
                 [Count(steps[^6..]), Count(steps[^StepsPerDay..]), Count(steps[^(7 * StepsPerDay)..]), expected],
@@ -77,7 +77,7 @@ public sealed class AvailabilityAgreementTests
         var expected = Count(steps);
         var days = Enumerable.Range(0, (Steps / StepsPerDay) + 1).Select(day => StartMs + (day * StepsPerDay * StepMs)).ToList();
         var reported = new List<ReportedOutage>();
-        var report = new ReportAnswer { Period = "2026-11", Zone = "UTC", FromMs = StartMs, ToMs = NowMs };
+        var report = new ReportResponse { Period = "2026-11", Zone = "UTC", FromMs = StartMs, ToMs = NowMs };
         report.Nodes.Add(ReportReader.CreateSubjects([timeline], days, reported, isCheck: false));
         var row = new ReportCsvWriter(report, TimeZoneInfo.Utc).Write(ReportCsvWriter.NodesTableName).Split("\r\n")[1].Split(',');
 
@@ -96,12 +96,12 @@ public sealed class AvailabilityAgreementTests
     private static void VerifyStatusPage(
         StateTimeline timeline, bool isCheck, AvailabilityState[] steps, List<(long FromMs, long ToMs)> outages)
     {
-        var component = new StatusComponent("Shop", new() { Check = isCheck ? "shop" : "", Node = isCheck ? "" : "shop", Needs = 1 });
-        var query = new ServicesQuery { Services = { component.Selector } };
-        var history = ComponentUptimeCalculator.Calculate(query, [timeline], [timeline], [], NowMs).Services[0];
+        var component = new StatusComponent("Shop", new() { Check = isCheck ? "shop" : "", Node = isCheck ? "" : "shop", MinUp = 1 });
+        var query = new ComponentsQuery { Components = { component.Selector } };
+        var history = ComponentUptimeCalculator.Calculate(query, [timeline], [timeline], [], NowMs).Components[0];
         var page = new StatusPageSnapshot(
             new StatusPageSettings("Status", [new("Group", [component])]),
-            new Dictionary<string, ServicePast> { ["Shop"] = history },
+            new Dictionary<string, ComponentHistory> { ["Shop"] = history },
             IncidentsDocument.Empty,
             DateTimeOffset.FromUnixTimeMilliseconds(NowMs),
             TimeZoneInfo.Utc);

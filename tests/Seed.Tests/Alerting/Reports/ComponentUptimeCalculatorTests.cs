@@ -8,19 +8,19 @@ public sealed class ComponentUptimeCalculatorTests
 {
     private const long HourMs = 3_600_000;
 
-    private static readonly ServiceParts Shop = new() { Nodes = "role=web", Needs = 2 };
+    private static readonly ComponentSource Shop = new() { Nodes = "role=web", MinUp = 2 };
 
     [Theory]
-    [InlineData(ServiceState.Works, 2, AvailabilityUp, AvailabilityUp, AvailabilityDown)]
-    [InlineData(ServiceState.Works, 1, AvailabilitySuspect, AvailabilityDown)]
-    [InlineData(ServiceState.Limited, 2, AvailabilityUp, AvailabilityDown)]
-    [InlineData(ServiceState.Limited, 2, AvailabilityUp)]
-    [InlineData(ServiceState.Down, 1, AvailabilityDown, AvailabilityLeft)]
-    [InlineData(ServiceState.Maintenance, 2, AvailabilityUp, AvailabilityExpectedOff)]
-    [InlineData(ServiceState.Unknown, 1, AvailabilityUnknown, AvailabilityDown)]
-    [InlineData(ServiceState.Unknown, 1)]
+    [InlineData(ComponentState.Operational, 2, AvailabilityUp, AvailabilityUp, AvailabilityDown)]
+    [InlineData(ComponentState.Operational, 1, AvailabilitySuspect, AvailabilityDown)]
+    [InlineData(ComponentState.Degraded, 2, AvailabilityUp, AvailabilityDown)]
+    [InlineData(ComponentState.Degraded, 2, AvailabilityUp)]
+    [InlineData(ComponentState.Down, 1, AvailabilityDown, AvailabilityLeft)]
+    [InlineData(ComponentState.Maintenance, 2, AvailabilityUp, AvailabilityExpectedOff)]
+    [InlineData(ComponentState.Unknown, 1, AvailabilityUnknown, AvailabilityDown)]
+    [InlineData(ComponentState.Unknown, 1)]
     public void Component_state_depends_on_node_states_and_the_required_node_count(
-        ServiceState expected, int minUp, params AvailabilityState[] nodes) =>
+        ComponentState expected, int minUp, params AvailabilityState[] nodes) =>
             Assert.Equal(
                 expected,
                 ComponentUptimeCalculator.BuildHistory(nodes.Select(state => new StateInterval(state, 0, HourMs, "")), minUp, HourMs)
@@ -35,7 +35,7 @@ public sealed class ComponentUptimeCalculatorTests
             CreateTimeline("a", "web", (0, AvailabilityUp)),
             CreateTimeline("b", "web", (0, AvailabilityUp), (1, AvailabilityDown), (3, AvailabilityUp)),
             CreateTimeline("c", "db", (0, AvailabilityDown)));
-        Assert.Equal([(ServiceState.Limited, 1, 3)], GetIntervals(history));
+        Assert.Equal([(ComponentState.Degraded, 1, 3)], GetIntervals(history));
         Assert.Equal(1, GetAvailability(history, 10));
     }
 
@@ -47,7 +47,8 @@ public sealed class ComponentUptimeCalculatorTests
             10,
             CreateTimeline("a", "web", (0, AvailabilityUp), (2, AvailabilityDown), (4, AvailabilityUp)),
             CreateTimeline("b", "web", (0, AvailabilityUp), (1, AvailabilityDown), (7, AvailabilityUp)));
-        Assert.Equal([(ServiceState.Limited, 1, 2), (ServiceState.Down, 2, 4), (ServiceState.Limited, 4, 7)], GetIntervals(history));
+        Assert.Equal(
+            [(ComponentState.Degraded, 1, 2), (ComponentState.Down, 2, 4), (ComponentState.Degraded, 4, 7)], GetIntervals(history));
         Assert.Equal(0.8, GetAvailability(history, 10), 6);
     }
 
@@ -56,7 +57,7 @@ public sealed class ComponentUptimeCalculatorTests
     {
         var history = ReadHistory(
             Shop, 4, CreateTimeline("a", "web", (2, AvailabilityUp)), CreateTimeline("b", "web", (3, AvailabilityUp)));
-        Assert.Empty(history.Spells);
+        Assert.Empty(history.Periods);
         Assert.Equal((2 * HourMs, 1.0), (history.SinceMs, GetAvailability(history, 4)));
     }
 
@@ -70,46 +71,46 @@ public sealed class ComponentUptimeCalculatorTests
             CreateTimeline("a", "db", (5, AvailabilityDown)),
             CreateTimeline("b", "web", (0, AvailabilityUp)),
             CreateTimeline("c", "web", (0, AvailabilityDown), (4, AvailabilityUp)));
-        Assert.Empty(history.Spells);
+        Assert.Empty(history.Periods);
     }
 
     [Fact]
     public void Component_based_on_a_check_ignores_a_node_with_the_same_name()
     {
-        var search = new ServiceParts { Check = "search", Needs = 1 };
+        var search = new ComponentSource { Check = "search", MinUp = 1 };
         var nodes = new[] { CreateTimeline("search", "web", (0, AvailabilityUp)) };
         var checks = new[]
         {
             CreateTimeline("search", "", (0, AvailabilityUp), (1, AvailabilityDown)),
             CreateTimeline("mail", "", (0, AvailabilityUp)),
         };
-        Assert.Equal([(ServiceState.Down, 1, 0)], GetIntervals(ReadHistory(search, 4, nodes, checks)));
+        Assert.Equal([(ComponentState.Down, 1, 0)], GetIntervals(ReadHistory(search, 4, nodes, checks)));
         checks[0] = CreateTimeline("search", "", (0, AvailabilityUp), (1, AvailabilityLeft));
-        Assert.Equal([(ServiceState.Unknown, 1, 0)], GetIntervals(ReadHistory(search, 4, nodes, checks)));
-        Assert.Equal([(ServiceState.Unknown, 4, 0)], GetIntervals(ReadHistory(search, 4, nodes, [])));
+        Assert.Equal([(ComponentState.Unknown, 1, 0)], GetIntervals(ReadHistory(search, 4, nodes, checks)));
+        Assert.Equal([(ComponentState.Unknown, 4, 0)], GetIntervals(ReadHistory(search, 4, nodes, [])));
     }
 
     [Fact]
     public void A_shutdown_that_is_not_an_outage_is_shown_as_down_but_does_not_lower_the_uptime()
     {
         var history = ReadHistory(
-            new ServiceParts { Node = "a", Needs = 1 }, 4, CreateTimeline("a", "web", (0, AvailabilityUp), (1, AvailabilityLeft)));
-        Assert.Equal((ServiceState.Down, 1.0), (history.GetCurrentState(), GetAvailability(history, 4)));
+            new ComponentSource { Node = "a", MinUp = 1 }, 4, CreateTimeline("a", "web", (0, AvailabilityUp), (1, AvailabilityLeft)));
+        Assert.Equal((ComponentState.Down, 1.0), (history.GetCurrentState(), GetAvailability(history, 4)));
     }
 
-    private static double GetAvailability(ServicePast history, int hours) =>
+    private static double GetAvailability(ComponentHistory history, int hours) =>
         AvailabilityCalculator.GetTotals(history.ToIntervals(hours * HourMs)).Availability;
 
-    private static IEnumerable<(ServiceState State, long From, long To)> GetIntervals(ServicePast history) =>
-        history.Spells.Select(s => (s.State, s.FromMs / HourMs, s.ToMs / HourMs));
+    private static IEnumerable<(ComponentState State, long From, long To)> GetIntervals(ComponentHistory history) =>
+        history.Periods.Select(s => (s.State, s.FromMs / HourMs, s.ToMs / HourMs));
 
-    private static ServicePast ReadHistory(ServiceParts component, int hours, params StateTimeline[] nodes) =>
+    private static ComponentHistory ReadHistory(ComponentSource component, int hours, params StateTimeline[] nodes) =>
         ReadHistory(component, hours, nodes, []);
 
-    private static ServicePast ReadHistory(ServiceParts component, int hours, StateTimeline[] nodes, StateTimeline[] checks) =>
+    private static ComponentHistory ReadHistory(ComponentSource component, int hours, StateTimeline[] nodes, StateTimeline[] checks) =>
         Assert.Single(
-            ComponentUptimeCalculator.Calculate(new ServicesQuery { Services = { component } }, nodes, checks, [], hours * HourMs)
-                .Services);
+            ComponentUptimeCalculator.Calculate(new ComponentsQuery { Components = { component } }, nodes, checks, [], hours * HourMs)
+                .Components);
 
     /// <param name="states">The states with their start hours. A null state ends the timeline.</param>
     private static StateTimeline CreateTimeline(string name, string role, params (int Hour, AvailabilityState? State)[] states) => new(

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Reports;
 
 internal sealed class EmptyNodeHistory : INodeHistory
 {
-    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
+    public async IAsyncEnumerable<HistoryResponse> ReadAsync(
         HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await Task.CompletedTask;

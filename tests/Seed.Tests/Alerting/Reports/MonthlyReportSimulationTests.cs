@@ -52,7 +52,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
 
         // The node is off for the last 90 minutes of a two-hour maintenance window and for 10 minutes after it.
         Schedule("03-12 02:00", () =>
-            _tracker.HandleMaintenance(_state.Find("db")!, new SetMaintenance { ForMs = 2 * 3_600_000, Why = "disks" }, _now));
+            _tracker.HandleMaintenance(_state.Find("db")!, new SetMaintenance { ForMs = 2 * 3_600_000, Reason = "disks" }, _now));
         ScheduleOutage("db", "03-12 02:30", "03-12 04:10");
 
         // The seed is stopped for three hours during a node outage that lasts one hour longer.
@@ -75,7 +75,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
 
         Assert.Equal(3, report.Nodes.Single(n => n.Name == "web").Outages);
         Assert.Equal(90, Math.Round(report.Nodes.Single(n => n.Name == "web").LongestMs / 60_000.0));
-        var last = report.Outages.Single(o => o.Lasts);
+        var last = report.Outages.Single(o => o.IsOngoing);
         Assert.Equal(("web", ParseLocalTime("04-01 00:00")), (last.Name, last.ToMs));
         var days = report.Nodes.Single(n => n.Name == "web").Days;
         Assert.Equal(31, days.Count);
@@ -86,7 +86,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
         {
             var node = report.Nodes.Single(n => n.Name == name);
             double[] expected = [up, down, maintenance, off, unmonitored];
-            long[] actual = [node.UpMs, node.DownMs, node.MaintenanceMs, node.OffMs, node.UnwatchedMs];
+            long[] actual = [node.UpMs, node.DownMs, node.MaintenanceMs, node.OffMs, node.UnobservedMs];
 
             // The tolerance covers the detection delay, which is 3 seconds normally and about 30 seconds after a seed restart.
             Assert.All(expected.Zip(actual, (e, a) => (a / 60_000.0) - e), errorMinutes => Assert.InRange(errorMinutes, -0.7, 0.7));
@@ -162,17 +162,17 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
             _tracker.Tick(evidence, _now);
             if (i % 4 == 0)
             {
-                _state.Apply(new SeedWatched { TimeMs = _now.WallMs });
+                _state.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs });
             }
         }
     }
 
-    private Task<ReportAnswer> GenerateReportAsync(string month)
+    private Task<ReportResponse> GenerateReportAsync(string month)
     {
         var state = _state;
         var membership = Sys.ActorOf(Props.Create(() => new ResponderActor(q => state.GetTimelines((StateTimelinesQuery)q))));
         var checks = Sys.ActorOf(Props.Create(() => new ResponderActor(_ => new StateTimelines(Array.Empty<StateTimeline>()))));
-        var alerts = Sys.ActorOf(Props.Create(() => new ResponderActor(_ => new AlertsAnswer())));
+        var alerts = Sys.ActorOf(Props.Create(() => new ResponderActor(_ => new AlertsResponse())));
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMs));
         Assert.True(ReportPeriod.TryParse(month, Berlin, out var period));
         return new ReportReader(new ReportSources(membership, checks, alerts, new EmptyNodeHistory(), clock))

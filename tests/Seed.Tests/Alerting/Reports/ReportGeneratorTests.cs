@@ -14,7 +14,7 @@ public sealed class ReportGeneratorTests : AkkaTestKit
     public ReportGeneratorTests()
     {
         _membership = CreateTestProbe();
-        ICanTell checks = CreateResponder(new StateTimelines([])), alerts = CreateResponder(new AlertsAnswer());
+        ICanTell checks = CreateResponder(new StateTimelines([])), alerts = CreateResponder(new AlertsResponse());
         var sources = new ReportSources(_membership.Ref, checks, alerts, new EmptyNodeHistory(), new ManualTimeProvider(Noon));
         _generator = Sys.ActorOf(Props.Create(() => new ReportGenerator(sources)));
     }
@@ -46,7 +46,7 @@ public sealed class ReportGeneratorTests : AkkaTestKit
 
         _membership.ExpectMsg<StateTimelinesQuery>();
         _membership.Reply(new StateTimelines([]));
-        Assert.Equal("2026-W48", ExpectMsg<ReportAnswer>().Period);
+        Assert.Equal("2026-W48", ExpectMsg<ReportResponse>().Period);
     }
 
     // In Berlin, clocks move back on October 25, 2026. In São Paulo, clocks moved forward at midnight on November 4, 2018.
@@ -60,7 +60,7 @@ public sealed class ReportGeneratorTests : AkkaTestKit
         var query = _membership.ExpectMsg<StateTimelinesQuery>();
         _membership.Reply(
             new StateTimelines([new StateTimeline("id", "web-1", [new StateInterval(AvailabilityUp, query.FromMs, query.ToMs, "")])]));
-        var node = Assert.Single(ExpectMsg<ReportAnswer>().Nodes);
+        var node = Assert.Single(ExpectMsg<ReportResponse>().Nodes);
         Assert.Equal(TimeSpan.FromHours(hours), TimeSpan.FromMilliseconds(node.UpMs));
         Assert.Equal(Enumerable.Repeat(1f, days), node.Days);
     }
@@ -75,7 +75,7 @@ public sealed class ReportGeneratorTests : AkkaTestKit
         Assert.Equal("the journal is unavailable", ExpectMsg<QueryRefused>().Text);
         _membership.ExpectMsg<StateTimelinesQuery>();
         _membership.Reply(new StateTimelines([]));
-        ExpectMsg<ReportAnswer>();
+        ExpectMsg<ReportResponse>();
     }
 
     private IActorRef CreateResponder(object response) => Sys.ActorOf(Props.Create(() => new FixedResponseActor(response)));

@@ -78,7 +78,7 @@ public sealed class ReportPlannerTests
             events.Emit(e, now);
         }
 
-        var planned = events.Drain().OfType<PagePlanned>().ToList();
+        var planned = events.Drain().OfType<NotificationPlanned>().ToList();
         Assert.Equal(planned.Count, planned.DistinctBy(p => p.Key).Count());
         Assert.All(planned, p => Assert.Contains(p.Key, _state.Notifications.Pending));
         _keys.AddRange(planned.Select(p => p.Key));

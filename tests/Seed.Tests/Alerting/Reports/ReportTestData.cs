@@ -9,11 +9,11 @@ internal static class ReportTestData
 
     public static TimeZoneInfo Berlin { get; } = TestTimeZones.Find("Europe/Berlin");
 
-    public static ReportAnswer CreateReport(int nodes = 40, string nameFormat = "web-{0}", bool includeQuotas = true)
+    public static ReportResponse CreateReport(int nodes = 40, string nameFormat = "web-{0}", bool includeQuotas = true)
     {
         var random = new Random(7);
         Assert.True(ReportPeriod.TryParse("2026-11", Berlin, out var period));
-        var report = new ReportAnswer { Period = period.Id, Zone = Berlin.Id, FromMs = period.FromMs, ToMs = period.ToMs };
+        var report = new ReportResponse { Period = period.Id, Zone = Berlin.Id, FromMs = period.FromMs, ToMs = period.ToMs };
         for (var i = 1; i <= nodes; i++)
         {
             var node = CreateEntry(string.Format(CultureInfo.InvariantCulture, nameFormat, i), i % 3 == 0 ? random.Next(1, 90) : 0, random);
@@ -34,7 +34,7 @@ internal static class ReportTestData
             }
         }
 
-        report.Services.Add(CreateEntry("shop.example", 12, random));
+        report.Checks.Add(CreateEntry("shop.example", 12, random));
         report.Disks.Add(CreateDisk("db-1", "/var/lib/postgresql", 0.83, period.ToMs + (17 * DayMs)));
         report.Disks.Add(CreateDisk("log-1", "/", 0.96, 0));
         report.Disks.Add(CreateDisk("web-1", "/", 0.3, 0));
@@ -49,10 +49,10 @@ internal static class ReportTestData
     private static ReportedRule CreateRule(string name, Severity severity, int alerts, long longestMs) =>
         new() { Rule = name, Severity = (int)severity, Alerts = alerts, Nodes = 3, LongestMs = longestMs };
 
-    private static ReportedThing CreateEntry(string name, int downMinutes, Random random)
+    private static ReportedSubject CreateEntry(string name, int downMinutes, Random random)
     {
         var (downMs, totalMs) = (downMinutes * 60_000L, 30 * DayMs);
-        var entry = new ReportedThing
+        var entry = new ReportedSubject
         {
             Name = name,
             UpMs = totalMs - downMs,

@@ -36,7 +36,7 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
             _aggregate = Sender;
             Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, TimeSpan.FromMilliseconds(500));
         });
-        Receive<HelloWanted>(_ => SendHello());
+        Receive<HelloRequest>(_ => SendHello());
         Receive<SetTeam>(change =>
         {
             _hello.Labels["team"] = change.Team;
@@ -46,15 +46,16 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
         });
         Receive<Tick>(_ => SendSampleAndResults());
         Receive<ChecksAssigned>(assigned => _assigned = assigned);
-        Receive<WorkloadsWanted>(request => Sender.Tell(new WorkloadsSeen
+        Receive<WorkloadsRequest>(request => Sender.Tell(new WorkloadsResponse
         {
             NodeId = _hello.NodeId,
-            Ask = request.Ask,
+            RequestId = request.RequestId,
             List = new WorkloadList { Workloads = { new WorkloadLine { Name = $"{name}-workload" } } },
         }));
-        Receive<ProcessesWanted>(request => Sender.Tell(new ProcessesSeen { NodeId = _hello.NodeId, Ask = request.Ask, List = new() }));
-        Receive<JobReported>(request => Sender.Tell(new JobTaken { NodeId = _hello.NodeId, Ask = request.Ask }));
-        Receive<ActionAsked>(request => Sender.Tell(CreateActionResponse(request)));
+        Receive<ProcessesRequest>(
+            request => Sender.Tell(new ProcessesResponse { NodeId = _hello.NodeId, RequestId = request.RequestId, List = new() }));
+        Receive<JobRunRequest>(request => Sender.Tell(new JobRunResponse { NodeId = _hello.NodeId, RequestId = request.RequestId }));
+        Receive<AgentActionRequest>(request => Sender.Tell(CreateActionResponse(request)));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -82,20 +83,20 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
             Check = task.Check,
             Revision = task.Revision,
             TimeMs = NowMs,
-            Outcome = CheckOutcome.Bad,
+            Outcome = CheckOutcome.Failed,
             Reason = "connection refused",
-            InARow = 2,
+            ConsecutiveCount = 2,
         });
         _aggregate.Tell(
-            new ChecksSeen { NodeId = _hello.NodeId, Incarnation = _hello.Incarnation, RoundTripUs = 100, Results = { results } });
+            new CheckResults { NodeId = _hello.NodeId, Incarnation = _hello.Incarnation, RoundTripUs = 100, Results = { results } });
     }
 
-    private ActionAnswered CreateActionResponse(ActionAsked request)
+    private AgentActionResponse CreateActionResponse(AgentActionRequest request)
     {
-        var response = new ActionAnswered { NodeId = _hello.NodeId, Ask = request.Ask };
+        var response = new AgentActionResponse { NodeId = _hello.NodeId, RequestId = request.RequestId };
         if (request.List is not null)
         {
-            response.Allowed = new ActionsAllowed
+            response.Allowed = new AllowedActions
             {
                 Ticket = 1,
                 Actions = { new AllowedAction { Verb = "restart", Target = $"{_hello.Name}.service" } },

@@ -58,12 +58,12 @@ public sealed class AgentDownloadTests : TrustTestBase
     {
         var token = await Seed.CreateTokenAsync();
         using var credentials = await Seed.JoinAsync(token);
-        var node = new NodeDetail { Node = new FleetNode { NodeId = "id-1", Standing = new() } };
+        var node = new NodeDetail { Node = new FleetNode { NodeId = "id-1", Status = new() } };
         Seed.Nodes["id-1"] = node;
         Seed.Nodes["web-1"] = node;
         Assert.StartsWith("HTTP/1.1 503 ", await GetAsync(token, "/nodes/id-1"));
 
-        node.Node.Standing.State = AvailabilityState.AvailabilityUp;
+        node.Node.Status.State = AvailabilityState.AvailabilityUp;
         Assert.StartsWith("HTTP/1.1 200 ", await GetAsync(token, "/nodes/id-1"));
         Assert.StartsWith("HTTP/1.1 503 ", await GetAsync(token, "/nodes/web-1"));
     }

@@ -159,20 +159,20 @@ public sealed class ClockMonitorTests : DataFolderTestBase
     }
 
     [Fact]
-    public void A_silence_applies_again_after_a_wrong_clock_at_startup()
+    public void A_mute_applies_again_after_a_wrong_clock_at_startup()
     {
         Restart(Jump);
         var state = new AlertsState();
         var lifecycle = new AlertLifecycle(state, new AlertEventLog(state));
-        var silence = new SilenceInfo { Id = "s1", FromMs = StartMs, UntilMs = StartMs + HourMs, Set = new AlertWord() };
-        state.Apply(new SilenceChanged { Silence = silence }, ClockReading.From(_clock));
+        var silence = new MuteInfo { Id = "s1", FromMs = StartMs, UntilMs = StartMs + HourMs, Set = new Attribution() };
+        state.Apply(new MuteChanged { Mute = silence }, ClockReading.From(_clock));
         lifecycle.Tick(ClockReading.From(_clock));
-        Assert.True(state.Silences["s1"].IsExpired(ClockReading.From(_clock)));
+        Assert.True(state.Mutes["s1"].IsExpired(ClockReading.From(_clock)));
 
         _system.AdjustWallClock(-Jump);
 
         Assert.True(lifecycle.Tick(ClockReading.From(_clock)));
-        Assert.False(state.Silences["s1"].IsExpired(ClockReading.From(_clock)));
+        Assert.False(state.Mutes["s1"].IsExpired(ClockReading.From(_clock)));
     }
 
     [Fact]
@@ -184,8 +184,8 @@ public sealed class ClockMonitorTests : DataFolderTestBase
         var alerts = new AlertsState();
         alerts.Apply(new AlertFired { Alert = new AlertInfo { Id = "a1", FiredMs = wrong.WallMs } }, wrong);
         var history = new AvailabilityHistory();
-        history.MaintenanceWindows.Add(new MaintenanceSet { FromMs = wrong.WallMs, ToMs = wrong.WallMs + HourMs, Who = "ann" });
-        history.MaintenanceWindows.Add(new MaintenanceSet(history.MaintenanceWindows[0]) { Who = "maintenance.weekly" });
+        history.MaintenanceWindows.Add(new MaintenanceSet { FromMs = wrong.WallMs, ToMs = wrong.WallMs + HourMs, User = "ann" });
+        history.MaintenanceWindows.Add(new MaintenanceSet(history.MaintenanceWindows[0]) { User = "maintenance.weekly" });
 
         Restart(TimeSpan.FromMinutes(30) - Jump);
         var now = ClockReading.From(_clock);

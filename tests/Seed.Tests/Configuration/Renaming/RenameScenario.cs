@@ -82,7 +82,7 @@ internal sealed class RenameScenario
 
     public void SetDiskUsage(string id, double ratio) => _alerts.SetDiskUsage(id, ratio);
 
-    public void Mute(string id) => _alerts.AddSilence(TimeSpan.FromSeconds(90), node: _names[id]);
+    public void Mute(string id) => _alerts.AddMute(TimeSpan.FromSeconds(90), node: _names[id]);
 
     public void Audit(string id) => _auditEntries.Add((id, _names[id], _alerts.WallMs));
 
@@ -97,16 +97,16 @@ internal sealed class RenameScenario
     public List<string> ListRenames(string node = "", ResolvedScope? scope = null, long fromMs = 0) =>
         [.. new EventLog().AppendCommands(QueryHistory(node, scope, fromMs)).Select(line => $"{line.Name} {line.Reason}")];
 
-    public AlertsAnswer QueryHistory(string node = "", ResolvedScope? scope = null, long fromMs = 0)
+    public AlertsResponse QueryHistory(string node = "", ResolvedScope? scope = null, long fromMs = 0)
     {
         var query = new AlertsQuery { FromMs = fromMs, ToMs = long.MaxValue, Node = node, Scope = scope };
-        return (AlertsAnswer)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
+        return (AlertsResponse)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
     }
 
     /// <summary>Describes what a rename must not change.</summary>
     public IEnumerable<string> Describe() =>
     [
-        .. _alerts.Journal.OfType<PagePlanned>().Select(n => $"notified {n.Receiver} of {n.Kind} at {n.TimeMs}: {Join(n.Alerts)}"),
+        .. _alerts.Journal.OfType<NotificationPlanned>().Select(n => $"notified {n.Receiver} of {n.Kind} at {n.TimeMs}: {Join(n.Alerts)}"),
         .. Enumerable.Range(1, (int)_alerts.EngineState.LastAlertNumber).Select(number => _alerts.GetAlert($"a{number}"))
             .Select(alert => $"{alert.Id} {alert.Rule} on {alert.NodeId} from {alert.FiredMs} to {alert.ResolvedMs}"),
         .. _config.GetAll("users").Values.Select(DescribeAccess),
@@ -139,14 +139,14 @@ internal sealed class RenameScenario
     {
         var node = (HoconScalar)page.ParseBody().Find(["groups", "Shop", "Website", "node"])!;
         var timelines = _membership.GetTimelines(new StateTimelinesQuery(0, _alerts.WallMs, UseHistoricalIdentity: true)).Timelines;
-        var query = new ServicesQuery { Services = { new ServiceParts { Node = node.Text, Needs = 1 } } };
+        var query = new ComponentsQuery { Components = { new ComponentSource { Node = node.Text, MinUp = 1 } } };
         return $"{page.Name} {ComponentUptimeCalculator.Calculate(query, Assigned.WithCurrentNames(timelines), [], [], _alerts.WallMs)}";
     }
 
     private string DescribeAlertHistory(string id)
     {
         var query = new AlertsQuery { ToMs = long.MaxValue, Node = _names[id] };
-        var history = (AlertsAnswer)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
+        var history = (AlertsResponse)AlertHistoryQuery.Execute(query, _alerts.GetSuppressions());
         return $"{id} had {Join(history.Alerts.Select(alert => alert.Id))}";
     }
 

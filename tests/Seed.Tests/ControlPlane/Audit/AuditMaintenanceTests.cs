@@ -10,7 +10,7 @@ public sealed class AuditMaintenanceTests : DataFolderTestBase
     private static readonly TimeSpan Retention = TimeSpan.FromDays(400);
 
     private readonly ManualTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(NowMs));
-    private readonly AlertsAnswer _journal = new() { Alerts = { new AlertInfo { Id = "a1", NodeId = "service:shop" } } };
+    private readonly AlertsResponse _journal = new() { Alerts = { new AlertInfo { Id = "a1", NodeId = "service:shop" } } };
     private readonly AuditStore _store;
 
     public AuditMaintenanceTests()
@@ -95,13 +95,14 @@ public sealed class AuditMaintenanceTests : DataFolderTestBase
         new(_store, _ => Task.FromResult<IMessage>(_journal), "rule ", () => Retention, new ClockMonitor(_time));
 
     private void AddCommand(long timeMs, string text) =>
-        _journal.Deeds.Add(new AlertDeed { Word = new AlertWord { Who = "ann", TimeMs = timeMs }, What = text, AlertId = "a1" });
+        _journal.OperatorEvents.Add(
+            new OperatorEvent { Attribution = new Attribution { User = "ann", TimeMs = timeMs }, Description = text, AlertId = "a1" });
 
-    private MachineAction AddAction(ulong id, string user, long timeMs)
+    private ActionRecord AddAction(ulong id, string user, long timeMs)
     {
-        var word = new AlertWord { Who = user, TimeMs = timeMs };
-        var action = new MachineAction { Id = id, Word = word, Node = "web-1", Verb = "restart", Target = "nginx" };
-        _journal.Deeds.Add(new AlertDeed { Word = word, Action = action });
+        var attribution = new Attribution { User = user, TimeMs = timeMs };
+        var action = new ActionRecord { Id = id, Attribution = attribution, Node = "web-1", Verb = "restart", Target = "nginx" };
+        _journal.OperatorEvents.Add(new OperatorEvent { Attribution = attribution, Action = action });
         return action;
     }
 }

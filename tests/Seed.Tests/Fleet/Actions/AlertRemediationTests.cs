@@ -17,12 +17,12 @@ public sealed class AlertRemediationTests
         var scenario = CreateFullDiskScenario();
         Assert.Equal(
             ("rule disk", "a", "run", "tidy", "a1"),
-            (GetRemediations(scenario).Single().Word.Who, GetRemediations(scenario)[0].Node, GetRemediations(scenario)[0].Verb,
+            (GetRemediations(scenario).Single().Attribution.User, GetRemediations(scenario)[0].Node, GetRemediations(scenario)[0].Verb,
                 GetRemediations(scenario)[0].Target, GetRemediations(scenario)[0].Alert));
         scenario.Advance(20).CompleteRemediation(outcome: "done").Advance(10).SetDiskUsage("a", 0.5).Advance(60);
         Assert.Empty(scenario.Notifications);
         Assert.EndsWith(" (after run of tidy)", scenario.GetAlert("a1").Text);
-        Assert.Equal("ran tidy on a: done", Assert.Single(scenario.EngineState.AuditLog).What);
+        Assert.Equal("ran tidy on a: done", Assert.Single(scenario.EngineState.AuditLog).Description);
     }
 
     [Fact]
@@ -193,6 +193,6 @@ public sealed class AlertRemediationTests
     private static AlertScenario CreateFullDiskScenario() =>
         AlertScenario.WithOpsRoute(DiskRule).AddNodes("a").Advance(2).SetDiskUsage("a", 0.95).Advance(3);
 
-    private static List<MachineAction> GetRemediations(AlertScenario scenario) =>
-        [.. scenario.Journal.OfType<MachineAction>().Where(a => a.EndedMs == 0)];
+    private static List<ActionRecord> GetRemediations(AlertScenario scenario) =>
+        [.. scenario.Journal.OfType<ActionRecord>().Where(a => a.EndedMs == 0)];
 }

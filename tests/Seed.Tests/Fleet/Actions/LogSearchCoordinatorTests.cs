@@ -124,7 +124,7 @@ public sealed class LogSearchCoordinatorTests : AkkaTestKit
         {
             Receive<ScopeMatchQuery>(_ => Sender.Tell(new ScopeMatches(responses.Keys.ToDictionary(name => name))));
             Receive<FleetNodeQuery>(query => Sender.Tell(
-                new FleetNode { Standing = new NodeStanding { ClockSkewMs = query.NameOrId == "skewed" ? -7_200_000 : 0 } }));
+                new FleetNode { Status = new NodeStatus { ClockSkewMs = query.NameOrId == "skewed" ? -7_200_000 : 0 } }));
             Receive<AgentRequest>(request => Sender.Tell(responses[request.NodeId]));
         }
     }

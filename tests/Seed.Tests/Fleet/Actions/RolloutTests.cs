@@ -191,8 +191,8 @@ public sealed class RolloutTests
             StartedMs = GetFault(name) == "upgrade" ? 2 : 1,
             AgentVersion = GetFault(name) == "upgrade" ? "2" : "1",
         },
-        Standing = new NodeStanding { State = GetFault(name) is "down" or "lost" ? AvailabilityDown : AvailabilityUp },
-        Vitals = new NodeVitals { TimeMs = GetFault(name) == "silent" ? 1 : _clock.GetTimestamp() },
+        Status = new NodeStatus { State = GetFault(name) is "down" or "lost" ? AvailabilityDown : AvailabilityUp },
+        Summary = new NodeSummary { TimeMs = GetFault(name) == "silent" ? 1 : _clock.GetTimestamp() },
     };
 
     private object Answer(object request)
@@ -213,10 +213,10 @@ public sealed class RolloutTests
                 new() { Verb = "restart", Target = target, State = state },
                 new() { Verb = "run", Target = "upgrade", State = commandState },
             ];
-            return new ActionsAllowed { Ticket = 1, Actions = { GetFault(query.Node) == "no-state" ? [] : actions } };
+            return new AllowedActions { Ticket = 1, Actions = { GetFault(query.Node) == "no-state" ? [] : actions } };
         }
 
-        if (request is not DoAction action)
+        if (request is not RunAction action)
         {
             _clock.Advance(2_000);
             return new ActionOutput();

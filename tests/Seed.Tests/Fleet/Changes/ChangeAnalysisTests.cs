@@ -216,16 +216,16 @@ public sealed class ChangeAnalysisTests
     public void An_action_is_listed_with_its_result_but_without_its_output(
         int exitCode, string outcome, string suffix, bool isRejected = false)
     {
-        var action = new MachineAction
+        var action = new ActionRecord
         {
-            Word = new AlertWord { Who = "ann", TimeMs = At(245) },
+            Attribution = new Attribution { User = "ann", TimeMs = At(245) },
             Verb = "run",
             Target = "reboot",
             ExitCode = exitCode,
             Outcome = outcome,
             Rejected = isRejected,
         };
-        var events = ChangeEvents.FromActions(new AlertsAnswer { Deeds = { new AlertDeed { Action = action } } });
+        var events = ChangeEvents.FromActions(new AlertsResponse { OperatorEvents = { new OperatorEvent { Action = action } } });
         Assert.Equal([$"action by ann: run reboot{suffix}"], Analyze([.. events]).Summary);
     }
 

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Tests.Fleet.Changes;
 
 public sealed class ChangesReaderTests : ArchiveTestBase
 {
-    private readonly AlertsAnswer _alerts = new();
+    private readonly AlertsResponse _alerts = new();
 
     [Theory]
     [InlineData(4)]
@@ -139,11 +139,11 @@ public sealed class ChangesReaderTests : ArchiveTestBase
 
     private sealed class FakeSeed : ReceiveActor
     {
-        public FakeSeed(AlertsAnswer alerts)
+        public FakeSeed(AlertsResponse alerts)
         {
             Receive<FleetNodeQuery>(query => Sender.Tell(new FleetNode { NodeId = query.NameOrId }));
             Receive<ScopeMatchQuery>(_ => Sender.Tell(new ScopeMatches(Enumerable.Range(1, 10_000).ToDictionary(i => $"n{i}", _ => ""))));
-            Receive<EventsQuery>(_ => Sender.Tell(new EventsAnswer()));
+            Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
             Receive<AlertsQuery>(_ => Sender.Tell(alerts));
         }
     }
@@ -151,7 +151,7 @@ public sealed class ChangesReaderTests : ArchiveTestBase
     /// <summary>Returns the history of n1 for every node. Each batch advances the clock by 100 ms.</summary>
     private sealed class IdenticalNodesHistory(INodeHistory inner, ManualTimeProvider clock) : INodeHistory
     {
-        public IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
+        public IAsyncEnumerable<HistoryResponse> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
             throw new NotSupportedException();
 
         public Task<IReadOnlyDictionary<string, HistoricalNodeSummary>> ReadAtAsync(

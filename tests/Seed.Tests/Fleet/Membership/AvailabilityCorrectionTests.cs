@@ -52,7 +52,7 @@ public sealed class AvailabilityCorrectionTests
     {
         Connect("a", new NodeHello { Labels = { ["may-be-off"] = "true" } });
         ShutDown();
-        _state.Apply(new SeedWatched { TimeMs = _now.WallMs, DepartureCutoffMs = 1 });
+        _state.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs, DepartureCutoffMs = 1 });
         Run(1_000);
         StartSeed(offlineSeconds);
         _state.Apply(new NodeRegistered { Hello = Node.Hello, TimeMs = _now.WallMs, AssignedLabels = { ["may-be-off"] = "false" } });

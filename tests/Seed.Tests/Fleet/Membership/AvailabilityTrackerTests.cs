@@ -94,7 +94,7 @@ public sealed class AvailabilityTrackerTests
             SendSample(id);
         }
 
-        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        _tracker.State.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs });
         RecordEffects(_tracker.Start(_now, takesOver ? 0 : null));
         foreach (var (n, id) in ids.Skip(1).Index())
         {
@@ -119,7 +119,7 @@ public sealed class AvailabilityTrackerTests
             SendSample($"n{n}");
         }
 
-        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        _tracker.State.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs });
         RecordEffects(_tracker.Start(_now));
         foreach (var n in Enumerable.Range(0, linkCount))
         {
@@ -137,7 +137,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("n0", "n0"), AddressB);
         SendSample("n0");
         Advance(120_000);
-        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        _tracker.State.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs });
         RecordEffects(_tracker.Start(_now));
 
         var node = _tracker.State.Nodes["n0"];
@@ -157,7 +157,7 @@ public sealed class AvailabilityTrackerTests
             SendSample($"n{n}");
         }
 
-        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        _tracker.State.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs });
         RecordEffects(_tracker.Start(_now));
         Admit(CreateHello("n0", "n0"), AddressB.WithPort(5_000));
         RecordEffects(_tracker.HandleLinkClosed(AddressB.WithPort(5_000), "peer is restarting", _now, willReconnect: true));
@@ -177,7 +177,7 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-b", "b"), AddressB);
         SendSample("id-b");
-        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        _tracker.State.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs });
         RecordEffects(_tracker.Start(_now));
         _evidence = new DelayedPeerEvidence();
         Advance(30_000);
@@ -202,7 +202,7 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-b", "b"), AddressB);
         SendSample("id-b");
-        _tracker.State.Apply(new SeedWatched { TimeMs = _now.WallMs });
+        _tracker.State.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs });
         RecordEffects(_tracker.Start(_now, activeSinceMs: 0));
         _evidence = new DelayedPeerEvidence();
         Advance(119_000);
@@ -367,7 +367,7 @@ public sealed class AvailabilityTrackerTests
         var effects = RecordEffects(
             _tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
         Assert.Equal(HelloRefusal.NotAuthorized, refusal?.Reason);
-        var refusalEvent = Assert.Single(effects.Events.OfType<ClaimRefused>());
+        var refusalEvent = Assert.Single(effects.Events.OfType<AdmissionRejected>());
         Assert.Contains("10.0.0.3", refusalEvent.ClaimedBy, StringComparison.Ordinal);
         Assert.Contains("is already connected from 10.0.0.2", refusalEvent.Reason, StringComparison.Ordinal);
         Assert.Contains("clustermonitor cert revoke b", refusalEvent.Reason, StringComparison.Ordinal);
@@ -529,7 +529,7 @@ public sealed class AvailabilityTrackerTests
         events.AddRange(_tracker.HandleLinkClosed(AddressB, "connection closed", _now).Events);
         events.AddRange(_tracker.HandleHello(CreateHello("id-c", "b"), AddressC, _now, out _).Events);
         events.AddRange(
-            _tracker.HandleMaintenance(_tracker.State.Find("id-c")!, new SetMaintenance { ForMs = 5_000, Why = "disk" }, _now).Events);
+            _tracker.HandleMaintenance(_tracker.State.Find("id-c")!, new SetMaintenance { ForMs = 5_000, Reason = "disk" }, _now).Events);
         events.AddRange(_tracker.HandleHello(CreateHello("id-d", "b"), AddressB, _now, out _).Events);
         foreach (var stored in events)
         {

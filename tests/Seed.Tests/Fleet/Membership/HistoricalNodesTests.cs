@@ -51,7 +51,7 @@ public sealed class HistoricalNodesTests
 
     private static IEnumerable<string> FormatTimelines(MembershipState state) =>
         from timeline in state.GetTimelines(new StateTimelinesQuery(0, ToTimestampMs(9), UseHistoricalIdentity: true)).Timelines
-        let spans = timeline.Spans.Select(s => $"{(s.FromMs - StartMs) / MinuteMs} {s.State.Word()}")
+        let spans = timeline.Spans.Select(s => $"{(s.FromMs - StartMs) / MinuteMs} {s.State.ToName()}")
         select $"{timeline.Name} {timeline.Identity!.Labels["role"]}: {string.Join(", ", spans)}, "
             + $"{(timeline.Spans[^1].ToMs - StartMs) / MinuteMs}";
 

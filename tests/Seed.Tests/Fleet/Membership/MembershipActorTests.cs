@@ -101,7 +101,7 @@ public sealed class MembershipActorTests : IDisposable
         var refused = Assert.IsType<AgentRejected>(harness.Admit(other));
         Assert.Equal(HelloRefusal.NameTaken, refused.Refusal.Reason);
         harness.Membership.Tell(new EventsQuery { ToMs = long.MaxValue }, harness.TestActor);
-        Assert.Single(harness.ExpectMsg<EventsAnswer>().Refusals);
+        Assert.Single(harness.ExpectMsg<EventsResponse>().Refusals);
     }
 
     [Fact]
@@ -149,15 +149,15 @@ public sealed class MembershipActorTests : IDisposable
     {
         var first = Start();
         first.Admit(MembershipHarness.CreateHello());
-        first.Membership.Tell(new SetMaintenance { Node = "id-b", ForMs = 3_600_000, Why = "disk", Who = "ops" }, first.TestActor);
-        Assert.Contains("b is in maintenance until", first.ExpectMsg<OperatorDone>().Text, StringComparison.Ordinal);
+        first.Membership.Tell(new SetMaintenance { Node = "id-b", ForMs = 3_600_000, Reason = "disk", User = "ops" }, first.TestActor);
+        Assert.Contains("b is in maintenance until", first.ExpectMsg<CommandSucceeded>().Text, StringComparison.Ordinal);
         first.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), first.TestActor);
         first.WaitForState(AvailabilityExpectedOff);
         first.Stop();
 
         var second = Start();
         second.WaitForState(AvailabilityExpectedOff);
-        Assert.Equal("disk", Assert.Single(second.GetAvailability().Maintenance).Why);
+        Assert.Equal("disk", Assert.Single(second.GetAvailability().Maintenance).Reason);
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class MembershipActorTests : IDisposable
         harness.Membership.Tell(
             new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), harness.TestActor);
         harness.Membership.Tell(new ForgetNode { Node = "id-b" }, harness.TestActor);
-        harness.ExpectMsg<OperatorDone>();
+        harness.ExpectMsg<CommandSucceeded>();
         harness.Fleet.FishForMessage<NodeRemoved>(_ => true);
         harness.Nodes.FishForMessage<NodeRemoved>(_ => true);
         harness.Stop();

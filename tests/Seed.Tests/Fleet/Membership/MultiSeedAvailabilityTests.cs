@@ -221,13 +221,14 @@ public sealed class MultiSeedAvailabilityTests
     public void Latest_maintenance_command_wins_on_all_seeds()
     {
         ConnectBoth();
-        _seedA.HandleMaintenance(_seedA.State.Find("id-n")!, new SetMaintenance { ForMs = 60_000, Why = "new disk", Who = "ann" }, _now);
+        _seedA.HandleMaintenance(
+            _seedA.State.Find("id-n")!, new SetMaintenance { ForMs = 60_000, Reason = "new disk", User = "ann" }, _now);
         Assert.Single(_seedB.ApplyPeerCommands(_seedA.State.GetOperatorCommands(), _now, out _).Events.OfType<MaintenanceSet>());
         Assert.Equal("new disk", _seedB.State.Find("id-n")!.Observations.MaintenanceReason);
         Assert.Empty(_seedA.ApplyPeerCommands(_seedB.State.GetOperatorCommands(), _now, out _).Events);
 
         Advance(400, _seedA, _seedB);
-        _seedB.HandleMaintenance(_seedB.State.Find("id-n")!, new SetMaintenance { ForMs = 0, Who = "bob" }, _now);
+        _seedB.HandleMaintenance(_seedB.State.Find("id-n")!, new SetMaintenance { ForMs = 0, User = "bob" }, _now);
         _seedA.ApplyPeerCommands(_seedB.State.GetOperatorCommands(), _now, out _);
         Assert.False(_seedA.State.Find("id-n")!.Observations.IsInMaintenance(_now.WallMs));
     }

@@ -62,7 +62,7 @@ public sealed class RecurringMaintenanceTests
         ApplyDueMaintenanceAt("2026-12-06T02:00:01Z");
         var window = Assert.Single(GetWindows("web-1"));
         Assert.Equal(
-            (ParseClockReading("2026-12-06T04:00Z").WallMs, "updates", "maintenance.updates"), (window.ToMs, window.Why, window.Who));
+            (ParseClockReading("2026-12-06T04:00Z").WallMs, "updates", "maintenance.updates"), (window.ToMs, window.Reason, window.User));
         Assert.Empty(GetWindows("db-1"));
 
         _now = ParseClockReading("2026-12-06T04:00:00Z");
@@ -207,7 +207,7 @@ public sealed class RecurringMaintenanceTests
     }
 
     private void SetManualMaintenance(string name, long forMs) =>
-        _tracker.HandleMaintenance(_state.FindByName(name)!, new SetMaintenance { ForMs = forMs, Who = "ann" }, _now);
+        _tracker.HandleMaintenance(_state.FindByName(name)!, new SetMaintenance { ForMs = forMs, User = "ann" }, _now);
 
     private List<MaintenanceSet> GetWindows(string name) => _state.FindByName(name)!.History.MaintenanceWindows;
 

@@ -11,8 +11,8 @@ public sealed class RemovalEventTests
 
     public RemovalEventTests()
     {
-        _state.Apply(new NodeForgotten { NodeId = "n1", Name = "web-1", TimeMs = 10, Who = "ann" });
-        _state.Apply(new NodeForgotten { NodeId = "n2", Name = "db-1", TimeMs = 20, Who = "bob", Retired = true });
+        _state.Apply(new NodeForgotten { NodeId = "n1", Name = "web-1", TimeMs = 10, User = "ann" });
+        _state.Apply(new NodeForgotten { NodeId = "n2", Name = "db-1", TimeMs = 20, User = "bob", Retired = true });
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class RemovalEventTests
     public void Removal_of_an_earlier_release_has_the_last_name_of_its_node()
     {
         _state.Apply(new NodeRegistered { Hello = new NodeHello { NodeId = "n3", Name = "mail-1" }, TimeMs = 25 });
-        _state.Apply(new NodeForgotten { NodeId = "n3", TimeMs = 30, Who = "ann" });
+        _state.Apply(new NodeForgotten { NodeId = "n3", TimeMs = 30, User = "ann" });
 
         Assert.Equal(["ann removed node mail-1"], Format(Query(fromMs: 30)));
     }
@@ -46,7 +46,7 @@ public sealed class RemovalEventTests
         Assert.False(Query().RemovalsTruncated);
         for (var i = 0; i < MembershipState.MaxRemovedNodes; i++)
         {
-            _state.Apply(new NodeForgotten { NodeId = $"old-{i}", Name = $"old-{i}", TimeMs = 100 + i, Who = "ann" });
+            _state.Apply(new NodeForgotten { NodeId = $"old-{i}", Name = $"old-{i}", TimeMs = 100 + i, User = "ann" });
         }
 
         var log = new EventLog();
@@ -57,13 +57,13 @@ public sealed class RemovalEventTests
         Assert.True(log.HasOmittedCommands);
     }
 
-    private static IEnumerable<string> Format(EventsAnswer events) =>
+    private static IEnumerable<string> Format(EventsResponse events) =>
         new EventLog().AppendCommands(events).Select(line => $"{line.Name} {line.Reason}");
 
-    private EventsAnswer Query(long fromMs = 0, ResolvedScope? scope = null)
+    private EventsResponse Query(long fromMs = 0, ResolvedScope? scope = null)
     {
         var tracker = new AvailabilityTracker(_state, new NodeStateMachine("seed-1", FailureDetectionTimeouts.CreateDefault(20_000)));
         var query = new EventsQuery { FromMs = fromMs, ToMs = long.MaxValue, Scope = scope };
-        return Assert.IsType<EventsAnswer>(new MembershipQueries(tracker).GetEvents(query));
+        return Assert.IsType<EventsResponse>(new MembershipQueries(tracker).GetEvents(query));
     }
 }

@@ -28,14 +28,14 @@ public sealed class SeedImpairmentTests
 
     private NodeRecord Node => _state.Find("a")!;
 
-    private NodeStanding Status => Node.GetStatus(_now.WallMs);
+    private NodeStatus Status => Node.GetStatus(_now.WallMs);
 
     [Fact]
     public void A_link_that_is_silent_or_closed_without_notice_is_an_outage_at_any_load()
     {
         _links.Load = Behind;
         Close("a", willReconnect: false);
-        Silence("b");
+        Mute("b");
         Run(4);
 
         Assert.All(_state.Nodes.Values, node => Assert.Equal(AvailabilityUnreachable, node.Observations.State));
@@ -85,7 +85,7 @@ public sealed class SeedImpairmentTests
     [InlineData(12_000, 12)]
     public void Repeated_pauses_are_subtracted_from_the_timeout(int pauseMs, int rounds)
     {
-        Silence("a");
+        Mute("a");
 
         for (var round = 0; round < rounds; round++)
         {
@@ -103,7 +103,7 @@ public sealed class SeedImpairmentTests
     [InlineData(0, 6, 38)] // The node has another 6 s to reconnect.
     public void A_pause_excuses_an_outage_only_in_proportion(int offsetSeconds, int pauseSeconds, int expectedSeconds)
     {
-        Silence("a");
+        Mute("a");
         Run(offsetSeconds);
         Pause(pauseSeconds * 1000);
         Run(50 - offsetSeconds - pauseSeconds);
@@ -125,7 +125,7 @@ public sealed class SeedImpairmentTests
 
         foreach (var name in names)
         {
-            Silence(name);
+            Mute(name);
         }
 
         Run(6);
@@ -146,8 +146,8 @@ public sealed class SeedImpairmentTests
     [InlineData(115, false, 0)] // The seed's network has just recovered.
     public void Reaching_another_host_disproves_an_isolation_that_continues(int contactSeconds, bool isRestarted, int expectedSeconds)
     {
-        Silence("a");
-        Silence("b");
+        Mute("a");
+        Mute("b");
         Run(contactSeconds);
         Assert.NotNull(_tracker.Corrector.Impairments.Condition.IsolatedSinceMs);
 
@@ -170,7 +170,7 @@ public sealed class SeedImpairmentTests
     public void An_outage_from_before_a_restart_continues_if_the_node_returns_long_after_the_others()
     {
         Connect("c");
-        Silence("a");
+        Mute("a");
         Run(13);
         StartSeed();
         _sampling.Clear();
@@ -294,7 +294,7 @@ public sealed class SeedImpairmentTests
     [Fact]
     public void Samples_do_not_excuse_the_partition_of_one_node()
     {
-        Silence("a");
+        Mute("a");
         Run(60);
         Connect("a");
 
@@ -321,9 +321,9 @@ public sealed class SeedImpairmentTests
     [Fact]
     public void A_node_that_has_long_been_down_does_not_make_the_seed_appear_isolated()
     {
-        Silence("b");
+        Mute("b");
         Run(60);
-        Silence("a");
+        Mute("a");
         Run(60);
 
         Assert.Empty(_seedEvents);
@@ -389,7 +389,7 @@ public sealed class SeedImpairmentTests
 
     private void StartSeed()
     {
-        _state.Apply(new SeedWatched { TimeMs = _now.WallMs, RemoteContactMs = _state.RemoteContactMs });
+        _state.Apply(new SeedLivenessMarker { TimeMs = _now.WallMs, RemoteContactMs = _state.RemoteContactMs });
         _tracker = new AvailabilityTracker(_state, new NodeStateMachine("seed", FailureDetectionTimeouts.CreateDefault(20_000)));
         _tracker.Start(_now);
     }
@@ -409,7 +409,7 @@ public sealed class SeedImpairmentTests
         _tracker.HandleLinkClosed(GetAddress(name), "connection closed by peer", _now, willReconnect);
     }
 
-    private void Silence(string name)
+    private void Mute(string name)
     {
         _links.SilentSince[name] = _now.MonotonicMs;
         _sampling.Remove(name);
@@ -419,8 +419,8 @@ public sealed class SeedImpairmentTests
     private long CutOffSeed(int seconds)
     {
         var lostMs = _now.WallMs;
-        Silence("a");
-        Silence("b");
+        Mute("a");
+        Mute("b");
         Run(seconds);
         Connect("a");
         Connect("b");

@@ -31,7 +31,7 @@ public sealed class DeviceSamplerTests : IDisposable
         StartNode();
         var query = NodeTestData.CreateQuery(NodeTestData.T0, NodeTestData.T0 + 60_000, 1000, NodeTestData.CreateSelector(Received.Name));
         query.Node = DeviceId;
-        var series = Assert.Single((await _harness.AskAsync<HistoryAnswer>(query)).Series);
+        var series = Assert.Single((await _harness.AskAsync<HistoryResponse>(query)).Series);
         Assert.Equal([.. Enumerable.Repeat(100.0, 30), .. Enumerable.Repeat(200.0, 5)], series.Avg);
     }
 

@@ -68,11 +68,11 @@ public sealed class NodeAggregateTests : IDisposable
         _harness.Clock.Advance(TimeSpan.FromMilliseconds(10_050));
         _harness.SendLiveSamples(aggregate, 10, sentMs: NodeTestData.T0 + 10_350);
 
-        var vitals = _harness.Fleet.FishForMessage<NodeSampleReceived>(_ => true, WaitTimeout).SummaryMetrics;
+        var summary = _harness.Fleet.FishForMessage<NodeSampleReceived>(_ => true, WaitTimeout).SummaryMetrics;
         var sampled = _harness.Membership.FishForMessage<NodeSampleReceived>(_ => true, WaitTimeout);
 
-        Assert.Equal(0.12, vitals.Cpu, 5);
-        Assert.Equal(50, vitals.TakenToSeedMs);
+        Assert.Equal(0.12, summary.Cpu, 5);
+        Assert.Equal(50, summary.LatencyMs);
         Assert.Equal(
             ("n1", 7ul, NodeTestData.T0 + 10_050, 300L), (sampled.NodeId, sampled.Incarnation, sampled.ReceivedAtMs, sampled.ClockSkewMs));
     }
@@ -103,7 +103,7 @@ public sealed class NodeAggregateTests : IDisposable
         var aggregate = _harness.ConnectAgent();
         _harness.SendLiveSamples(aggregate, 1, count: 2, incarnation: 8);
 
-        Assert.Equal(NodeRegistryHarness.SeedIncarnation, _harness.Agent.ExpectMsg<HelloWanted>(WaitTimeout).SeedIncarnation);
+        Assert.Equal(NodeRegistryHarness.SeedIncarnation, _harness.Agent.ExpectMsg<HelloRequest>(WaitTimeout).SeedIncarnation);
         _harness.Agent.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
     }
 

@@ -179,7 +179,7 @@ internal sealed class NodeRegistryHarness : IDisposable
                 NodeTestData.CreateSelector("system.network.io", ("direction", "receive")),
                 NodeTestData.CreateSelector("system.disk.io_time", ("device", "sda")),
                 NodeTestData.CreateSelector("system.cpu.load_average.1m"));
-            var response = Assert.IsType<HistoryAnswer>(await AskAsync<object>(query));
+            var response = Assert.IsType<HistoryResponse>(await AskAsync<object>(query));
             results.AddRange(response.Series.SelectMany(s => s.TimeMs.Select((t, i) =>
                 FormattableString.Invariant($"{step} {s.Selector.Metric} {t} {s.MinOf(i):G9} {s.Avg[i]:G9} {s.MaxOf(i):G9}"))));
         }
@@ -192,7 +192,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     {
         var query = NodeTestData.CreateQuery(
             NodeTestData.T0, toMs, 0, NodeTestData.CreateSelector("system.cpu.utilization", ("state", "user")));
-        var series = Assert.Single(Assert.IsType<HistoryAnswer>(await AskAsync<object>(query)).Series);
+        var series = Assert.Single(Assert.IsType<HistoryResponse>(await AskAsync<object>(query)).Series);
         return [.. series.TimeMs.Select((t, i) => ((t - NodeTestData.T0) / 1000, Math.Round(series.MaxOf(i) * 100, 6)))];
     }
 

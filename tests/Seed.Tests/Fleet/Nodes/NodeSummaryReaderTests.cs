@@ -24,17 +24,17 @@ public sealed class NodeSummaryReaderTests
     [Fact]
     public void Missing_metrics_are_NaN()
     {
-        var vitals = _reader.Read(NodeTestData.CreateSample(10), NodeTestData.CreateSample(9));
-        Assert.True(float.IsNaN(vitals.Swap));
-        Assert.True(double.IsNaN(vitals.ReadBytesPerS));
+        var summary = _reader.Read(NodeTestData.CreateSample(10), NodeTestData.CreateSample(9));
+        Assert.True(float.IsNaN(summary.Swap));
+        Assert.True(double.IsNaN(summary.ReadBytesPerS));
     }
 
     [Fact]
     public void Network_rate_sums_all_devices_except_loopback()
     {
-        var vitals = _reader.Read(NodeTestData.CreateSample(10), NodeTestData.CreateSample(8));
-        Assert.Equal(1500, vitals.RxBytesPerS);
-        Assert.Equal(250, vitals.TxBytesPerS);
+        var summary = _reader.Read(NodeTestData.CreateSample(10), NodeTestData.CreateSample(8));
+        Assert.Equal(1500, summary.RxBytesPerS);
+        Assert.Equal(250, summary.TxBytesPerS);
     }
 
     [Fact]
@@ -42,9 +42,9 @@ public sealed class NodeSummaryReaderTests
     {
         var reset = NodeTestData.CreateSample(10)
             .With(NodeTestData.IndexOf("system.network.io", ("device", "eth1"), ("direction", "receive")), 3);
-        var vitals = _reader.Read(reset, NodeTestData.CreateSample(9));
-        Assert.True(double.IsNaN(vitals.RxBytesPerS));
-        Assert.Equal(250, vitals.TxBytesPerS);
+        var summary = _reader.Read(reset, NodeTestData.CreateSample(9));
+        Assert.True(double.IsNaN(summary.RxBytesPerS));
+        Assert.Equal(250, summary.TxBytesPerS);
         Assert.Equal(1500, _reader.Read(NodeTestData.CreateSample(11), NodeTestData.CreateSample(10)).RxBytesPerS);
     }
 

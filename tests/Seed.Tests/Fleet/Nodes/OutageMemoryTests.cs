@@ -100,7 +100,7 @@ public sealed class OutageMemoryTests : IDisposable
     private async Task<IEnumerable<string>> GetHistoryWarningsAsync()
     {
         var query = NodeTestData.CreateQuery(NodeTestData.T0, LastMs, 0, NodeTestData.CreateSelector("system.cpu.load_average.1m"));
-        return (await _harness.AskAsync<HistoryAnswer>(query)).Warnings;
+        return (await _harness.AskAsync<HistoryResponse>(query)).Warnings;
     }
 
     private async Task<(double Value, bool IsComplete)> QueryAsync(string expression)

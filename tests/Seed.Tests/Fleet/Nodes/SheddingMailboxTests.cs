@@ -107,7 +107,7 @@ public sealed class SheddingMailboxTests() : AkkaTestKit(SheddingMailbox.Default
     {
         const int MaxBytes = 1 << 20;
         var queue = new SheddingMessageQueue(Sys, () => MaxBytes);
-        var results = new ChecksSeen { NodeId = "a", Results = { new CheckResult { Reason = new string('x', 1_000) } } };
+        var results = new CheckResults { NodeId = "a", Results = { new CheckResult { Reason = new string('x', 1_000) } } };
         for (var i = 0; i < 2_000; i++)
         {
             queue.Enqueue(TestActor, new Envelope(results, TestActor));
@@ -116,7 +116,7 @@ public sealed class SheddingMailboxTests() : AkkaTestKit(SheddingMailbox.Default
         var count = queue.Count;
         Assert.InRange(count, 200, MaxBytes / results.CalculateSize());
 
-        queue.Enqueue(TestActor, new Envelope(new ChecksSeen { NodeId = "b" }, TestActor));
+        queue.Enqueue(TestActor, new Envelope(new CheckResults { NodeId = "b" }, TestActor));
         Assert.Equal(count + 1, queue.Count);
     }
 

@@ -130,11 +130,11 @@ public sealed class StorageHealthTests : IDisposable
         _harness.Ingest(_harness.ConnectAgent(), 2);
         var selector = NodeTestData.CreateSelector("system.cpu.utilization");
         var query = NodeTestData.CreateQuery(NodeTestData.T0, NodeTestData.T0 + 60_000, 0, selector);
-        Assert.Empty((await _harness.AskAsync<HistoryAnswer>(query)).Warnings);
+        Assert.Empty((await _harness.AskAsync<HistoryResponse>(query)).Warnings);
 
         CorruptSecondBlock(isMalformed);
 
-        var response = await _harness.AskAsync<HistoryAnswer>(query);
+        var response = await _harness.AskAsync<HistoryResponse>(query);
         Assert.Equal(10, response.Series[0].TimeMs.Count);
         Assert.StartsWith("part of the history of node web-1 is unreadable", Assert.Single(response.Warnings));
     }

@@ -49,7 +49,7 @@ public sealed class FleetFramePaginatorTests
     {
         ReadAllParts();
         var restartedTable = new FleetTable();
-        restartedTable.Apply(new NodeStatusChanged("other", new NodeIdentity { Name = "other" }, new NodeStanding()));
+        restartedTable.Apply(new NodeStatusChanged("other", new NodeIdentity { Name = "other" }, new NodeStatus()));
         var frame = restartedTable.CreateFrame(0);
         frame.SeedIncarnation = 2;
         Assert.True(_clientState.Apply(frame));
@@ -59,7 +59,7 @@ public sealed class FleetFramePaginatorTests
     private void SetState(int i, AvailabilityState state) => _table.Apply(new NodeStatusChanged(
         $"n{i:000}",
         new NodeIdentity { Name = $"n{i:000}", Labels = { ["purpose"] = new string('x', 300) } },
-        new NodeStanding { State = state }));
+        new NodeStatus { State = state }));
 
     private void ReadAllParts(Action? betweenParts = null)
     {

@@ -23,7 +23,7 @@ public sealed class FleetProjectionTests : AkkaTestKit
     }
 
     private static NodeStatusChanged CreateStatusChange(string id) =>
-        new(id, new NodeIdentity { Name = "name-" + id }, new NodeStanding { State = AvailabilityUp });
+        new(id, new NodeIdentity { Name = "name-" + id }, new NodeStatus { State = AvailabilityUp });
 
     private FleetFrame Pull(int maxWaitMs = 0)
     {
@@ -59,7 +59,7 @@ public sealed class FleetProjectionTests : AkkaTestKit
         Assert.Equal("1 node is healthy", Update()?.Text);
 
         _fleet.Tell(new CheckStates([]), TestActor);
-        _fleet.Tell(new NodeStatusChanged("a", null, new NodeStanding { State = AvailabilityUp, ClockSkewMs = 9 }), TestActor);
+        _fleet.Tell(new NodeStatusChanged("a", null, new NodeStatus { State = AvailabilityUp, ClockSkewMs = 9 }), TestActor);
         Assert.Null(Update());
         Assert.NotNull(client.Status);
 
@@ -101,13 +101,13 @@ public sealed class FleetProjectionTests : AkkaTestKit
             KnownVersion = Pull().Version,
             MaxWaitMs = 1_000,
             Parts = true,
-            Sight = new FleetSight { NodeIds = { "n1", "n2" } },
+            Viewport = new FleetViewport { NodeIds = { "n1", "n2" } },
         };
-        _fleet.Tell(NodeSampledFactory.FromVitals("n1", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        _fleet.Tell(NodeSampledFactory.FromSummary("n1", new NodeSummary { TimeMs = 1_000 }), TestActor);
         _fleet.Tell(pull, TestActor);
         AssertNoFrameSent();
         Advance(59);
-        _fleet.Tell(NodeSampledFactory.FromVitals("n2", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        _fleet.Tell(NodeSampledFactory.FromSummary("n2", new NodeSummary { TimeMs = 1_000 }), TestActor);
         AssertNoFrameSent();
         Advance(1);
         Assert.Equal(["n1", "n2"], ExpectMsg<FleetFrame>().Nodes.Select(n => n.NodeId));
@@ -122,12 +122,12 @@ public sealed class FleetProjectionTests : AkkaTestKit
         Advance(5_000);
         AssertNoFrameSent();
 
-        _fleet.Tell(NodeSampledFactory.FromVitals("b", new NodeVitals { TimeMs = 1_000 }), TestActor);
+        _fleet.Tell(NodeSampledFactory.FromSummary("b", new NodeSummary { TimeMs = 1_000 }), TestActor);
         AssertNoFrameSent();
         Advance(15);
         var frame = ExpectMsg<FleetFrame>();
         Assert.False(frame.Full);
-        Assert.NotNull(Assert.Single(frame.Nodes).Vitals);
+        Assert.NotNull(Assert.Single(frame.Nodes).Summary);
     }
 
     [Fact]

@@ -10,10 +10,10 @@ public sealed class FleetTableTests
     public FleetTableTests() => Register("b");
 
     private void Register(string id, AvailabilityState state = AvailabilityUp) =>
-        _table.Apply(new NodeStatusChanged(id, new NodeIdentity { Name = "name-" + id }, new NodeStanding { State = state }));
+        _table.Apply(new NodeStatusChanged(id, new NodeIdentity { Name = "name-" + id }, new NodeStatus { State = state }));
 
     private void AddSample(string id, long second = 1, float cpu = 0.5f) =>
-        _table.Apply(NodeSampledFactory.FromVitals(id, new NodeVitals { TimeMs = second * 1000, Cpu = cpu }));
+        _table.Apply(NodeSampledFactory.FromSummary(id, new NodeSummary { TimeMs = second * 1000, Cpu = cpu }));
 
     [Fact]
     public void First_frame_is_full_and_includes_CPU_trails()
@@ -23,8 +23,8 @@ public sealed class FleetTableTests
         Assert.True(frame.Full);
         var node = Assert.Single(frame.Nodes);
         Assert.NotNull(node.Identity);
-        Assert.NotNull(node.Standing);
-        Assert.NotNull(node.Vitals);
+        Assert.NotNull(node.Status);
+        Assert.NotNull(node.Summary);
         Assert.Equal(100, node.CpuTrail[^1]);
     }
 
@@ -40,8 +40,8 @@ public sealed class FleetTableTests
         var node = Assert.Single(frame.Nodes);
         Assert.Equal("b", node.NodeId);
         Assert.Null(node.Identity);
-        Assert.Null(node.Standing);
-        Assert.Equal(2_000, node.Vitals.TimeMs);
+        Assert.Null(node.Status);
+        Assert.Equal(2_000, node.Summary.TimeMs);
         Assert.True(node.CpuTrail.IsEmpty);
     }
 
@@ -150,7 +150,7 @@ public sealed class FleetTableTests
         Assert.All(
             fullState,
             n => Assert.Equal(
-                (n.Value.Identity, n.Value.Standing, n.Value.Vitals), (view[n.Key].Identity, view[n.Key].Standing, view[n.Key].Vitals)));
+                (n.Value.Identity, n.Value.Status, n.Value.Summary), (view[n.Key].Identity, view[n.Key].Status, view[n.Key].Summary)));
     }
 
     [Fact]
@@ -187,8 +187,8 @@ public sealed class FleetTableTests
         {
             var row = view.TryGetValue(node.NodeId, out var known) ? known : view[node.NodeId] = new FleetNode { NodeId = node.NodeId };
             row.Identity = node.Identity ?? row.Identity;
-            row.Standing = node.Standing ?? row.Standing;
-            row.Vitals = node.Vitals ?? row.Vitals;
+            row.Status = node.Status ?? row.Status;
+            row.Summary = node.Summary ?? row.Summary;
         }
 
         return frame.Version;

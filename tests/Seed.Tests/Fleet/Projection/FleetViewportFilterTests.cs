@@ -64,7 +64,7 @@ public sealed class FleetViewportFilterTests(ITestOutputHelper output)
         {
             // Covers equal values, missing values, and removed nodes.
             Array.Fill(fleet.Cpu, second % 2 == 0 ? float.NaN : random.NextSingle(), random.Next(1_900), 100);
-            fleet.Table.Apply(new NodeStatusChanged($"n{random.Next(2_000)}", null, new NodeStanding { State = AvailabilityDown }));
+            fleet.Table.Apply(new NodeStatusChanged($"n{random.Next(2_000)}", null, new NodeStatus { State = AvailabilityDown }));
             if (second % 10 == 5)
             {
                 fleet.Table.Apply(new NodeRemoved($"n{second}"));
@@ -84,7 +84,7 @@ public sealed class FleetViewportFilterTests(ITestOutputHelper output)
     {
         var fleet = new DashboardHarness(10_000);
         fleet.Advance(2);
-        fleet.Table.Apply(new NodeStatusChanged("n5", null, new NodeStanding { State = AvailabilityDown }));
+        fleet.Table.Apply(new NodeStatusChanged("n5", null, new NodeStatus { State = AvailabilityDown }));
         fleet.Table.Apply(new NodeRemoved("n6"));
         fleet.Advance(1);
         Assert.Equal((1, 9_999), (fleet.ClientState.GetCount(AvailabilityDown), fleet.ClientState.Count));
@@ -101,7 +101,7 @@ public sealed class FleetViewportFilterTests(ITestOutputHelper output)
             for (var i = 0; i < nodes; i++)
             {
                 Table.Apply(
-                    new NodeStatusChanged($"n{i}", new NodeIdentity { Name = $"n{i}" }, new NodeStanding { State = AvailabilityUp }));
+                    new NodeStatusChanged($"n{i}", new NodeIdentity { Name = $"n{i}" }, new NodeStatus { State = AvailabilityUp }));
             }
 
             List.SortBy(NodeColumn.FromSummary(SummaryColumn.Cpu));
@@ -121,12 +121,12 @@ public sealed class FleetViewportFilterTests(ITestOutputHelper output)
             var ms = ++Second * 1000;
             foreach (var (i, cpu) in Cpu.Index())
             {
-                var vitals = new NodeVitals { TimeMs = ms, Cpu = cpu - (_random.NextSingle() / 500), Memory = 0.5f, RxBytesPerS = i };
-                Table.Apply(new NodeSampleReceived($"n{i}", 1, Schema, new Sample(ms, [], []), vitals));
+                var summary = new NodeSummary { TimeMs = ms, Cpu = cpu - (_random.NextSingle() / 500), Memory = 0.5f, RxBytesPerS = i };
+                Table.Apply(new NodeSampleReceived($"n{i}", 1, Schema, new Sample(ms, [], []), summary));
             }
 
             var viewport = List.CreateViewport(openNodeId: null);
-            viewport.LeftAlone = IsIdle;
+            viewport.IsIdle = IsIdle;
             var frame = FleetViewportFilter.Filter(Table.CreateFrame(ClientState.Version), viewport, Table);
             frame.TimeMs = ms;
             ClientState.Apply(frame);

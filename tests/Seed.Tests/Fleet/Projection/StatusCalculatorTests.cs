@@ -8,7 +8,7 @@ public sealed class StatusCalculatorTests
 {
     private const long SinceMs = 1_000_000;
 
-    private readonly List<NodeStatus> _nodes = [.. Enumerable.Range(0, 4).Select(CreateNode)];
+    private readonly List<StatusInputNode> _nodes = [.. Enumerable.Range(0, 4).Select(CreateNode)];
     private readonly List<CheckState> _checks = [];
     private readonly List<AlertInfo> _alerts = [];
 
@@ -22,7 +22,7 @@ public sealed class StatusCalculatorTests
         Assert.Equal(("all 4 nodes are healthy", "", Severity.Unspecified), (Current.Text, Current.Detail, Current.Severity));
         Assert.Equal("all 4 nodes are up", StatusCalculator.Calculate(Input with { Alerts = null }).Text);
 
-        AddAlert("n1", "disk").SilencedUntilMs = 1;
+        AddAlert("n1", "disk").MutedUntilMs = 1;
         _nodes[2].Status.MaintenanceUntilMs = 1;
         _nodes[3].Identity.AgentVersion = "0.1.0";
         Assert.Equal(
@@ -103,7 +103,7 @@ public sealed class StatusCalculatorTests
         _nodes[3].Status.State = AvailabilityLeft;
         AddAlert("n3", "node-left", Severity.Critical);
         AddAlert("n0", "cpu");
-        AddAlert("n1", "disk", Severity.Critical).Acknowledged = new AlertWord { Who = "ann" };
+        AddAlert("n1", "disk", Severity.Critical).Acknowledged = new Attribution { User = "ann" };
         AddCheck("shop", "HTTP 502");
         Assert.Equal(("check shop is down, n3 has left", "2 critical, 1 warning, 1 alert acknowledged"), (Current.Text, Current.Detail));
         Assert.Equal(["n3 left", "shop down", "n0 cpu", "n1 disk ann"], Describe(Current));
@@ -172,7 +172,7 @@ public sealed class StatusCalculatorTests
     {
         for (var i = 0; i < 250; i++)
         {
-            AddAlert("n0", "backlog").Incident = "i1";
+            AddAlert("n0", "backlog").GroupId = "i1";
         }
 
         var problem = Assert.Single(Current.Problems);
@@ -190,12 +190,12 @@ public sealed class StatusCalculatorTests
 
         var cache = new StatusCache(table, "0.2.0", int.MaxValue);
         var healthy = cache.Get(scope: null, nowMs: 0);
-        table.Apply(new NodeStatusChanged("n0", null, new NodeStanding(_nodes[0].Status) { Availability1H = 0.5 }));
+        table.Apply(new NodeStatusChanged("n0", null, new NodeStatus(_nodes[0].Status) { Availability1H = 0.5 }));
         Assert.Same(healthy, cache.Get(scope: null, nowMs: 5_000));
 
-        table.Apply(new NodeStatusChanged("n0", null, new NodeStanding { State = AvailabilityDown }));
+        table.Apply(new NodeStatusChanged("n0", null, new NodeStatus { State = AvailabilityDown }));
         Assert.Equal("n0 is down", cache.Get(scope: null, nowMs: 5_000).Text);
-        table.Apply(new NodeStatusChanged("n1", null, new NodeStanding { State = AvailabilityDown }));
+        table.Apply(new NodeStatusChanged("n1", null, new NodeStatus { State = AvailabilityDown }));
         Assert.Equal("n0 is down", cache.Get(scope: null, nowMs: 5_999).Text);
         Assert.Equal("2 nodes down", cache.Get(scope: null, nowMs: 6_000).Text);
     }
@@ -252,8 +252,8 @@ public sealed class StatusCalculatorTests
         var alert = AddAlert("n1", "disk");
         (alert.State, alert.ResolvedMs, alert.Text) = (AlertState.Resolved, SinceMs + 630_000, "usage dropped");
         (alert.SinceMs, alert.ClearDelayMs) = (SinceMs - 30_000, 60_000);
-        alert.Acknowledged = new AlertWord { Who = "ann", TimeMs = SinceMs + 5_000 };
-        var nodes = _nodes.Select(node => new FleetNode { NodeId = node.Id, Identity = node.Identity, Standing = node.Status });
+        alert.Acknowledged = new Attribution { User = "ann", TimeMs = SinceMs + 5_000 };
+        var nodes = _nodes.Select(node => new FleetNode { NodeId = node.Id, Identity = node.Identity, Status = node.Status });
         var status = StatusCalculator.Calculate(StatusInput.FromHistory(SinceMs + 1_000, nodes, [], _alerts));
         Assert.Equal(["n0 down", "n1 disk"], Describe(status));
         Assert.Equal(("n0 was down", "resolved after 10m"), (status.Text, status.Problems[1].Text));
@@ -264,10 +264,10 @@ public sealed class StatusCalculatorTests
     }
 
     [Fact]
-    public void A_silenced_outage_follows_the_alerts_that_are_not_silenced()
+    public void A_muted_outage_follows_the_alerts_that_are_not_muted()
     {
         AddCheck("shop", "HTTP 502");
-        _alerts[0].SilencedUntilMs = 1;
+        _alerts[0].MutedUntilMs = 1;
         AddAlert("n1", "disk", Severity.Critical);
 
         Assert.Equal("1 critical alert, check shop is down", Current.Text);
@@ -309,7 +309,7 @@ public sealed class StatusCalculatorTests
         {
             Full = true,
             Status = Current,
-            Nodes = { _nodes.Select(node => new FleetNode { NodeId = node.Id, Identity = node.Identity, Standing = node.Status }) },
+            Nodes = { _nodes.Select(node => new FleetNode { NodeId = node.Id, Identity = node.Identity, Status = node.Status }) },
         };
     }
 
@@ -331,10 +331,10 @@ public sealed class StatusCalculatorTests
     private static string[] Describe(StatusSummary status) =>
         [.. status.Problems.Select(problem => $"{string.Join(',', problem.Names)} {problem.Cause} {problem.AcknowledgedBy}".TrimEnd())];
 
-    private static NodeStatus CreateNode(int i) => new(
+    private static StatusInputNode CreateNode(int i) => new(
         $"n{i}",
         new NodeIdentity { Name = $"n{i}", AgentVersion = "0.2.7", Labels = { ["system"] = "linux", ["rack"] = $"a{i / 2}" } },
-        new NodeStanding { State = AvailabilityUp, SinceMs = SinceMs, Reason = "no heartbeat for 21s" });
+        new NodeStatus { State = AvailabilityUp, SinceMs = SinceMs, Reason = "no heartbeat for 21s" });
 
     private void AddCheck(string name, string reason, string host = "")
     {

@@ -102,7 +102,7 @@ public sealed class RetirementServiceTests : ArchiveTestBase
         await service.CleanUpAsync(NoNodes);
 
         Assert.Equal(T0 + 60_000, _store.FindById("n1")!.RetiredMs);
-        Assert.Equal([T0, T0 + 30_000, T0 + 60_000], _store.FindLedger("n1")!.Transitions.Select(change => change.TimeMs));
+        Assert.Equal([T0, T0 + 30_000, T0 + 60_000], _store.FindAvailability("n1")!.Transitions.Select(change => change.TimeMs));
     }
 
     [Theory]

@@ -58,7 +58,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         }
 
         async Task<HistorySeries> ReadHistoryAsync(MetricSelector selector) =>
-            (await Harness.AskAsync<HistoryAnswer>(NodeTestData.CreateQuery(T0, T0 + (2 * HourMs), stepMs, selector))).Series[0];
+            (await Harness.AskAsync<HistoryResponse>(NodeTestData.CreateQuery(T0, T0 + (2 * HourMs), stepMs, selector))).Series[0];
 
         async Task AssertMatchesAsync(string expression, HistorySeries expected, Func<int, double> getValue) => Assert.Equal(
             expected.TimeMs.Select((timeMs, i) => FormatPoint(timeMs + stepMs, getValue(i))),

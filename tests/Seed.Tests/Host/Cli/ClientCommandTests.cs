@@ -60,14 +60,14 @@ public sealed class ClientCommandTests : UnifiedCliTestBase
     public async Task A_login_takes_precedence_over_the_local_seed_and_keeps_its_role()
     {
         UserState.LastSeed.Write(Folder.Path);
-        string[] silence = ["alert", "silence", "--rule", "*", "--for", "1h"];
-        Assert.Equal(ExitCodes.Success, (await RunAsUserAsync(silence)).Code);
+        string[] mute = ["alert", "silence", "--rule", "*", "--for", "1h"];
+        Assert.Equal(ExitCodes.Success, (await RunAsUserAsync(mute)).Code);
 
         await RunAsUserAsync(await CreateLoginCommandAsync("dashboard"));
 
         Assert.Equal(ExitCodes.Success, (await RunAsUserAsync("node", "list")).Code);
-        Assert.Equal(ExitCodes.Failure, (await RunAsUserAsync(silence)).Code);
-        Assert.Equal(ExitCodes.Success, (await RunAsUserAsync([.. silence, "--data", Folder.Path])).Code);
+        Assert.Equal(ExitCodes.Failure, (await RunAsUserAsync(mute)).Code);
+        Assert.Equal(ExitCodes.Success, (await RunAsUserAsync([.. mute, "--data", Folder.Path])).Code);
     }
 
     [Fact]

@@ -157,7 +157,7 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
         Assert.Contains("seed-1", await RunSuccessfullyAsync("seed", "list", "--seed", Host.Address.ToString()), StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_renamed_node_keeps_its_labels_overrides_silences_and_certificate()
+    public async Task A_renamed_node_keeps_its_labels_overrides_mutes_and_certificate()
     {
         await RunSuccessfullyAsync("node", "label", "web-1", "role=web");
         await RunSuccessfullyAsync("rule", "edit", "filesystem-nearly-full", "above=95%", "--node", "web-1");

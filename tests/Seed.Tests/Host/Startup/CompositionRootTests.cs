@@ -71,7 +71,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
         await using var seed = await StartAsync(TestSeed.IgnoreEvents, webPort: ((IPEndPoint)listener.LocalEndpoint).Port);
 
         Assert.EndsWith("retrying every 10s", await _log.WaitForLineAsync("Failed to start the web UI"), StringComparison.Ordinal);
-        var welcome = await seed.RequestRouter.Ask<DashboardWelcome>(new DashboardHello { Who = "test" }, Timeout);
+        var welcome = await seed.RequestRouter.Ask<DashboardWelcome>(new DashboardHello { User = "test" }, Timeout);
         Assert.Equal("seed-1", welcome.Seed.Name);
         await seed.StopAsync();
     }

@@ -72,7 +72,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     public async Task Serves_dashboards_after_startup_and_has_a_new_incarnation_after_a_restart()
     {
         var first = await StartAsync();
-        var welcome = await first.RequestRouter.Ask<DashboardWelcome>(new DashboardHello { Who = "test" }, Timeout);
+        var welcome = await first.RequestRouter.Ask<DashboardWelcome>(new DashboardHello { User = "test" }, Timeout);
         Assert.Equal("seed-1", welcome.Seed.Name);
         Assert.Equal(first.Address.ToString(), welcome.Seed.Address);
         await first.StopAsync();
@@ -91,14 +91,14 @@ public sealed class SeedHostTests : DataFolderTestBase
         var detail = await seed.RequestRouter.Ask<NodeDetail>(new NodeQuery { Node = "b" }, Timeout);
         Assert.Equal("b", detail.Node.Identity.Name);
         Assert.NotEmpty(detail.Transitions);
-        var events = await seed.RequestRouter.Ask<EventsAnswer>(new EventsQuery { ToMs = long.MaxValue }, Timeout);
+        var events = await seed.RequestRouter.Ask<EventsResponse>(new EventsQuery { ToMs = long.MaxValue }, Timeout);
         Assert.Contains(events.Transitions, t => t.Name == "b" && t.To == AvailabilityJoining);
         await seed.StopAsync();
 
         var restarted = await StartAsync();
         var frame = await restarted.RequestRouter.Ask<FleetFrame>(new FleetPull(), Timeout);
         Assert.Equal("b", Assert.Single(frame.Nodes).Identity.Name);
-        Assert.Equal(AvailabilityUnknown, frame.Nodes[0].Standing.State);
+        Assert.Equal(AvailabilityUnknown, frame.Nodes[0].Status.State);
         await restarted.StopAsync();
     }
 

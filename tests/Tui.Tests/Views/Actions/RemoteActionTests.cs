@@ -20,7 +20,7 @@ public sealed class RemoteActionTests : WindowTestBase
 
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        var command = GetActiveRequest<DoAction>();
+        var command = GetActiveRequest<RunAction>();
         Assert.Equal((_node.Id, "restart", "nginx.service", "a70", 7UL), (command.Node, command.Verb, command.Target, command.Alert,
             command.Ticket));
         Respond(command, new ActionOutput { Id = 7, Next = 1, Lines = { "Reloading" } });
@@ -43,7 +43,7 @@ public sealed class RemoteActionTests : WindowTestBase
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        Respond(GetActiveRequest<DoAction>(), new ActionOutput { Id = 7 });
+        Respond(GetActiveRequest<RunAction>(), new ActionOutput { Id = 7 });
         Assert.Contains("no output yet", ScreenText);
         Assert.DoesNotContain("filter log", ScreenText);
 
@@ -62,8 +62,8 @@ public sealed class RemoteActionTests : WindowTestBase
         Assert.Contains("nginx.service on", ScreenText);
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        Assert.Equal(("restart", "nginx.service", "a70"), (GetActiveRequest<DoAction>().Verb, GetActiveRequest<DoAction>().Target,
-            GetActiveRequest<DoAction>().Alert));
+        Assert.Equal(("restart", "nginx.service", "a70"), (GetActiveRequest<RunAction>().Verb, GetActiveRequest<RunAction>().Target,
+            GetActiveRequest<RunAction>().Alert));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class RemoteActionTests : WindowTestBase
     {
         RaiseAlert("application", "nginx");
         Type("3l");
-        Respond(GetActiveRequest<ActionsQuery>(), new ActionsAllowed { Actions = { SampleActions.Allowed.Actions[1] } });
+        Respond(GetActiveRequest<ActionsQuery>(), new AllowedActions { Actions = { SampleActions.Allowed.Actions[1] } });
         Assert.Contains("does not allow reading any log", ScreenText);
 
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
@@ -90,7 +90,7 @@ public sealed class RemoteActionTests : WindowTestBase
     {
         RaiseAlert("unit", unit);
         Type("3x");
-        Respond(GetActiveRequest<ActionsQuery>(), problem.Length > 0 ? new ActionsAllowed { Problem = problem } : SampleActions.Allowed);
+        Respond(GetActiveRequest<ActionsQuery>(), problem.Length > 0 ? new AllowedActions { Problem = problem } : SampleActions.Allowed);
         Assert.Contains(reason, ScreenText);
         Type("y");
         Assert.Equal("Cancel", Assert.Single(_state.Form!.Actions).Name);
@@ -109,7 +109,7 @@ public sealed class RemoteActionTests : WindowTestBase
         Assert.Contains("Confirm kill?", ScreenText);
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        var command = GetActiveRequest<DoAction>();
+        var command = GetActiveRequest<RunAction>();
         Assert.Equal(("end", "774"), (command.Verb, command.Target));
         Assert.NotEqual(0, command.StartedMs);
     }
@@ -132,7 +132,7 @@ public sealed class RemoteActionTests : WindowTestBase
 
         Type("/refused\r");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        Assert.Equal(("refused", true), (GetActiveRequest<DoAction>().Filter, GetActiveRequest<DoAction>().Follow));
+        Assert.Equal(("refused", true), (GetActiveRequest<RunAction>().Filter, GetActiveRequest<RunAction>().Follow));
     }
 
     private void RaiseAlert(string attribute, string value, AlertState state = AlertState.Firing)

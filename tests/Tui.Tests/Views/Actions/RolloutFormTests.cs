@@ -39,7 +39,7 @@ public sealed class RolloutFormTests : ViewTestBase
         _state.Form!.Fields[0].Text = "team=shop";
         _state.Form.Actions[0].Run(_state);
 
-        var request = Respond<LabelNodes>(new OperatorDone());
+        var request = Respond<LabelNodes>(new CommandSucceeded());
         Assert.Equal((5, "shop"), (request.Nodes.Count, request.Labels["team"]));
         Assert.Null(_state.Form);
     }

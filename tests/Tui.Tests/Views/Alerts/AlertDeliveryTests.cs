@@ -80,7 +80,7 @@ public sealed class AlertDeliveryTests : ViewTestBase
     [InlineData(":ack i1:a1-a2 on it\n", "i1:a1-a2")]
     public void An_acknowledgment_names_the_listed_alerts_or_the_typed_range(string keys, string expectedIds)
     {
-        Show(CreateAlert("a1"), new(CreateAlert("a2")) { SinceMs = 1 }, new(CreateAlert("a3")) { SinceMs = 1, Incident = "i2" });
+        Show(CreateAlert("a1"), new(CreateAlert("a2")) { SinceMs = 1 }, new(CreateAlert("a3")) { SinceMs = 1, GroupId = "i2" });
         Draw(80, 24);
 
         Type(keys);
@@ -89,14 +89,14 @@ public sealed class AlertDeliveryTests : ViewTestBase
         while (_state.PendingCommands.TryDequeue(out var command))
         {
             ids.Add(Assert.IsType<AckAlert>(command.Request).Id);
-            command.OnResponse(new OperatorDone());
+            command.OnResponse(new CommandSucceeded());
         }
 
         Assert.Equal(expectedIds.Split(' '), ids);
     }
 
     private static AlertInfo CreateAlert(string id) =>
-        new() { Id = id, Node = "web-1", State = AlertState.Firing, Text = "shop is down", SinceMs = NowMs, Incident = "i1" };
+        new() { Id = id, Node = "web-1", State = AlertState.Firing, Text = "shop is down", SinceMs = NowMs, GroupId = "i1" };
 
     private static AlertDelivery CreateDelivery(string receiver, DeliveryState state, string error = "") =>
         new() { Receiver = receiver, State = state, TimeMs = NowMs, Error = error };

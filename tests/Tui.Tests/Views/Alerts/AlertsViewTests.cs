@@ -14,10 +14,10 @@ public sealed class AlertsViewTests : ViewTestBase
     [Theory]
     [InlineData(1, "mute disk-full on n for 2h")]
     [InlineData(300, "mute disk-full on n+.* 2h")]
-    public void The_silence_prompt_names_its_subject_and_leaves_room_for_input(int nameLength, string expected)
+    public void The_mute_prompt_names_its_subject_and_leaves_room_for_input(int nameLength, string expected)
     {
         var alert = new AlertInfo { Id = "a1", Rule = "disk-full", Node = new string('n', nameLength), State = AlertState.Firing };
-        new Tui.Views.Alerts.AlertKeys(_ => [alert]).BeginSilence(_state);
+        new Tui.Views.Alerts.AlertKeys(_ => [alert]).BeginMute(_state);
         Type("2h");
         Assert.Matches(expected, ScreenText);
     }
@@ -60,7 +60,7 @@ public sealed class AlertsViewTests : ViewTestBase
 
         Assert.Equal(["a17", "a18", "a12", "", "a3"], categories[AlertCategory.Firing]);
         Assert.Equal(["a9"], categories[AlertCategory.Acknowledged]);
-        Assert.Equal(["a15", "a16"], categories[AlertCategory.Silenced]);
+        Assert.Equal(["a15", "a16"], categories[AlertCategory.Muted]);
     }
 
     [Fact]
@@ -87,11 +87,11 @@ public sealed class AlertsViewTests : ViewTestBase
     [Theory]
     [InlineData("2h")]
     [InlineData("2 hours")]
-    public void Key_M_prompts_for_a_silence_duration_and_reason(string duration)
+    public void Key_M_prompts_for_a_mute_duration_and_reason(string duration)
     {
         Press('m');
         Type($"{duration} moving the rack\n");
-        Assert.Equal(new SetSilence { AlertId = "a18", ForMs = 7_200_000, Why = "moving the rack" }, DequeueRequest());
+        Assert.Equal(new SetMute { AlertId = "a18", ForMs = 7_200_000, Reason = "moving the rack" }, DequeueRequest());
 
         Press('m');
         Type("soon\n");
@@ -106,7 +106,7 @@ public sealed class AlertsViewTests : ViewTestBase
         var alert = _state.Alerts.Alerts.Single(a => _state.GetRequests().Any(q => q.Key == $"curve {a.Id}"));
         var query = AlertChartData.CreateQuery(alert, SampleFleet.Now.ToUnixTimeMilliseconds())!;
         Assert.Equal(("id-2", "/var"), (query.Node, query.Selectors[0].Attributes["mountpoint"]));
-        var response = new HistoryAnswer { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = query.StepMs };
+        var response = new HistoryResponse { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = query.StepMs };
         response.Series.Add(new HistorySeries { Unit = "1" });
         for (var ms = query.FromMs; ms < query.ToMs; ms += query.StepMs)
         {
@@ -124,13 +124,13 @@ public sealed class AlertsViewTests : ViewTestBase
         Press(Key.CursorDown);
         var request = _state.GetRequests().Single(r => r.Request is HistoryQuery);
 
-        _state.Apply(request, new HistoryAnswer { StepMs = 1000, Warnings = { "part of the history is unreadable" } });
+        _state.Apply(request, new HistoryResponse { StepMs = 1000, Warnings = { "part of the history is unreadable" } });
 
         Assert.Contains("part of the history is unreadable", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Key_U_ends_the_silence_of_the_selected_alert()
+    public void Key_U_ends_the_mute_of_the_selected_alert()
     {
         Press('u');
         Assert.Contains("the alert was not muted manually", ScreenText, StringComparison.Ordinal);
@@ -138,7 +138,7 @@ public sealed class AlertsViewTests : ViewTestBase
         Press(Key.CursorRight);
         Press(Key.End);
         Press('u');
-        Assert.Equal(new EndSilence { Id = "s2" }, DequeueRequest());
+        Assert.Equal(new EndMute { Id = "s2" }, DequeueRequest());
     }
 
     [Fact]
@@ -182,10 +182,10 @@ public sealed class AlertsViewTests : ViewTestBase
         _state.Alerts.Apply(frame);
         Press(Key.Enter);
         var request = _state.GetRequests().Single(q => q.Request is ChecksPull);
-        request.OnResponse(new ChecksFrame { Full = true, Services = { CreateCheck("api"), CreateCheck("shop") } });
+        request.OnResponse(new ChecksFrame { Full = true, Checks = { CreateCheck("api"), CreateCheck("shop") } });
         Assert.Contains("- shop on web-1 -", ScreenText, StringComparison.Ordinal);
 
-        static ServiceInfo CreateCheck(string name) => new() { Name = name, Machine = "web-1", Standing = new NodeStanding() };
+        static CheckInfo CreateCheck(string name) => new() { Name = name, HostNode = "web-1", Status = new NodeStatus() };
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class AlertsViewTests : ViewTestBase
     }
 
     [Fact]
-    public void A_silence_applies_to_the_alert_selected_when_the_prompt_opened()
+    public void A_mute_applies_to_the_alert_selected_when_the_prompt_opened()
     {
         Press('m');
         var delta = new AlertsFrame { SeedIncarnation = 77, Version = 2, Counts = new AlertCounts { Critical = 1 } };
@@ -247,7 +247,7 @@ public sealed class AlertsViewTests : ViewTestBase
         _state.Alerts.Apply(delta);
         _ = ScreenText;
         Type("2h moving the rack\n");
-        Assert.Equal("a18", ((SetSilence)DequeueRequest()).AlertId);
+        Assert.Equal("a18", ((SetMute)DequeueRequest()).AlertId);
     }
 
     [Fact]

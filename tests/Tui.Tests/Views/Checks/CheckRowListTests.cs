@@ -7,7 +7,7 @@ public sealed class CheckRowListTests
     [Fact]
     public void The_labels_of_an_import_are_not_listed()
     {
-        var check = new ServiceInfo { Labels = { ["notify-ops"] = "yes", ["team"] = "web" } };
+        var check = new CheckInfo { Labels = { ["notify-ops"] = "yes", ["team"] = "web" } };
         Assert.Equal(["notify-ops=yes", "team=web"], CheckRowList.GetListedLabels(check).Order(StringComparer.Ordinal));
         check.Labels["imported-from"] = "gatus";
         Assert.Equal(["team=web"], CheckRowList.GetListedLabels(check));
@@ -21,7 +21,7 @@ public sealed class CheckRowListTests
         var frame = new ChecksFrame { SeedIncarnation = 1, Version = 1, Full = true };
         foreach (var name in new[] { "mail", "shop" })
         {
-            frame.Services.Add(new ServiceInfo { Name = name, Standing = new NodeStanding { State = AvailabilityUp } });
+            frame.Checks.Add(new CheckInfo { Name = name, Status = new NodeStatus { State = AvailabilityUp } });
         }
 
         list.ApplyFrame(frame);

@@ -9,16 +9,16 @@ public sealed class ChecksViewTests : ViewTestBase
         var frame = new ChecksFrame { Full = true };
         for (var i = 0; i < 55; i++)
         {
-            frame.Services.Add(new ServiceInfo
+            frame.Checks.Add(new CheckInfo
             {
                 Name = $"site-{i}",
                 Kind = CheckKind.Http,
-                Standing = new NodeStanding { State = i == 30 ? AvailabilityDown : AvailabilityUp },
-                Places =
+                Status = new NodeStatus { State = i == 30 ? AvailabilityDown : AvailabilityUp },
+                Locations =
                 {
-                    Enumerable.Range(0, 6).Select(n => new PlaceSeen { Node = $"db-{n}", Says = PlaceSays.NotDone }),
-                    new PlaceSeen { Node = "oslo", Says = PlaceSays.Good },
-                    new PlaceSeen { Node = "tokyo", Says = PlaceSays.Bad },
+                    Enumerable.Range(0, 6).Select(n => new LocationStatus { Node = $"db-{n}", Result = LocationResult.NotRun }),
+                    new LocationStatus { Node = "oslo", Result = LocationResult.Passed },
+                    new LocationStatus { Node = "tokyo", Result = LocationResult.Failed },
                 },
             });
         }
@@ -30,12 +30,12 @@ public sealed class ChecksViewTests : ViewTestBase
     [Fact]
     public void One_key_shows_the_full_reason_and_the_error_in_the_file()
     {
-        var status = new NodeStanding { State = AvailabilityDown, Reason = $"TLS handshake failed: {new string('x', 100)}; use http://" };
+        var status = new NodeStatus { State = AvailabilityDown, Reason = $"TLS handshake failed: {new string('x', 100)}; use http://" };
         _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame
         {
             Full = true,
             Problem = "checks.conf:3:1: missing brace",
-            Services = { new ServiceInfo { Name = "shop", Standing = status } },
+            Checks = { new CheckInfo { Name = "shop", Status = status } },
         });
 
         Type("i");
@@ -58,8 +58,8 @@ public sealed class ChecksViewTests : ViewTestBase
     public void A_check_that_is_up_sorts_above_healthy_ones_while_it_has_an_alert()
     {
         string[] names = ["healthy-site", "slow-site"];
-        var checks = names.Select(name => new ServiceInfo { Name = name, Standing = new NodeStanding { State = AvailabilityUp } });
-        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Full = true, Services = { checks } });
+        var checks = names.Select(name => new CheckInfo { Name = name, Status = new NodeStatus { State = AvailabilityUp } });
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Full = true, Checks = { checks } });
         var alert = new AlertInfo { Id = "a1", NodeId = "service:slow-site", State = AlertState.Firing };
 
         _state.Alerts.Apply(new AlertsFrame { Full = true, Version = 1, Alerts = { alert } });
@@ -73,14 +73,14 @@ public sealed class ChecksViewTests : ViewTestBase
     public void A_check_that_is_up_sorts_above_healthy_ones_while_it_has_a_warning()
     {
         string[] names = ["healthy-site", "slow-site"];
-        var checks = names.Select(name => new ServiceInfo { Name = name, Standing = new NodeStanding { State = AvailabilityUp } });
-        var frame = new ChecksFrame { Full = true, Services = { checks } };
-        frame.Services[1].HasWarning = true;
+        var checks = names.Select(name => new CheckInfo { Name = name, Status = new NodeStatus { State = AvailabilityUp } });
+        var frame = new ChecksFrame { Full = true, Checks = { checks } };
+        frame.Checks[1].HasWarning = true;
 
         _state.View.GetRequests(_state).First().OnResponse(frame);
         Assert.Matches("slow-site .*\n. healthy-site", ScreenText);
 
-        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Services = { checks } });
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Checks = { checks } });
         Assert.Matches("healthy-site .*\n. slow-site", ScreenText);
     }
 

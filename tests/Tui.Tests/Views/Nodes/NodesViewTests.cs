@@ -15,7 +15,7 @@ public sealed class NodesViewTests : ViewTestBase
         Assert.Equal(("system.disk.io", "read", TopBy.Last), (query.Selector.Metric, query.Selector.Attributes["direction"], query.By));
 
         var (low, high) = (_state.Nodes.Rows.First(r => r.HasCurrentMetrics), _state.Nodes.Rows.Last(r => r.HasCurrentMetrics));
-        request.OnResponse(new TopAnswer
+        request.OnResponse(new TopResponse
         {
             Unit = "By/s",
             Entries = { new TopEntry { NodeId = high.Id, Last = 9e6 }, new TopEntry { NodeId = low.Id, Last = 3e6 } },

@@ -83,7 +83,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
     {
         ShowProblems();
         Type("j j m2h\n");
-        Assert.Equal(["a18", "a17"], AnswerCommands<SetSilence>().Select(silence => silence.AlertId));
+        Assert.Equal(["a18", "a17"], AnswerCommands<SetMute>().Select(mute => mute.AlertId));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
     {
         ShowProblems();
         Type("m2h\n");
-        Assert.Equal(["gpu-a005.hall1"], AnswerCommands<SetSilence>().Select(silence => silence.Node));
+        Assert.Equal(["gpu-a005.hall1"], AnswerCommands<SetMute>().Select(mute => mute.Node));
         Type(":start-maintenance\n");
         Assert.Equal("gpu-a005.hall1", _state.Form?.Fields[0].Text);
     }
@@ -168,7 +168,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
     {
         while (_state.PendingCommands.TryDequeue(out var command))
         {
-            command.OnResponse(new OperatorDone());
+            command.OnResponse(new CommandSucceeded());
             yield return Assert.IsType<T>(command.Request);
         }
     }

@@ -71,7 +71,7 @@ public sealed class KubernetesApiServerTests : IDisposable
                 "backup failed: BackoffLimitExceeded",
                 "web unavailable: RunContainerError",
             ],
-            agent.GetKubernetesLines().Where(line => line.InTrouble).Select(line => $"{line.Name} {line.State}: {line.Output}"));
+            agent.GetKubernetesLines().Where(line => line.HasProblem).Select(line => $"{line.Name} {line.State}: {line.Output}"));
         await VerifyCredentialScopeAsync();
 
         Kubectl("patch", "clusterrole/clustermonitor-reader", "--type=json", """--patch=[{"op":"remove","path":"/rules/2"}]""");
@@ -82,7 +82,7 @@ public sealed class KubernetesApiServerTests : IDisposable
         Kubectl("delete", "--namespace=shop", "job/backup", "pod/debug", "node/node-0");
         ApplyRbac();
         await PollUntilAsync(agent, error: null);
-        Assert.DoesNotContain(agent.GetKubernetesLines(), line => line.InTrouble);
+        Assert.DoesNotContain(agent.GetKubernetesLines(), line => line.HasProblem);
         Assert.Equal(0, agent.GetValue("kubernetes.job.failed"));
 
         await VerifyPodDiscoveryAsync();

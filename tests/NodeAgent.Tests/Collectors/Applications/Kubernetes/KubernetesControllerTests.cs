@@ -59,7 +59,7 @@ public sealed class KubernetesControllerTests
 
         cluster.Set("cronjobs", CreateObject("backup", "", $"'lastSuccessfulTime':'{cluster.Now}'"));
         await cluster.PollAsync(PollsPerEventList);
-        Assert.False(Assert.Single(cluster.Lines).InTrouble);
+        Assert.False(Assert.Single(cluster.Lines).HasProblem);
     }
 
     [Theory]
@@ -271,7 +271,7 @@ public sealed class KubernetesControllerTests
         await cluster.PollAsync(failedPolls);
         cluster.Intercept = null;
         await ScheduleAsync(10);
-        Assert.Equal([isFailure, isFailure], cluster.Lines.Select(line => line.InTrouble));
+        Assert.Equal([isFailure, isFailure], cluster.Lines.Select(line => line.HasProblem));
 
         Task ScheduleAsync(int minute)
         {

@@ -26,7 +26,7 @@ public sealed class KubernetesOutageTests
         await cluster.PollAsync();
         cluster.Set("pods", CreateObject("db-worker", "'nodeName':'worker'", NotReady, metadata));
         await cluster.PollAsync(PollsPerScan + 2);
-        var line = Assert.Single(cluster.Lines, item => item.InTrouble);
+        var line = Assert.Single(cluster.Lines, item => item.HasProblem);
         Assert.Equal((expected, "unavailable", "ContainersNotReady"), ($"{line.Kubernetes.Kind} {line.Name}", line.State, line.Output));
 
         cluster.Set("pods", CreateObject("db-worker", "'nodeName':'worker'", Ready, metadata));
@@ -103,7 +103,7 @@ public sealed class KubernetesOutageTests
         cluster.Set("pods", CreateObject("db-1", "'nodeName':'worker'", $"'phase':'{phase}'", metadata));
         await cluster.PollAsync();
 
-        Assert.Equal(Enumerable.Repeat("stalled", expectedCount), cluster.Lines.Where(line => line.InTrouble).Select(line => line.State));
+        Assert.Equal(Enumerable.Repeat("stalled", expectedCount), cluster.Lines.Where(line => line.HasProblem).Select(line => line.State));
     }
 
     [Theory]
@@ -117,7 +117,7 @@ public sealed class KubernetesOutageTests
         cluster.Set("pods", CreateObject("proxy-x", "'nodeName':'lost'", NotReady, FormatOwner("DaemonSet", "proxy")));
         await cluster.PollAsync();
 
-        Assert.Equal(isFailure, Assert.Single(cluster.Lines).InTrouble);
+        Assert.Equal(isFailure, Assert.Single(cluster.Lines).HasProblem);
     }
 
     [Fact]

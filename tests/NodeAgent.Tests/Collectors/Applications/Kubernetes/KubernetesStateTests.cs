@@ -91,7 +91,7 @@ public sealed class KubernetesStateTests
             await cluster.PollAsync(4);
         }
 
-        Assert.Equal((isFailure, isFailure), (Assert.Single(cluster.Lines).InTrouble, schema != cluster.Agent.Schema.Hash));
+        Assert.Equal((isFailure, isFailure), (Assert.Single(cluster.Lines).HasProblem, schema != cluster.Agent.Schema.Hash));
     }
 
     [Theory]
@@ -127,7 +127,7 @@ public sealed class KubernetesStateTests
         cluster.Set("pods", CreateObject("proxy-x", "'nodeName':'worker'", NotReady, FormatOwner("DaemonSet", "proxy")));
         await cluster.PollAsync();
         Assert.Equal(2, cluster.Lines.Count);
-        Assert.Equal(failing, string.Join(',', cluster.Lines.Where(line => line.InTrouble).Select(line => line.Name)));
+        Assert.Equal(failing, string.Join(',', cluster.Lines.Where(line => line.HasProblem).Select(line => line.Name)));
     }
 
     [Fact]
@@ -385,9 +385,9 @@ public sealed class KubernetesStateTests
             await PollAsync(succeeds ? scheduleTime.AddSeconds(-1) : DateTimeOffset.UnixEpoch);
         }
 
-        Assert.Equal(isFailure, Assert.Single(cluster.Lines).InTrouble);
+        Assert.Equal(isFailure, Assert.Single(cluster.Lines).HasProblem);
         await PollAsync(scheduleTime.AddSeconds(1));
-        Assert.False(Assert.Single(cluster.Lines).InTrouble);
+        Assert.False(Assert.Single(cluster.Lines).HasProblem);
 
         Task PollAsync(DateTimeOffset successTime)
         {

@@ -14,7 +14,7 @@ public sealed class AcknowledgmentTests : DeliveryTestBase
         Stop("a", "b");
         Stop("c");
 
-        var response = Assert.IsType<OperatorDone>(Scenario.Acknowledge("i1"));
+        var response = Assert.IsType<CommandSucceeded>(Scenario.Acknowledge("i1"));
         Scenario.Advance(30);
 
         Assert.Equal(["a", "b"], Acknowledged);

@@ -9,28 +9,28 @@ public sealed class AlertEventMapperTests
     /// <summary>Each event with the message that release 0.6.0 writes for it.</summary>
     private static readonly (DeliveryEvent Event, IMessage Message)[] Cases =
     [
-        (new AlertsGrouped(new IncidentJoined { Id = "i1" }), new IncidentJoined { Id = "i1" }),
-        (new NotificationPlanned(new PagePlanned { Key = "k" }), new PagePlanned { Key = "k" }),
+        (new GroupExtended(new AlertsGrouped { Id = "i1" }), new AlertsGrouped { Id = "i1" }),
+        (new NotificationAdded(new NotificationPlanned { Key = "k" }), new NotificationPlanned { Key = "k" }),
         (
             new NotificationAccepted("k", 5, "m", IsQueued: true),
-            new PageTaken { Key = "k", DeliveredMs = 5, MessageId = "m", IsQueued = true }
+            new NotificationCompleted { Key = "k", DeliveredMs = 5, MessageId = "m", IsQueued = true }
         ),
-        (new NotificationWithdrawn("k", "paused"), new PageTaken { Key = "k", Reason = "paused", IsStillOwed = true }),
+        (new NotificationWithdrawn("k", "paused"), new NotificationCompleted { Key = "k", Reason = "paused", IsStillOwed = true }),
         (
             new NotificationAbandoned("k", "canceled") { Causes = new Dictionary<string, string> { ["a1"] = "muted" } },
-            new PageTaken { Key = "k", Reason = "canceled", Causes = { ["a1"] = "muted" } }
+            new NotificationCompleted { Key = "k", Reason = "canceled", Causes = { ["a1"] = "muted" } }
         ),
-        (new NotificationRejected("k", "400"), new PageTaken { Key = "k", Reason = "400", IsUnacceptable = true }),
-        (new NotificationClosed("k", "m"), new PageTaken { Key = "k", MessageId = "m" }),
-        (new AlertsDeferred("team", ["a1"]), new PageHeld { Receiver = "team", Alerts = { "a1" } }),
-        (new QuietHoursEnded("team"), new PageHeld { Receiver = "team" }),
+        (new NotificationRejected("k", "400"), new NotificationCompleted { Key = "k", Reason = "400", IsUnacceptable = true }),
+        (new NotificationClosed("k", "m"), new NotificationCompleted { Key = "k", MessageId = "m" }),
+        (new AlertsDeferred("team", ["a1"]), new NotificationDeferred { Receiver = "team", Alerts = { "a1" } }),
+        (new QuietHoursEnded("team"), new NotificationDeferred { Receiver = "team" }),
         (new RecipientFailed(new() { Error = "refused" }), new AlertChanged { RecipientFailure = new() { Error = "refused" } }),
         (new RecipientFailureCleared(Ann), new AlertChanged { RecipientFailure = new() { Receiver = "team", Recipient = "ann" } }),
         (
             new RecipientRemoved("i1", Ann, ["bob"]),
-            new AlertChanged { RecipientsChanged = new() { Incident = "i1", Receiver = "team", Removed = "ann", Successors = { "bob" } } }
+            new AlertChanged { RecipientsChanged = new() { GroupId = "i1", Receiver = "team", Removed = "ann", Successors = { "bob" } } }
         ),
-        (new ReportsPlanned("team", 5), new ReportsTold { Receiver = "team", UntilMs = 5 }),
+        (new ReportsPlanned("team", 5), new ReportsSent { Receiver = "team", UntilMs = 5 }),
     ];
 
     [Fact]

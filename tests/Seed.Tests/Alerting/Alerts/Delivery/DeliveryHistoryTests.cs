@@ -70,7 +70,7 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
         var state = new AlertsState();
         foreach (var e in Scenario.Journal)
         {
-            state.Apply(e is PageTaken completed ? new PageTaken { Key = completed.Key } : e, Scenario.Now);
+            state.Apply(e is NotificationCompleted completed ? new NotificationCompleted { Key = completed.Key } : e, Scenario.Now);
         }
 
         Assert.Single(Recoveries("a1"));
@@ -82,7 +82,7 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
     [InlineData(true)]
     public void Mute_that_delayed_a_notification_is_kept(bool snapshot)
     {
-        Start("receivers = chat").AddSilence(TimeSpan.FromMinutes(5), node: "a");
+        Start("receivers = chat").AddMute(TimeSpan.FromMinutes(5), node: "a");
         Stop("a").Advance(60);
         Assert.Empty(Scenario.GetView("a1").DelayReasons);
 
@@ -152,7 +152,7 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
     public void Mute_after_the_notification_is_not_a_delay()
     {
         Start("receivers = chat");
-        Stop("a").AddSilence(TimeSpan.FromMinutes(1), node: "a");
+        Stop("a").AddMute(TimeSpan.FromMinutes(1), node: "a");
 
         Scenario.Advance(120);
 
@@ -163,7 +163,7 @@ public sealed class DeliveryHistoryTests : DeliveryTestBase
     [Fact]
     public void Scoped_view_hides_who_muted_and_why_a_recovery_fails()
     {
-        Start("receivers = team").AddSilence(TimeSpan.FromMinutes(1), node: "a");
+        Start("receivers = team").AddMute(TimeSpan.FromMinutes(1), node: "a");
         Stop("a").Advance(120);
         Failing["bob"] = Refused;
         Recover("a").Advance(10);

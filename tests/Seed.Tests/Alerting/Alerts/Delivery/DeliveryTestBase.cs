@@ -35,7 +35,7 @@ public abstract class DeliveryTestBase
         {
             ["audit"] = new FakeChannel(),
             ["chat"] = new FakeChannel(),
-            ["pager"] = new FakeChannel { TracksIncidents = true },
+            ["pager"] = new FakeChannel { TracksAlertState = true },
             ["team"] = new FakeChannel { Recipients = [.. team ?? ["ann", "bob"]] },
         };
         return rules with

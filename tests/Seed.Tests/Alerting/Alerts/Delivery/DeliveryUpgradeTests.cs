@@ -39,7 +39,7 @@ public sealed class DeliveryUpgradeTests : DeliveryTestBase
         Stop("a");
         Failing.Clear();
 
-        Scenario.Lifecycle.Emit(new PageTaken { Key = Scenario.Notifications[0].Key }, Scenario.Now);
+        Scenario.Lifecycle.Emit(new NotificationCompleted { Key = Scenario.Notifications[0].Key }, Scenario.Now);
         Assert.Equal(["chat NotDelivered"], Deliveries("a1"));
         Scenario.Restart(TimeSpan.FromSeconds(5), snapshot: true).Advance(2);
 
@@ -68,22 +68,23 @@ public sealed class DeliveryUpgradeTests : DeliveryTestBase
 
         var snapshot = (AlertsSnapshot)Scenario.EngineState.ToSnapshot(Scenario.Now);
 
-        var mark = Assert.Single(Assert.Single(snapshot.Incidents).Pages);
-        Assert.Equal(("team", (int)NotificationKind.Firing, "a1", 2), (mark.Receiver, mark.Kind, Assert.Single(mark.Alerts), mark.Count));
-        Assert.Equal(["a1"], Assert.Single(snapshot.Pages).Alerts);
+        var state = Assert.Single(Assert.Single(snapshot.Groups).Receivers);
+        Assert.Equal(
+            ("team", (int)NotificationKind.Firing, "a1", 2), (state.Receiver, state.Kind, Assert.Single(state.Alerts), state.Count));
+        Assert.Equal(["a1"], Assert.Single(snapshot.Notifications).Alerts);
     }
 
     private static void ToRelease050(AlertsSnapshot snapshot)
     {
         snapshot.Deliveries.Clear();
         snapshot.RecipientFailures.Clear();
-        foreach (var incident in snapshot.Incidents.ToList())
+        foreach (var group in snapshot.Groups.ToList())
         {
-            incident.Records.Clear();
-            incident.AnnouncedMs = 0;
-            if (incident.Pages.All(mark => mark.Kind == (int)NotificationKind.Resolved))
+            group.Records.Clear();
+            group.AnnouncedMs = 0;
+            if (group.Receivers.All(state => state.Kind == (int)NotificationKind.Resolved))
             {
-                snapshot.Incidents.Remove(incident);
+                snapshot.Groups.Remove(group);
             }
         }
     }

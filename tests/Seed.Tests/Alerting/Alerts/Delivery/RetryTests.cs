@@ -49,7 +49,7 @@ public sealed class RetryTests : DeliveryTestBase
         Assert.Contains(AttemptsFor("ann"), attempt => attempt.Notification.Alerts[0].Id == FailureAlert.Id);
         Assert.Single(AttemptsFor("bob"));
         Assert.Equal(["team bob Retrying 400 bad request", "team ann Delivered"], Deliveries("a1"));
-        Assert.Equal(["team"], Scenario.GetView("a1").Told);
+        Assert.Equal(["team"], Scenario.GetView("a1").Notified);
         Assert.Equal(["bob"], GetStatus("team").FailingRecipients);
         Assert.Equal(1, GetStatus("team").OwedAlerts);
     }
@@ -75,7 +75,7 @@ public sealed class RetryTests : DeliveryTestBase
         Start("receivers = chat");
         Failing["chat"] = Refused;
         Stop("a").Advance(3_600);
-        Assert.Empty(Scenario.GetView("a1").Told);
+        Assert.Empty(Scenario.GetView("a1").Notified);
         Assert.Equal(["chat Retrying connection refused"], Deliveries("a1"));
 
         Failing.Clear();
@@ -328,7 +328,7 @@ public sealed class RetryTests : DeliveryTestBase
         Start("receivers = [chat, pager]");
         Scenario.ReloadRules(Scenario.Rules with { Routes = Scenario.Rules.Routes.RemoveAt(0) });
         Failing["chat"] = Failing["pager"] = Refused;
-        Stop("a").Advance(600).AddSilence(TimeSpan.FromHours(1), node: "a");
+        Stop("a").Advance(600).AddMute(TimeSpan.FromHours(1), node: "a");
         Scenario.Advance(1);
         Failing.Clear();
 

@@ -118,7 +118,7 @@ public sealed class RoutePolicyTests : DeliveryTestBase
         Stop("a", "b", "c");
         Recover("a", "b", "c");
 
-        var summary = new PagePlanned { Kind = (int)NotificationKind.Resolved, Alerts = { "a1", "a3" } };
+        var summary = new NotificationPlanned { Kind = (int)NotificationKind.Resolved, Alerts = { "a1", "a3" } };
 
         Assert.Equal("/alerts?id=a1,a3", NotificationBuilder.Build(summary, Scenario.EngineState, "/").Link);
         Assert.Equal(["a1", "a3"], Query(new AlertsQuery { Id = "a1,a3" }));
@@ -132,5 +132,6 @@ public sealed class RoutePolicyTests : DeliveryTestBase
     });
 
     private IEnumerable<string> Query(AlertsQuery query) =>
-        Assert.IsType<AlertsAnswer>(AlertHistoryQuery.Execute(query, Scenario.GetSuppressions())).Alerts.Select(alert => alert.Id).Order();
+        Assert.IsType<AlertsResponse>(AlertHistoryQuery.Execute(query, Scenario.GetSuppressions())).Alerts.Select(alert => alert.Id)
+            .Order();
 }

@@ -18,7 +18,7 @@ public sealed class StaleNotificationTests : DeliveryTestBase
         Assert.Equal("resolved: away on 2 nodes: a, b (not delivered earlier)", AttemptsFor("chat")[^1].Notification.Title);
         Assert.Equal(["Resolved a", "Resolved b"], Received("pager").Order());
         Assert.Equal(["chat Delivered", "pager NotDelivered connection refused"], Deliveries("a1"));
-        Assert.Equal(["chat"], Scenario.GetView("a1").Told);
+        Assert.Equal(["chat"], Scenario.GetView("a1").Notified);
         Assert.Empty(Scenario.EngineState.Notifications.Groups);
     }
 
@@ -44,7 +44,7 @@ public sealed class StaleNotificationTests : DeliveryTestBase
         Start("receivers = chat");
         Failing["chat"] = Refused;
         Stop("a", "b", "c").Advance(60);
-        Scenario.AddSilence(TimeSpan.FromHours(1), node: "a");
+        Scenario.AddMute(TimeSpan.FromHours(1), node: "a");
         Scenario.Acknowledge("a2");
 
         Failing.Clear();
@@ -61,7 +61,7 @@ public sealed class StaleNotificationTests : DeliveryTestBase
     {
         Start("receivers = chat");
         Failing["chat"] = Refused;
-        Stop("a").AddSilence(TimeSpan.FromMinutes(5), node: "a");
+        Stop("a").AddMute(TimeSpan.FromMinutes(5), node: "a");
         Failing.Clear();
 
         Scenario.Advance(290);

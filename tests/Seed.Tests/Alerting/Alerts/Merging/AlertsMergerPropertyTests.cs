@@ -27,7 +27,7 @@ public sealed class AlertsMergerPropertyTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void Merging_again_changes_nothing(bool hasOwnIds, bool tracksIncidents) => ForEachSeed(randomSeed =>
+    public void Merging_again_changes_nothing(bool hasOwnIds, bool tracksAlertState) => ForEachSeed(randomSeed =>
     {
         var seeds = Diverge(randomSeed, hasOwnIds);
         var (primary, other) = (MergeScenario.Save(seeds.Leader), MergeScenario.Save(seeds.Standby));
@@ -43,7 +43,7 @@ public sealed class AlertsMergerPropertyTests
         var reloaded = Reload(merged);
         AssertEqual(reloaded, Merge(reloaded, Reload(merged)));
 
-        AlertsSnapshot Merge(AlertsSnapshot first, AlertsSnapshot second) => AlertsMerger.Merge(first, second, _ => tracksIncidents);
+        AlertsSnapshot Merge(AlertsSnapshot first, AlertsSnapshot second) => AlertsMerger.Merge(first, second, _ => tracksAlertState);
 
         AlertsSnapshot Reload(AlertsSnapshot snapshot)
         {
@@ -62,9 +62,10 @@ public sealed class AlertsMergerPropertyTests
         var state = seeds.Reconnect().EngineState;
 
         Assert.Distinct(state.OpenAlerts.Values.Select(AlertsState.GetKey));
-        var endedIds = sides.SelectMany(side => side.EndedSilences).Select(mute => mute.Id);
-        Assert.Equal(sides.SelectMany(side => side.Silences).Select(mute => mute.Id).Except(endedIds).Order(), state.Silences.Keys.Order());
-        Assert.Empty(sides.SelectMany(side => side.Deeds).Select(entry => entry.What).Except(state.AuditLog.Select(entry => entry.What)));
+        var endedIds = sides.SelectMany(side => side.EndedMutes).Select(mute => mute.Id);
+        Assert.Equal(sides.SelectMany(side => side.Mutes).Select(mute => mute.Id).Except(endedIds).Order(), state.Mutes.Keys.Order());
+        Assert.Empty(sides.SelectMany(side => side.OperatorEvents)
+            .Select(entry => entry.Description).Except(state.AuditLog.Select(entry => entry.Description)));
         foreach (var alert in sides.SelectMany(side => side.Alerts))
         {
             var merged = state.Find(alert.Id)!;
@@ -153,8 +154,8 @@ public sealed class AlertsMergerPropertyTests
                 () => seed.SetNodeState(node, AvailabilityUp),
                 () => seed.SetNodeState(node, AvailabilityUp),
                 () => seed.Acknowledge(alertId, undo: seed.EngineState.Find(alertId)?.Acknowledged is not null),
-                () => seed.AddSilence(TimeSpan.FromSeconds(random.Next(10, 200)), node: node),
-                () => seed.EndSilence(seed.EngineState.Silences.Keys.FirstOrDefault("")),
+                () => seed.AddMute(TimeSpan.FromSeconds(random.Next(10, 200)), node: node),
+                () => seed.EndMute(seed.EngineState.Mutes.Keys.FirstOrDefault("")),
                 () => seed.Respond = _ => DeliveryResult.Retry("connection refused"),
                 () => seed.Respond = _ => DeliveryResult.Delivered(),
             ];

@@ -20,11 +20,11 @@ public sealed class AlertsMergerTests
         _seeds.Reconnect().Advance(2);
 
         Assert.Equal(["a2"], Assert.Single(Leader.EngineState.OpenAlerts.Values).MergedIds);
-        var answer = (AlertsAnswer)AlertHistoryQuery.Execute(new AlertsQuery { Id = "a2" }, Leader.GetSuppressions());
+        var answer = (AlertsResponse)AlertHistoryQuery.Execute(new AlertsQuery { Id = "a2" }, Leader.GetSuppressions());
         Assert.Equal("a1", Assert.Single(answer.Alerts).Id);
-        Assert.IsType<OperatorDone>(Leader.Acknowledge("a2"));
+        Assert.IsType<CommandSucceeded>(Leader.Acknowledge("a2"));
         Assert.NotNull(Leader.GetAlert("a1").Acknowledged);
-        Assert.IsType<OperatorDone>(Leader.Acknowledge("i2:a2-a2", undo: true));
+        Assert.IsType<CommandSucceeded>(Leader.Acknowledge("i2:a2-a2", undo: true));
         Assert.Null(Leader.GetAlert("a1").Acknowledged);
     }
 
@@ -144,26 +144,26 @@ public sealed class AlertsMergerTests
     [Fact]
     public void A_mute_that_an_earlier_release_has_removed_stays_removed()
     {
-        _seeds.OnBoth(seed => seed.AddSilence(TimeSpan.FromHours(1), node: "n1")).Advance(1);
-        Leader.EndSilence("s1");
+        _seeds.OnBoth(seed => seed.AddMute(TimeSpan.FromHours(1), node: "n1")).Advance(1);
+        Leader.EndMute("s1");
         var upgraded = MergeScenario.Save(Leader);
-        upgraded.EndedSilences.Clear();
+        upgraded.EndedMutes.Clear();
 
-        Assert.Empty(MergeScenario.Merge(upgraded, MergeScenario.Save(Standby)).Silences);
+        Assert.Empty(MergeScenario.Merge(upgraded, MergeScenario.Save(Standby)).Mutes);
     }
 
     [Fact]
     public void IDs_that_both_seeds_have_used_are_changed_and_the_incident_keeps_its_key()
     {
-        Standby.SetNodeState("n3", AvailabilityDown).AddSilence(TimeSpan.FromHours(1), node: "old");
+        Standby.SetNodeState("n3", AvailabilityDown).AddMute(TimeSpan.FromHours(1), node: "old");
         _seeds.Advance(2);
-        Leader.SetNodeState("n2", AvailabilityDown).AddSilence(TimeSpan.FromHours(1), node: "new");
+        Leader.SetNodeState("n2", AvailabilityDown).AddMute(TimeSpan.FromHours(1), node: "new");
         _seeds.Advance(2);
 
         _seeds.Reconnect().Advance(2);
 
         Assert.Equal(("n2", "n3"), (Leader.GetAlert("a1").Node, Leader.GetAlert("a2").Node));
-        Assert.Equal(["s1 new", "s2 old"], Leader.EngineState.Silences.Values.Select(mute => $"{mute.Info.Id} {mute.Info.Node}"));
+        Assert.Equal(["s1 new", "s2 old"], Leader.EngineState.Mutes.Values.Select(mute => $"{mute.Info.Id} {mute.Info.Node}"));
         Assert.Equal(NotificationKind.Resolved, Leader.Delivered[^1].Kind);
         Assert.Equal(Standby.Delivered[0].ThreadId, Leader.Delivered[^1].ThreadId);
     }
@@ -188,12 +188,12 @@ public sealed class AlertsMergerTests
         Standby.SetNodeState("n2", AvailabilityDown);
         _seeds.Split().Advance(2);
 
-        var merged = AlertsMerger.Merge(MergeScenario.Save(Leader), MergeScenario.Save(Standby), tracksIncidents: _ => true);
+        var merged = AlertsMerger.Merge(MergeScenario.Save(Leader), MergeScenario.Save(Standby), tracksAlertState: _ => true);
 
-        var alertGroup = Assert.Single(merged.Incidents);
+        var alertGroup = Assert.Single(merged.Groups);
         Assert.Equal(["a2"], Assert.Single(alertGroup.Records).Owed);
         Assert.Empty(alertGroup.Alerts);
-        Assert.Empty(merged.Pages);
+        Assert.Empty(merged.Notifications);
     }
 
     [Fact]

@@ -75,7 +75,7 @@ internal sealed class QueryRuleScenario
     private FleetStatus Fleet => new(
     [
         .. _nodes.ExceptBy(_retired.Select(node => node.NodeId), node => node.Key)
-            .Select(node => new FleetNode { NodeId = node.Key, Identity = node.Value.Identity, Standing = node.Value.Status }),
+            .Select(node => new FleetNode { NodeId = node.Key, Identity = node.Value.Identity, Status = node.Value.Status }),
     ])
     {
         Shutdowns = _nodes.ToDictionary(node => node.Key, node => node.Value.Shutdowns.ToArray()),
@@ -106,7 +106,7 @@ internal sealed class QueryRuleScenario
     public void SetState(string name, AvailabilityState state)
     {
         var node = _nodes[name];
-        node.Status = new NodeStanding { State = state, SinceMs = Now.WallMs, Ephemeral = node.IsEphemeral };
+        node.Status = new NodeStatus { State = state, SinceMs = Now.WallMs, Ephemeral = node.IsEphemeral };
         if (node.Shutdowns is [.., { ToMs: long.MaxValue } open])
         {
             node.Shutdowns[^1] = open with { ToMs = Now.WallMs };
@@ -153,7 +153,7 @@ internal sealed class QueryRuleScenario
         {
             if (node.Status.State == AvailabilityUp)
             {
-                node.Status = new NodeStanding { State = AvailabilityUnknown, Ephemeral = node.IsEphemeral };
+                node.Status = new NodeStatus { State = AvailabilityUnknown, Ephemeral = node.IsEphemeral };
             }
 
             Publish(name);
@@ -215,7 +215,7 @@ internal sealed class QueryRuleScenario
         return (await query.ExecuteAsync(range, new HistoryQuerier(History, targets, scope: null, cache: null), CreateContext())).Series;
     }
 
-    public Task<ReplayAnswer> BacktestAsync(string rule, long fromMs) => QueryBacktester.ReplayAsync(
+    public Task<ReplayResponse> BacktestAsync(string rule, long fromMs) => QueryBacktester.ReplayAsync(
         History,
         _rules.Find(rule)!,
         new ReplayQuery { FromMs = fromMs, ToMs = Now.WallMs },
@@ -285,7 +285,7 @@ internal sealed class QueryRuleScenario
         private long _requests;
 
         public NodeIdentity Identity { get; set; } = identity;
-        public NodeStanding Status { get; set; } = new();
+        public NodeStatus Status { get; set; } = new();
         public List<LiveSampleEntry> History { get; } = [];
         public List<StateInterval> Shutdowns { get; } = [];
         public bool IsEphemeral { get; set; }

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Alerts.Queries;
 /// <summary>Presents all samples of a node as its live tail, so that the real scanner reads them without a database.</summary>
 internal sealed class SampleListHistory(Func<string, List<LiveSampleEntry>> getSamples, long nowMs) : INodeHistory
 {
-    public IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
+    public IAsyncEnumerable<HistoryResponse> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     public Task<IReadOnlyDictionary<string, HistoricalNodeSummary>> ReadAtAsync(

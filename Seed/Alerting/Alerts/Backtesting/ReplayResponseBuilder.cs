@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Backtesting;
 internal sealed record InstanceResult(
     string Instance, string Unit, MetricDescriptor[] Metrics, IReadOnlyList<FiringInterval> Firings, double MinMargin);
 
-internal static class ReplayAnswerBuilder
+internal static class ReplayResponseBuilder
 {
     /// <summary>The maximum number of firings returned. Additional firings are only counted.</summary>
     private const int MaxFirings = 10_000;
@@ -18,11 +18,11 @@ internal static class ReplayAnswerBuilder
 
     /// <param name="nodes">The nodes that the rule applies to, sorted by name.</param>
     /// <param name="resultsByNode">The results, keyed by node ID. Nodes whose history could not be read are omitted.</param>
-    public static ReplayAnswer Build(
+    public static ReplayResponse Build(
         Rule rule, ReplayQuery query, long fromMs, List<FleetNode> nodes, IReadOnlyDictionary<string, List<InstanceResult>> resultsByNode)
     {
         var results = nodes.SelectMany(n => resultsByNode.GetValueOrDefault(n.NodeId, []).Select(r => (Node: n, Result: r))).ToList();
-        var response = new ReplayAnswer
+        var response = new ReplayResponse
         {
             FromMs = fromMs,
             ToMs = query.ToMs,

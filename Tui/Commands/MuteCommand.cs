@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ClusterMonitor.Tui.Commands;
 
-internal static class SilenceCommand
+internal static class MuteCommand
 {
     public static void AddTo(ProgramCommand parent)
     {
@@ -60,31 +60,31 @@ internal static class SilenceCommand
                 return EndAsync(run, targetId);
             }
 
-            var silence = new SetSilence
+            var mute = new SetMute
             {
                 AlertId = targetId,
                 Rule = arguments.GetValue(rule) ?? "",
                 Node = arguments.GetValue(node) ?? "",
-                Why = arguments.GetValue(reason),
+                Reason = arguments.GetValue(reason),
             };
             foreach (var label in arguments.GetValue(labels) ?? [])
             {
                 var (key, value) = label.Split('=', 2) is [{ Length: > 0 } k, { Length: > 0 } v]
                     ? (k, v)
                     : throw new UsageError($"invalid --label \"{label}\": expected K=V");
-                silence.Labels[key] = value;
+                mute.Labels[key] = value;
             }
 
             RequireNonEmpty(
-                silence.AlertId + silence.Rule + silence.Node + string.Concat(silence.Labels.Keys),
+                mute.AlertId + mute.Rule + mute.Node + string.Concat(mute.Labels.Keys),
                 "specify an alert ID, --rule, --node or --label");
             var duration = TimeRangeOptions.ParseDuration(
                 "--for", RequireNonEmpty(arguments.GetValue(durationOption) ?? "", "--for is required, for example --for 2h"), default);
-            silence.ForMs = (long)duration.TotalMilliseconds;
+            mute.ForMs = (long)duration.TotalMilliseconds;
             return OperatorCommandRunner.RunAsync(run, userName =>
             {
-                silence.Who = userName;
-                return silence;
+                mute.User = userName;
+                return mute;
             });
         });
         return command;
@@ -99,10 +99,10 @@ internal static class SilenceCommand
         return command;
     }
 
-    private static Task<int> EndAsync(CommandInvocation run, string id) => OperatorCommandRunner.RunAsync(run, userName => new EndSilence
+    private static Task<int> EndAsync(CommandInvocation run, string id) => OperatorCommandRunner.RunAsync(run, userName => new EndMute
     {
         Id = RequireNonEmpty(id, "a mute ID is required; run `clustermonitor alert list` to list mutes"),
-        Who = userName,
+        User = userName,
     });
 
     private static string RequireNonEmpty(string value, string errorMessage) =>

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Tui.Views.CommandPalette;
 
-/// <summary>Implements <c>:silence TARGET DURATION REASON</c>, for example <c>:silence web-3 2h rack maintenance</c>.</summary>
-internal static class SilencePaletteCommand
+/// <summary>Implements <c>:mute TARGET DURATION REASON</c>, for example <c>:mute web-3 2h rack maintenance</c>.</summary>
+internal static class MutePaletteCommand
 {
     private const string AlertIdKey = "alert ID";
 
@@ -35,7 +35,7 @@ internal static class SilencePaletteCommand
             return $"invalid duration \"{parts[1]}\"; expected a value such as 30m, 2h or 1d";
         }
 
-        var silence = new SetSilence { ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" };
+        var mute = new SetMute { ForMs = (long)duration.TotalMilliseconds, Reason = parts.Length > 2 ? parts[2] : "" };
         Dictionary<string, string> matchers = [];
         foreach (var term in parts[0].Split(','))
         {
@@ -50,11 +50,11 @@ internal static class SilencePaletteCommand
             }
         }
 
-        silence.AlertId = matchers.Remove(AlertIdKey, out var id) ? id : "";
-        silence.Node = matchers.Remove("node", out var node) ? node : "";
-        silence.Rule = matchers.Remove("rule", out var rule) ? rule : "";
-        silence.Labels.Add(matchers);
-        state.SendCommand(silence);
+        mute.AlertId = matchers.Remove(AlertIdKey, out var id) ? id : "";
+        mute.Node = matchers.Remove("node", out var node) ? node : "";
+        mute.Rule = matchers.Remove("rule", out var rule) ? rule : "";
+        mute.Labels.Add(matchers);
+        state.SendCommand(mute);
         return null;
     }
 

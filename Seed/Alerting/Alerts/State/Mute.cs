@@ -1,26 +1,26 @@
 namespace ClusterMonitor.Seed.Alerting.Alerts.State;
 
 /// <summary>
-/// Mutes matching alerts for a limited time. The silence expires by the wall clock or the monotonic clock, whichever comes first, so
+/// Mutes matching alerts for a limited time. The mute expires by the wall clock or the monotonic clock, whichever comes first, so
 /// setting the clock back cannot extend it.
 /// </summary>
-internal sealed class Silence
+internal sealed class Mute
 {
     private readonly long _untilMonotonicMs;
 
-    public Silence(SilenceInfo info, ClockReading now)
+    public Mute(MuteInfo info, ClockReading now)
     {
         Info = info;
         _untilMonotonicMs = now.MonotonicMs + Math.Clamp(info.UntilMs - now.RetentionTimeMs, 0, Math.Max(0, info.UntilMs - info.FromMs));
     }
 
-    public SilenceInfo Info { get; }
+    public MuteInfo Info { get; }
 
     /// <summary>
     /// Returns a copy with corrected times if the wall clock was set back, or null otherwise. Without the correction, a restart would
-    /// extend the silence because only wall-clock times are persisted.
+    /// extend the mute because only wall-clock times are persisted.
     /// </summary>
-    public SilenceInfo? AdjustForClockChange(ClockReading now)
+    public MuteInfo? AdjustForClockChange(ClockReading now)
     {
         var driftMs = Info.UntilMs - (now.WallMs + _untilMonotonicMs - now.MonotonicMs);
         if (driftMs < 1000)
@@ -34,7 +34,7 @@ internal sealed class Silence
         return adjusted;
     }
 
-    public static string Describe(SilenceInfo info) => string.Join(
+    public static string Describe(MuteInfo info) => string.Join(
         ", ",
         new[]
             {
@@ -47,7 +47,7 @@ internal sealed class Silence
 
     public bool IsExpired(ClockReading now) => now.WallMs >= Info.UntilMs || now.MonotonicMs >= _untilMonotonicMs;
 
-    /// <summary>An expired silence is kept while the clock may be ahead, so that it applies again after a correction.</summary>
+    /// <summary>An expired mute is kept while the clock may be ahead, so that it applies again after a correction.</summary>
     public bool CanDelete(ClockReading now) => now.RetentionTimeMs >= Info.UntilMs || now.MonotonicMs >= _untilMonotonicMs;
 
     public bool Matches(AlertInfo alert) =>

@@ -8,7 +8,7 @@ using ClusterMonitor.Seed.History;
 namespace ClusterMonitor.Seed.Alerting.Checks.Quorum;
 
 /// <summary>Holds the runtime state of a check, including its assigned locations and latest evaluation result.</summary>
-internal sealed class MonitoredService(Check check, AvailabilityHistory history)
+internal sealed class MonitoredCheck(Check check, AvailabilityHistory history)
 {
     private const int MaxHistoryEntries = 100;
 
@@ -93,7 +93,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// Whether the device responds to another location but not to its poller. A device outage must not cause a failover, because the
     /// counter totals of different pollers are not comparable.
     /// </summary>
-    public bool NeedsPollerFailover => LocationStates.Find(v => v.Location.NodeId == PollerId) is { Status: PlaceSays.Bad } poller
+    public bool NeedsPollerFailover => LocationStates.Find(v => v.Location.NodeId == PollerId) is { Status: LocationResult.Failed } poller
         && LocationStates.Exists(v => v.WasHealthyDuringLastProbeOf(poller));
 
     /// <summary>
@@ -113,7 +113,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         }
         else if (NeedsPollerFailover)
         {
-            PollerId = LocationStates.Find(v => v.Status == PlaceSays.Good)!.Location.NodeId;
+            PollerId = LocationStates.Find(v => v.Status == LocationResult.Passed)!.Location.NodeId;
         }
         else if (haveLocationsChanged)
         {
@@ -156,13 +156,13 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>
     /// Returns the check's state and availability as a node status, so that alerts and dashboards can handle checks and nodes uniformly.
     /// </summary>
-    public NodeStanding ToStatus(long nowMs) => new(history.GetAvailability(firstSeenMs: 0, nowMs))
+    public NodeStatus ToStatus(long nowMs) => new(history.GetAvailability(firstSeenMs: 0, nowMs))
     {
         State = history.State,
         SinceMs = history.Transitions is [.., var last] ? last.TimeMs : 0,
         Reason = Reason,
         MaintenanceUntilMs = history.GetMaintenanceAt(nowMs)?.ToMs ?? 0,
-        MaintenanceReason = history.GetMaintenanceAt(nowMs)?.Why ?? "",
+        MaintenanceReason = history.GetMaintenanceAt(nowMs)?.Reason ?? "",
         MaintenanceOverriddenMs = history.GetMaintenanceOverriddenMs(nowMs),
     };
 
@@ -210,35 +210,35 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     {
         NodeId = Check.Name,
         Identity = new NodeIdentity { Name = Check.Name, Labels = { Check.Labels } },
-        Standing = new NodeStanding { State = history.GetTransitionAt(timeMs)?.To ?? AvailabilityState.AvailabilityUnknown },
+        Status = new NodeStatus { State = history.GetTransitionAt(timeMs)?.To ?? AvailabilityState.AvailabilityUnknown },
     };
 
     /// <param name="excludedLocations">The locations that were assigned the check but cannot run it.</param>
     /// <param name="includeHistory">True to include transitions and outages.</param>
-    public ServiceInfo ToInfo(long nowMs, IEnumerable<PlaceSeen> excludedLocations, bool includeHistory)
+    public CheckInfo ToInfo(long nowMs, IEnumerable<LocationStatus> excludedLocations, bool includeHistory)
     {
         var outages = includeHistory ? history.GetOutages(AvailabilityHistory.WindowsMs[^1], nowMs) : [];
         var status = ToStatus(nowMs);
         status.StartMs = StateStartFinder.Find(history) ?? 0;
-        return new ServiceInfo
+        return new CheckInfo
         {
             Name = Check.Name,
             Kind = Check.Task.Kind,
             Target = Check.DisplayTarget,
-            Standing = status,
+            Status = status,
             ReasonParts = { ReasonParts.DependsOnScope ? ReasonParts.Parts : [] },
             IntervalMs = Check.Task.IntervalMs,
-            Agree = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
+            Quorum = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
             SlowerThanMs = Check.MaxResponseTimeMs,
             TlsInsecure = Check.Task.Tls is { Insecure: true },
-            Machine = HostNode?.Name ?? "",
+            HostNode = HostNode?.Name ?? "",
             Title = Check.Title,
             Description = Check.Description,
             Group = Check.Group,
             Push = Check.Push is null ? null : Push?.Status,
             HasWarning = HasWarning && history.State == AvailabilityState.AvailabilityUp,
             Labels = { Check.Labels },
-            Places = { LocationStates.Select(v => v.ToProto()).Concat(excludedLocations).OrderBy(p => p.Node, StringComparer.Ordinal) },
+            Locations = { LocationStates.Select(v => v.ToProto()).Concat(excludedLocations).OrderBy(p => p.Node, StringComparer.Ordinal) },
             Transitions = { includeHistory ? history.Transitions.Reverse().Take(MaxHistoryEntries) : [] },
             Outages = { outages.Reverse().Take(MaxHistoryEntries).Select(o => o.ToProto()) },
         };

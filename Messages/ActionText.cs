@@ -1,17 +1,17 @@
 namespace ClusterMonitor.Messages;
 
 /// <summary>Formats node actions for display.</summary>
-public static class ActionWords
+public static class ActionText
 {
     /// <summary>
     /// Formats an action, including the user who requested it and the reason, for example "ann restarted nginx.service on web-3: active
     /// (running)".
     /// </summary>
-    public static string Sentence(MachineAction action) =>
-        $"{action.Word.Who} {Say(action)}{(action.Word.Why.Length > 0 ? $" ({action.Word.Why})" : "")}";
+    public static string FormatSentence(ActionRecord action) =>
+        $"{action.Attribution.User} {Format(action)}{(action.Attribution.Reason.Length > 0 ? $" ({action.Attribution.Reason})" : "")}";
 
     /// <summary>Formats an action without the user name, for example "restarted nginx.service on web-3: active (running)".</summary>
-    public static string Say(MachineAction action)
+    public static string Format(ActionRecord action)
     {
         var (infinitive, pastTense) = action.Verb switch
         {

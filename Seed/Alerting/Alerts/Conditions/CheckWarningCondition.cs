@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 /// state.
 /// </summary>
 /// <param name="Kinds">The warnings that agents report with a probe result.</param>
-internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> Kinds) : StateCondition([])
+internal sealed record CheckWarningCondition(ImmutableArray<CheckWarningKind> Kinds) : StateCondition([])
 {
     public const string Key = "service-warning";
 
@@ -47,7 +47,7 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
     public override string DefaultText => "{node}: {warning}";
     public override string DefaultResolvedText => "{node}: warning cleared";
 
-    public static new ServiceWarningCondition Read(ConfigBlock fields)
+    public static new CheckWarningCondition Read(ConfigBlock fields)
     {
         var warnings = fields.GetChoices(Key, WarningsByName);
         return new([.. warnings.Select(warning => warning.Kind).OfType<CheckWarningKind>()])

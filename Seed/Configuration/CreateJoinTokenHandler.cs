@@ -6,14 +6,14 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 namespace ClusterMonitor.Seed.Configuration;
 
 /// <summary>Creates join tokens for dashboards, commands and the API.</summary>
-internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settings, ClockMonitor time)
+internal sealed class CreateJoinTokenHandler(DataFolder folder, MonitorSettings settings, ClockMonitor time)
 {
     private static readonly TimeSpan MaxTokenLifetime = TimeSpan.FromDays(30);
 
     /// <summary>Gets the function that prepares the agent for an install command. It returns a note for the user, or null.</summary>
     public Func<string?> PrepareAgent { get; init; } = () => null;
 
-    public async Task<IMessage> CreateAsync(MakeToken request, Caller caller)
+    public async Task<IMessage> CreateAsync(CreateJoinToken request, Caller caller)
     {
         var role = request.Role.Length > 0 ? request.Role : PeerRoles.Agent;
         EnsureCanGrant(caller, role);
@@ -64,7 +64,7 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             Notes = { notes },
             LoopbackWarning = warning ?? "",
         };
-        return new OperatorDone
+        return new CommandSucceeded
         {
             Join = join,
             Text = string.Join('\n', notes.Prepend(remote.FormatForProgram()).Append(warning).OfType<string>()),
@@ -73,7 +73,7 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
         };
     }
 
-    private static TokenRequest CreateRequest(MakeToken request, string role, string pattern)
+    private static TokenRequest CreateRequest(CreateJoinToken request, string role, string pattern)
     {
         if (request.Ephemeral)
         {
@@ -83,7 +83,7 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
         return new TokenRequest(role, pattern, Math.Max(request.Uses, 1), GetLifetime(request, MaxTokenLifetime));
     }
 
-    private static TokenRequest CreateFleetRequest(MakeToken request, string role, string pattern, Caller caller)
+    private static TokenRequest CreateFleetRequest(CreateJoinToken request, string role, string pattern, Caller caller)
     {
         if (!caller.Has(Permission.Administer))
         {
@@ -108,7 +108,8 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             new FleetGrant(pattern, request.Ephemeral, request.Pool));
     }
 
-    private static TimeSpan GetLifetime(MakeToken request, TimeSpan limit) => request.ForMs > 0 && request.ForMs <= limit.TotalMilliseconds
+    private static TimeSpan GetLifetime(CreateJoinToken request, TimeSpan limit) =>
+        request.ForMs > 0 && request.ForMs <= limit.TotalMilliseconds
         ? TimeSpan.FromMilliseconds(request.ForMs)
         : throw new ConfigError(QueryRefusal.BadRange, $"token lifetime must be positive and at most {limit.TotalDays:0} days");
 

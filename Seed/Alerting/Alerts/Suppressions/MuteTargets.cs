@@ -3,8 +3,8 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Suppressions;
 
-/// <summary>Determines whether the rule and the node or check of a silence exist. Paused rules and checks count as existing.</summary>
-internal sealed class SilenceTargets(RuleEvaluator evaluator)
+/// <summary>Determines whether the rule and the node or check of a mute exist. Paused rules and checks count as existing.</summary>
+internal sealed class MuteTargets(RuleEvaluator evaluator)
 {
     /// <summary>A lookup can scan all nodes, so its result is kept until a node, check or rule changes.</summary>
     private readonly Dictionary<(string Text, bool IsId), bool> _lookups = [];
@@ -24,11 +24,11 @@ internal sealed class SilenceTargets(RuleEvaluator evaluator)
     public bool Exists(string rulePattern, string nodePattern) => HasRule(rulePattern) && HasSubjectName(nodePattern);
 
     /// <summary>Returns whether the target is known to be gone. A node or check that has not been loaded yet is not.</summary>
-    public bool IsRemoved(SilenceInfo silence)
+    public bool IsRemoved(MuteInfo mute)
     {
-        if (silence.Subject is not { } subject)
+        if (mute.Subject is not { } subject)
         {
-            return !HasRule(silence.Rule) || (AreNodesLoaded && _checkNames is not null && !HasSubjectName(silence.Node));
+            return !HasRule(mute.Rule) || (AreNodesLoaded && _checkNames is not null && !HasSubjectName(mute.Node));
         }
 
         var isCheck = subject.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal);
