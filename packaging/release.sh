@@ -8,7 +8,7 @@
 set -euo pipefail
 
 # The last commit of the previous release.
-previous_release=b8a0b8c2
+previous_release=f3474b97
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck source=.ci/lib/report.sh

@@ -9,7 +9,7 @@ resources: [namespace.yaml, rbac.yaml, priority.yaml, agent.yaml, reader.yaml]
 images:
   - name: clustermonitor-agent
     newName: registry.example/clustermonitor-agent
-    newTag: 0.6.0
+    newTag: 0.7.0
 
 configMapGenerator:
   - name: clustermonitor
