@@ -43,8 +43,7 @@ internal static class NodeMessageMapper
             {
                 IsSupported = AgentRequest.SupportsWorkloads,
             },
-        NodeCommand.CommandOneofCase.Action =>
-            new AgentRequest(nodeId, requestId => new AgentActionRequest(order.Action) { RequestId = requestId })
+        NodeCommand.CommandOneofCase.Action => new AgentRequest(nodeId, id => new AgentActionRequest(order.Action) { RequestId = id })
         {
             IsSupported = AgentRequest.SupportsActions,
         },

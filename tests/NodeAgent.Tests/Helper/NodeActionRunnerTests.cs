@@ -280,13 +280,13 @@ public sealed class NodeActionRunnerTests : IDisposable
 
     private Task<AgentActionResponse> BeginActionAsync(ulong ticket, string command, string target) =>
         _runs.HandleRequestAsync(new AgentActionRequest
-    {
-        Begin = new ActionBegin
         {
-            Ticket = ticket,
-            Action = new RunAction { Ticket = ++_lastActionId, Verb = command, Target = target, User = "ann" },
-        },
-    });
+            Begin = new ActionBegin
+            {
+                Ticket = ticket,
+                Action = new RunAction { Ticket = ++_lastActionId, Verb = command, Target = target, User = "ann" },
+            },
+        });
 
     private async Task<ActionOutput> RunActionAsync(string command, string target)
     {

@@ -7,9 +7,9 @@ internal sealed class InMemoryRetirementService(Func<bool> isWritable) : IRetire
 {
     private List<RetiredNode> _pending = [];
 
-    public Dictionary<string, (RetiredNode Node, NodeAvailability Ledger)> Records { get; } = [];
+    public Dictionary<string, (RetiredNode Node, NodeAvailability Availability)> Records { get; } = [];
 
-    public Task SaveAsync(IReadOnlyList<(RetiredNode Node, NodeAvailability Ledger)> nodes)
+    public Task SaveAsync(IReadOnlyList<(RetiredNode Node, NodeAvailability Availability)> nodes)
     {
         if (!isWritable())
         {
