@@ -6,7 +6,9 @@ namespace ClusterMonitor.Messages;
 public static class NamePattern
 {
     /// <summary>Determines whether a host name matches a pattern. The comparison is case-insensitive, as in DNS (RFC 4343).</summary>
-    public static bool MatchesHost(string pattern, string name) => Matches(pattern.ToLowerInvariant(), name.ToLowerInvariant());
+    public static bool MatchesHost(string pattern, string name) => MatchesIgnoreCase(pattern, name);
+
+    public static bool MatchesIgnoreCase(string pattern, string name) => Matches(pattern.ToLowerInvariant(), name.ToLowerInvariant());
 
     /// <summary>Determines whether a name matches a pattern. The worst-case time is proportional to the product of their lengths.</summary>
     public static bool Matches(string pattern, string name)

@@ -20,21 +20,15 @@ public static class TextFile
     /// <summary>The maximum time to wait for a writer to open a named pipe.</summary>
     private static readonly TimeSpan PipeOpenTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Detects the encoding of a file from its first bytes, so that appended text can use the same encoding.</summary>
-    public static Encoding EncodingOf(ReadOnlySpan<byte> start) => start switch
-    {
-        [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,
-        [0xFF, 0xFE, ..] => Encoding.Unicode,
-        [0xFE, 0xFF, ..] => Encoding.BigEndianUnicode,
-        _ => Encoding.UTF8,
-    };
+    /// <summary>Creates a reader that replaces invalid UTF-8 sequences with <see cref="Unreadable"/>.</summary>
+    public static StreamReader CreateReader(Stream stream) => new(stream, Utf8, detectEncodingFromByteOrderMarks: true);
 
     /// <summary>Reads a text file up to a length limit. Invalid UTF-8 sequences are replaced with <see cref="Unreadable"/>.</summary>
     /// <param name="most">The maximum number of characters to read.</param>
     /// <returns>The file contents, or null if the file exceeds the limit.</returns>
     public static string? Read(string path, int most)
     {
-        using var reader = new StreamReader(Open(path), Utf8, detectEncodingFromByteOrderMarks: true);
+        using var reader = CreateReader(Open(path));
         var text = new StringBuilder();
         var buffer = new char[16 * 1024];
         int length;

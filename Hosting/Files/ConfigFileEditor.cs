@@ -17,9 +17,9 @@ public static class ConfigFileEditor
             bytes =>
             {
                 var existing = bytes ?? Encoding.UTF8.GetBytes(header);
-                var encoding = TextFile.EncodingOf(existing);
-                var lineEnd = existing.Length > 0 && !encoding.GetString(existing).EndsWith('\n') ? "\n" : "";
-                return [.. existing, .. encoding.GetBytes(lineEnd + lines)];
+                using var reader = new StreamReader(new MemoryStream(existing));
+                var lineEnd = reader.ReadToEnd() is "" or [.., '\n'] ? "" : "\n";
+                return [.. existing, .. reader.CurrentEncoding.GetBytes(lineEnd + lines)];
             },
             parse);
     }
@@ -33,8 +33,9 @@ public static class ConfigFileEditor
             path,
             bytes =>
             {
-                var encoding = TextFile.EncodingOf(bytes);
-                var lines = encoding.GetString(bytes!).Split('\n');
+                using var reader = new StreamReader(new MemoryStream(bytes!));
+                var lines = reader.ReadToEnd().Split('\n');
+                var encoding = reader.CurrentEncoding;
                 return encoding.GetBytes(string.Join('\n', lines.Where((_, i) => i < firstLine - 1 || i >= firstLine - 1 + count)));
             },
             parse);

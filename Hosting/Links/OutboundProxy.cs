@@ -2,7 +2,7 @@ namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
 /// Selects a proxy as curl does, so that an agent takes the same route as its download. <see cref="HttpClient.DefaultProxy"/> does not
-/// support <c>socks5h</c>, or networks, <c>*</c> and domains without a leading dot in <c>NO_PROXY</c>.
+/// support <c>socks5h</c>.
 /// </summary>
 internal static class OutboundProxy
 {
@@ -11,31 +11,14 @@ internal static class OutboundProxy
 
     /// <summary>Returns the proxy for an HTTPS server, or null for a direct connection.</summary>
     /// <exception cref="InvalidDataException">The URL of the proxy is invalid.</exception>
-    public static WebProxy? Select(string host, Func<string, string?> getVariable)
+    public static WebProxy? Select(HostPort server, Func<string, string?> getVariable)
     {
-        var exclusions = Read("no_proxy")?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries) ?? [];
-        return (Read("https_proxy") ?? Read("all_proxy")) is { } url && !exclusions.Any(pattern => Matches(pattern, host))
-            ? Parse(url)
-            : null;
+        return (Read("https_proxy") ?? Read("all_proxy")) is { } url
+            && !NoProxyList.Contains(Read("no_proxy") ?? "", server.Host, server.Port)
+                ? Parse(url)
+                : null;
 
         string? Read(string name) => new[] { name, name.ToUpperInvariant() }.Select(getVariable).FirstOrDefault(v => v is { Length: > 0 });
-    }
-
-    private static bool Matches(string pattern, string host)
-    {
-        if (pattern == "*")
-        {
-            return true;
-        }
-
-        if (IPAddress.TryParse(host, out var address))
-        {
-            return IPNetwork.TryParse(pattern, out var network)
-                ? network.Contains(address)
-                : IPAddress.TryParse(pattern, out var excluded) && excluded.Equals(address);
-        }
-
-        return $".{host.TrimEnd('.')}".EndsWith($".{pattern.Trim('.')}", StringComparison.OrdinalIgnoreCase);
     }
 
     private static WebProxy Parse(string text)

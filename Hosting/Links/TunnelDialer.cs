@@ -50,7 +50,7 @@ public static class TunnelDialer
         }
     }
 
-    private static WebProxy? GetProxy(HostPort seed) => OutboundProxy.Select(seed.Host, Environment.GetEnvironmentVariable);
+    private static WebProxy? GetProxy(HostPort seed) => OutboundProxy.Select(seed, Environment.GetEnvironmentVariable);
 
     private static SocketsHttpHandler CreateHandler(WebProxy? proxy) => new()
     {

@@ -1,5 +1,3 @@
-using System.IO.Compression;
-
 namespace ClusterMonitor.NodeAgent.Changes;
 
 /// <summary>Reads package changes from the current and rotated dpkg logs. The format is described under <c>--log</c> in dpkg(1).</summary>
@@ -16,13 +14,9 @@ internal static class DpkgLogReader
     /// <exception cref="InvalidDataException">The file cannot be decompressed.</exception>
     public static IEnumerable<ChangeEvent> Read(FileInfo file, TimeZoneInfo zone)
     {
-        if (file.Extension is ".xz" or ".bz2" or ".zst")
-        {
-            throw new InvalidDataException("only gzip compression is supported");
-        }
-
         using var raw = new FileStream(file.FullName, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        using var stream = new BufferedStream(file.Extension == ".gz" ? new GZipStream(raw, CompressionMode.Decompress) : raw);
+        var extension = RotatedLogName.GetCompressionExtension(file.Name);
+        using var stream = new BufferedStream(extension.Length > 0 ? RotatedLogName.Decompress(raw, extension) : raw);
         var line = new byte[MaxLineBytes];
         var length = 0;
         for (var next = stream.ReadByte(); next >= 0; next = stream.ReadByte())

@@ -10,10 +10,10 @@ internal sealed partial class HttpBodyValidator(HttpOptions expected, HttpConten
     /// <summary>Content beyond this limit is not read.</summary>
     public const int MaxBodyBytes = 4 * 1024 * 1024;
 
-    /// <summary>The maximum number of bytes buffered for version detection.</summary>
-    private const int MaxCapturedBytes = 512 * 1024;
+    /// <summary>The maximum number of characters buffered for version detection.</summary>
+    private const int MaxCapturedLength = 512 * 1024;
 
-    private const int BufferBytes = 16 * 1024;
+    private const int ChunkLength = 4096;
 
     /// <summary>How long to keep reading a potentially unbounded response after all expectations are met.</summary>
     private static readonly TimeSpan UnboundedBodyGracePeriod = TimeSpan.FromSeconds(1);
@@ -21,27 +21,21 @@ internal sealed partial class HttpBodyValidator(HttpOptions expected, HttpConten
     /// <summary>Matching takes linear time, but the cost per character can be high for a complex pattern.</summary>
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly StreamingTextMatcher _textMatcher = new(expected.Text, GetCharset(headers));
-    private readonly StreamingTextMatcher? _notTextMatcher =
-        expected.NotText.Length > 0 ? new(expected.NotText, GetCharset(headers)) : null;
-    private readonly JsonAssertion[] _jsonAssertions = JsonAssertion.CreateAll(expected, GetCharset(headers));
-    private readonly MemoryStream? _capturedBody = captureBody || expected.Regex.Length + expected.NotRegex.Length > 0 ? new() : null;
+    private readonly StreamingTextMatcher _textMatcher = new(expected.Text);
+    private readonly StreamingTextMatcher? _notTextMatcher = expected.NotText.Length > 0 ? new(expected.NotText) : null;
+    private readonly JsonAssertion[] _jsonAssertions = JsonAssertion.CreateAll(expected);
+    private readonly StringBuilder? _capturedBody = captureBody || expected.Regex.Length + expected.NotRegex.Length > 0 ? new() : null;
     private long _bytesReceived;
     private bool _isTruncated;
 
     /// <summary>Gets the value at the configured JSON path, or null if it was not found.</summary>
     public string? JsonValue => _jsonAssertions.FirstOrDefault()?.Value;
 
-    /// <summary>Gets the buffered part of the body as text.</summary>
-    public string CapturedText
-    {
-        get
-        {
-            var bytes = _capturedBody is null ? [] : _capturedBody.GetBuffer().AsSpan(0, (int)_capturedBody.Length);
-            var (encoding, bomLength) = CharsetDetector.Detect(GetCharset(headers), bytes, isComplete: true)!.Value;
-            return encoding.GetString(bytes[bomLength..]);
-        }
-    }
+    /// <summary>Gets the buffered part of the body.</summary>
+    public string CapturedText => _capturedBody?.ToString() ?? "";
+
+    private bool ExaminesText =>
+        expected.Text.Length > 0 || _notTextMatcher is not null || _capturedBody is not null || _jsonAssertions.Length > 0;
 
     /// <summary>Gets a value indicating whether further content can no longer change the result.</summary>
     private bool IsResultFinal => _textMatcher.IsFound && _notTextMatcher?.IsFound != false && _capturedBody is null
@@ -59,13 +53,16 @@ internal sealed partial class HttpBodyValidator(HttpOptions expected, HttpConten
     /// <summary>Reads until the body ends, the size limit is reached, or an unbounded body has met all expectations.</summary>
     public async Task ReadAsync(Stream stream, ProbeContext context)
     {
-        var body = new DecompressingBodyReader(stream, headers.ContentEncoding, MaxBodyBytes, expected.KumaCompatible);
-        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        using var body = new DecompressingBodyStream(stream, headers.ContentEncoding, MaxBodyBytes, expected.KumaCompatible);
+        using var reader = ExaminesText ? new StreamReader(body, GetEncoding(), bufferSize: ChunkLength, leaveOpen: true) : null;
+        var chars = ArrayPool<char>.Shared.Rent(ChunkLength);
+        var bytes = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(chars.Length));
+        var utf8Encoder = Encoding.UTF8.GetEncoder();
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.TimeoutToken);
         var resultFinalUs = 0L;
         try
         {
-            int bytesRead;
+            int length;
             do
             {
                 if (resultFinalUs == 0 && MayBeUnbounded && IsResultFinal)
@@ -74,12 +71,22 @@ internal sealed partial class HttpBodyValidator(HttpOptions expected, HttpConten
                     timeoutSource.CancelAfter(UnboundedBodyGracePeriod);
                 }
 
-                bytesRead = await body.ReadAsync(buffer, timeoutSource.Token).ConfigureAwait(false);
+                length = await (reader?.ReadAsync(chars, timeoutSource.Token) ?? body.ReadAsync(bytes, timeoutSource.Token))
+                    .ConfigureAwait(false);
                 _bytesReceived = body.BytesReceived;
                 _isTruncated = body.IsTruncated;
-                ProcessChunk(buffer.AsSpan(0, bytesRead), isFinal: bytesRead == 0 && !_isTruncated);
+                if (reader is not null)
+                {
+                    ProcessText(chars.AsSpan(0, length));
+                }
+
+                if (_jsonAssertions.Length > 0)
+                {
+                    var utf8 = bytes.AsSpan(0, utf8Encoder.GetBytes(chars.AsSpan(0, length), bytes, flush: false));
+                    ProcessJson(utf8, isFinal: length == 0 && !_isTruncated);
+                }
             }
-            while (bytesRead > 0);
+            while (length > 0);
         }
         catch (OperationCanceledException) when (resultFinalUs > 0 && timeoutSource.IsCancellationRequested)
         {
@@ -87,7 +94,8 @@ internal sealed partial class HttpBodyValidator(HttpOptions expected, HttpConten
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            ArrayPool<char>.Shared.Return(chars);
+            ArrayPool<byte>.Shared.Return(bytes);
         }
     }
 
@@ -161,28 +169,47 @@ internal sealed partial class HttpBodyValidator(HttpOptions expected, HttpConten
     /// <summary>Returns a message suffix that lists unsupported content encodings, or an empty string if there are none.</summary>
     private string FormatUnsupportedEncodings()
     {
-        var unsupported = string.Join(", ", DecompressingBodyReader.GetUnsupported(headers.ContentEncoding, expected.KumaCompatible));
+        var unsupported = string.Join(", ", DecompressingBodyStream.GetUnsupported(headers.ContentEncoding, expected.KumaCompatible));
         var mode = expected.KumaCompatible ? " with kuma-compatible = on" : "";
         return unsupported.Length > 0 ? $" (unsupported Content-Encoding {CheckReasonFormatter.Quote(unsupported)}{mode})" : "";
     }
 
-    private void ProcessChunk(ReadOnlySpan<byte> chunk, bool isFinal)
+    private void ProcessText(ReadOnlySpan<char> chunk)
     {
-        _textMatcher.ProcessChunk(chunk, isFinal);
-        _notTextMatcher?.ProcessChunk(chunk, isFinal);
-        _capturedBody?.Write(chunk[..Math.Min(chunk.Length, (captureBody ? MaxCapturedBytes : MaxBodyBytes) - (int)_capturedBody.Length)]);
+        _textMatcher.ProcessChunk(chunk);
+        _notTextMatcher?.ProcessChunk(chunk);
+        _capturedBody?.Append(captureBody ? chunk[..Math.Min(chunk.Length, MaxCapturedLength - _capturedBody.Length)] : chunk);
+    }
+
+    private void ProcessJson(ReadOnlySpan<byte> chunk, bool isFinal)
+    {
         foreach (var assertion in _jsonAssertions)
         {
             assertion.ProcessChunk(chunk, isFinal);
         }
     }
 
-    // Use the raw header. .NET returns no content type if any part of the header is invalid, for example if the charset is duplicated.
-    private static string? GetCharset(HttpContentHeaders headers) =>
-        headers.NonValidated.TryGetValues("Content-Type", out var contentTypes)
-            && CharsetRegex().Match(contentTypes.ToString()) is { Success: true } match
-            ? match.Groups[1].Value
-            : null;
+    /// <summary>Returns the encoding that the response declares, or UTF-8 if it declares none that .NET knows.</summary>
+    private Encoding GetEncoding()
+    {
+        // Use the raw header. .NET returns no content type if any part of the header is invalid, for example if the charset is duplicated.
+        var contentType = headers.NonValidated.TryGetValues("Content-Type", out var values) ? values.ToString() : "";
+        var charset = CharsetRegex().Match(contentType).Groups[1].Value;
+        if (charset.Length == 0 || charset.Equals("utf-8", StringComparison.OrdinalIgnoreCase))
+        {
+            // The common case does not load the code page tables.
+            return Encoding.UTF8;
+        }
+
+        try
+        {
+            return CodePagesEncodingProvider.Instance.GetEncoding(charset) ?? Encoding.GetEncoding(charset);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            return Encoding.UTF8;
+        }
+    }
 
     [GeneratedRegex(@"[;,\s]charset\s*=\s*[""']?([^\s""',;]+)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex CharsetRegex();

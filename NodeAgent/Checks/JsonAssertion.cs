@@ -3,10 +3,10 @@ using System.Text.Json;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Evaluates one comparison against a streamed JSON response.</summary>
-internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
+internal sealed class JsonAssertion(JsonComparison comparison)
 {
     private readonly JsonValueExtractor _extractor =
-        new(comparison.Path, charset, readContainer: comparison.IsStructured || comparison.Function == "len");
+        new(comparison.Path, readContainer: comparison.IsStructured || comparison.Function == "len");
 
     private string? _error;
 
@@ -17,12 +17,12 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
 
     private string DisplayPath => comparison.Path.Length > 0 ? comparison.Path : "$";
 
-    public static JsonAssertion[] CreateAll(HttpOptions expected, string? charset)
+    public static JsonAssertion[] CreateAll(HttpOptions expected)
     {
         JsonComparison[] single = expected.JsonPath.Length == 0
             ? []
             : [new() { Path = expected.JsonPath, Operator = expected.JsonValue.Length > 0 ? "=" : "", Value = expected.JsonValue }];
-        return [.. single.Concat(expected.JsonComparisons).Select(item => new JsonAssertion(item, charset))];
+        return [.. single.Concat(expected.JsonComparisons).Select(item => new JsonAssertion(item))];
     }
 
     public void ProcessChunk(ReadOnlySpan<byte> chunk, bool isFinal)

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
@@ -9,9 +8,8 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// The path to the value, such as <c>data.0.state</c> or <c>data[0].state</c>. A name that contains dots must be quoted, as in
 /// <c>status['db.main']</c> or <c>status."db.main"</c>.
 /// </param>
-/// <param name="charset">The charset from the response headers, used for values that are not valid UTF-8.</param>
 /// <param name="readContainer">Whether to read an array or object at the path to its end. See <see cref="Container"/>.</param>
-internal sealed partial class JsonValueExtractor(string path, string? charset = null, bool readContainer = false)
+internal sealed partial class JsonValueExtractor(string path, bool readContainer = false)
 {
     /// <summary>Any longer token aborts the search, even if it is not on the path.</summary>
     public const int MaxTokenBytes = 256 * 1024;
@@ -27,7 +25,6 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
     private int _matchedDepth;
     private int _arrayIndex;
     private bool _isPropertyMatch;
-    private bool _hasStarted;
 
     /// <summary>
     /// Gets the value as text, or null if it has not been found. Objects and arrays are represented as <c>{…}</c> and <c>[…]</c>.
@@ -59,21 +56,14 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
 
         chunk.CopyTo(_buffer.AsSpan(_length));
         _length += chunk.Length;
-        if (!_hasStarted && _length < 3 && !isFinal)
-        {
-            return;
-        }
-
-        var start = !_hasStarted && _buffer.AsSpan(0, _length).StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0;
-        _hasStarted = true;
-        var reader = new Utf8JsonReader(_buffer.AsSpan(start, _length - start), isFinal, _state);
+        var reader = new Utf8JsonReader(_buffer.AsSpan(0, _length), isFinal, _state);
         while (!IsDone && reader.Read())
         {
             ProcessToken(ref reader);
         }
 
         _state = reader.CurrentState;
-        var consumed = start + (int)reader.BytesConsumed;
+        var consumed = (int)reader.BytesConsumed;
         _buffer.AsSpan(consumed, _length - consumed).CopyTo(_buffer);
         _length -= consumed;
         if (_length > MaxTokenBytes && !IsDone)
@@ -122,7 +112,7 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
             {
                 JsonTokenType.StartObject => "{…}",
                 JsonTokenType.StartArray => "[…]",
-                JsonTokenType.String => ReadString(ref reader),
+                JsonTokenType.String => reader.GetString(),
                 _ => Encoding.UTF8.GetString(reader.ValueSpan),
             };
             TokenType = reader.TokenType;
@@ -145,11 +135,6 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
             IsDone = true;
         }
     }
-
-    private string ReadString(ref Utf8JsonReader reader) =>
-        Utf8.IsValid(reader.ValueSpan)
-            ? reader.GetString()!
-            : CharsetDetector.GetEncoding(charset ?? "windows-1252").GetString(reader.ValueSpan);
 
     private static string[] ParsePath(string path)
     {

@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using System.Text.Json.Nodes;
 
 namespace ClusterMonitor.NodeAgent.Helper;
@@ -58,7 +57,7 @@ internal static class CountPendingUpdatesTask
 
             var unfiltered = await ListAsync(["--setopt=disable_excludes=*"]).ConfigureAwait(false);
             return updates.Count + unfiltered.Except(updates).Count(package => locks.Exists(
-                pattern => FileSystemName.MatchesSimpleExpression(pattern, package.AsSpan(0, package.LastIndexOf('.')), false)));
+                pattern => NamePattern.Matches(pattern, package[..package.LastIndexOf('.')])));
 
             async Task<List<string>> ListAsync(string[] options) =>
                 ParseDnfOutput(await RunToolAsync(tool, UpdatesAvailableExitCode, ["-C", "-q", .. options, "check-update", .. filter])

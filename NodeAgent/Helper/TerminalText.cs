@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
@@ -8,33 +6,6 @@ namespace ClusterMonitor.NodeAgent.Helper;
 internal static partial class TerminalText
 {
     private const int TabWidth = 4;
-
-    /// <summary>Decodes UTF-8. Invalid bytes are decoded as Latin-1, the most common legacy encoding of logs.</summary>
-    /// <param name="text">Must be at least as long as <paramref name="bytes"/>.</param>
-    public static int Decode(ReadOnlySpan<byte> bytes, Span<char> text)
-    {
-        var length = 0;
-        while (true)
-        {
-            var status = Utf8.ToUtf16(bytes, text[length..], out var bytesRead, out var charsWritten, replaceInvalidSequences: false);
-            length += charsWritten;
-            if (status == OperationStatus.Done)
-            {
-                return length;
-            }
-
-            text[length++] = (char)bytes[bytesRead];
-            bytes = bytes[(bytesRead + 1)..];
-        }
-    }
-
-    public static string Decode(ReadOnlySpan<byte> bytes)
-    {
-        var buffer = ArrayPool<char>.Shared.Rent(bytes.Length);
-        var text = new string(buffer, 0, Decode(bytes, buffer));
-        ArrayPool<char>.Shared.Return(buffer);
-        return text;
-    }
 
     public static bool IsPlain(ReadOnlySpan<char> text) => !text.ContainsAny('\e', '\t');
 

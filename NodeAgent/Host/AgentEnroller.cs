@@ -78,8 +78,8 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
 
                 // Jitter spreads out hosts that boot at the same time.
                 var maxDelay = rejection is { Transient: false } ? MaxRetryDelay : MaxTransientRetryDelay;
-                var seconds = Math.Min(Math.Pow(2, attempt), maxDelay.TotalSeconds) * (1 + context.Random.NextDouble()) / 2;
-                await Task.Delay(TimeSpan.FromSeconds(seconds), context.Time, cancellationToken).ConfigureAwait(false);
+                var delay = new ExponentialBackoff(TimeSpan.FromSeconds(1), maxDelay).GetDelay(attempt + 1) * (1 + context.Random.NextDouble()) / 2;
+                await Task.Delay(delay, context.Time, cancellationToken).ConfigureAwait(false);
             }
         }
     }

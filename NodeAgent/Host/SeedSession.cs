@@ -44,7 +44,8 @@ internal sealed class SeedSession
     /// <param name="stoppingToken">Signals process shutdown. The outbox is flushed before leaving.</param>
     public async Task RunAsync(CertificateFiles certificate, CancellationToken leaveToken, CancellationToken stoppingToken)
     {
-        var backoff = new ReconnectBackoff(CreateRandom());
+        var random = CreateRandom();
+        var attempts = 0;
         var isFirstAttempt = true;
         while (!leaveToken.IsCancellationRequested)
         {
@@ -59,7 +60,7 @@ internal sealed class SeedSession
                 // A seed shutdown does not count as a connection failure, so the agent can rejoin without delay.
                 if (isClusterTerminated || uptime > TimeSpan.FromMinutes(1))
                 {
-                    backoff.Reset();
+                    attempts = 0;
                 }
             }
             catch (OperationCanceledException) when (leaveToken.IsCancellationRequested)
@@ -78,8 +79,12 @@ internal sealed class SeedSession
                 throw new UserError(e.Message, e);
             }
 
-            await _state.SampleWhileWaitingAsync(backoff.WaitAsync(_environment.Time, leaveToken), _environment.Time).ConfigureAwait(false);
+            await _state.SampleWhileWaitingAsync(WaitAsync(ReconnectPolicy.GetDelay(attempts++, random)), _environment.Time)
+                .ConfigureAwait(false);
         }
+
+        async Task WaitAsync(TimeSpan delay) =>
+            await Task.Delay(delay, _environment.Time, leaveToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Restart(string reason) => _requestRestart?.Invoke(reason);
@@ -232,8 +237,17 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
     /// </summary>
     private static readonly TimeSpan BusySeedRestartTimeout = TimeSpan.FromMinutes(5);
 
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(10));
+
     private volatile bool _isClusterTerminated;
     private long? _disconnectedAt = time.GetTimestamp();
+
+    /// <summary>Returns the delay before the next actor system, with jitter. The first attempt is immediate.</summary>
+    public static TimeSpan GetDelay(int previousAttempts, Random random)
+    {
+        var jitter = 0.8 + (0.4 * random.NextDouble());
+        return previousAttempts == 0 ? TimeSpan.Zero : Backoff.GetDelay(previousAttempts) * jitter;
+    }
 
     /// <summary>Invoked when a seed is unresponsive and other seeds sharing its database may be available.</summary>
     public Action OnSeedUnresponsive { get; init; } = () => { };
@@ -281,21 +295,4 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
                 break;
         }
     }
-}
-
-/// <summary>Exponential backoff with jitter. The first attempt is immediate, then the delay doubles from 0.5 s up to 10 s.</summary>
-internal sealed class ReconnectBackoff(Random random)
-{
-    public int Attempts { get; private set; }
-
-    public void Reset() => Attempts = 0;
-
-    public TimeSpan GetNextDelay()
-    {
-        var delayMs = Attempts++ == 0 ? 0 : Math.Min(10_000, 250 * Math.Pow(2, Math.Min(Attempts, 10) - 1));
-        return TimeSpan.FromMilliseconds(delayMs * (0.8 + (0.4 * random.NextDouble())));
-    }
-
-    public async Task WaitAsync(TimeProvider time, CancellationToken stoppingToken) =>
-        await Task.Delay(GetNextDelay(), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

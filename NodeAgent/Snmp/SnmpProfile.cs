@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Snmp;
@@ -77,5 +76,5 @@ internal sealed class ValuePatterns(IReadOnlyList<string> patterns)
     public bool IsMatch(string text) => (_included.Length == 0 || MatchesAny(_included, text)) && !MatchesAny(_excluded, text);
 
     private static bool MatchesAny(string[] candidates, string text) =>
-        Array.Exists(candidates, pattern => FileSystemName.MatchesSimpleExpression(pattern, text));
+        Array.Exists(candidates, pattern => NamePattern.MatchesIgnoreCase(pattern, text));
 }

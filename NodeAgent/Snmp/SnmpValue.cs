@@ -35,14 +35,14 @@ internal readonly record struct SnmpValue(SnmpType Type, ulong Bits = 0, byte[]?
             return "";
         }
 
-        // Windows and many printers include a NUL terminator. Older devices use Latin-1.
+        // Windows and many printers include a NUL terminator.
         var bytes = Bytes.AsSpan();
         if (bytes.IndexOf((byte)0) is >= 0 and var end)
         {
             bytes = bytes[..end];
         }
 
-        var text = (System.Text.Unicode.Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);
+        var text = Encoding.UTF8.GetString(bytes);
         return NameSanitizer.Sanitize(text.ReplaceLineEndings(" ").Replace('\t', ' ').Trim(), maxChars);
     }
 }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Messages.Metrics.Dense;
 using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.Seed.History;
@@ -15,7 +16,6 @@ internal sealed class PackedSamples
     /// <summary>Counters drift away from their baseline, which makes their differences longer.</summary>
     private const int SamplesPerBaseline = 120;
 
-    private const int MaxVarintBytes = 10;
     private const int MinGrowthBytes = 1024;
 
     /// <summary>Centers ASCII on zero, so that each character takes one byte.</summary>
@@ -144,16 +144,10 @@ internal sealed class PackedSamples
 
     private static long Read(ref ReadOnlySpan<byte> bytes)
     {
-        var value = 0UL;
-        var count = 0;
-        do
-        {
-            value |= (ulong)(bytes[count] & 0x7F) << (7 * count);
-        }
-        while (bytes[count++] >= 0x80);
-
-        bytes = bytes[count..];
-        return (long)(value >> 1) ^ -(long)(value & 1);
+        var length = 0;
+        var value = VarInt.ReadSigned(bytes, ref length);
+        bytes = bytes[length..];
+        return value;
     }
 
     private static string ReadText(ref ReadOnlySpan<byte> bytes)
@@ -220,18 +214,12 @@ internal sealed class PackedSamples
 
     private void Write(long number)
     {
-        if (_length + MaxVarintBytes > _bytes.Length)
+        if (_length + VarInt.MaxBytes > _bytes.Length)
         {
             Array.Resize(ref _bytes, _length + (_length / 4) + MinGrowthBytes);
         }
 
-        var value = unchecked((ulong)((number << 1) ^ (number >> 63)));
-        for (; value >= 0x80; value >>= 7)
-        {
-            _bytes[_length++] = unchecked((byte)(value | 0x80));
-        }
-
-        _bytes[_length++] = (byte)value;
+        _length += VarInt.WriteSigned(_bytes.AsSpan(_length), number);
     }
 
     /// <param name="Length">The size of the sample in the buffer, in bytes.</param>

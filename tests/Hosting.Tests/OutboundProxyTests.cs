@@ -14,8 +14,11 @@ public sealed class OutboundProxyTests
     [InlineData("10.99.0.1", "99.0.1,192.168.0.0/16", false)]
     [InlineData("2001:db8::1", "2001:db8:0::1", true)]
     [InlineData("monitor.example", "*", true)]
+    [InlineData("a.monitor.example", "*.monitor.example", true)]
+    [InlineData("monitor.example", "monitor.example:443", true)]
+    [InlineData("monitor.example", "monitor.example:80", false)]
     [InlineData("monitor.example", "", false)]
-    public void Excludes_the_same_hosts_as_curl(string host, string noProxy, bool isDirect) =>
+    public void Excludes_the_hosts_of_no_proxy(string host, string noProxy, bool isDirect) =>
         Assert.Equal(isDirect, Select(host, "proxy:3128", noProxy) is null);
 
     [Theory]
@@ -70,5 +73,6 @@ public sealed class OutboundProxyTests
     }
 
     private static WebProxy? Select(string host, string proxy, string noProxy = "") =>
-        OutboundProxy.Select(host, new Dictionary<string, string> { ["HTTPS_PROXY"] = proxy, ["no_proxy"] = noProxy }.GetValueOrDefault);
+        OutboundProxy.Select(
+            new HostPort(host, 443), new Dictionary<string, string> { ["HTTPS_PROXY"] = proxy, ["no_proxy"] = noProxy }.GetValueOrDefault);
 }

@@ -3,20 +3,12 @@ namespace ClusterMonitor.Messages.Metrics.Dense;
 /// <summary>
 /// Reads and writes protobuf-style varints. Each byte holds seven bits, least significant group first, and a continuation bit.
 /// </summary>
-internal static class VarInt
+public static class VarInt
 {
-    public static void WriteUnsigned(ByteBuffer output, ulong value)
-    {
-        while (value >= 0x80)
-        {
-            output.Add((byte)(value | 0x80));
-            value >>= 7;
-        }
+    public const int MaxBytes = 10;
 
-        output.Add((byte)value);
-    }
-
-    public static void WriteSigned(ByteBuffer output, long value) => WriteUnsigned(output, ZigZag.Encode(value));
+    /// <summary>Returns the number of bytes written.</summary>
+    public static int WriteSigned(Span<byte> destination, long value) => WriteUnsigned(destination, ZigZag.Encode(value));
 
     public static ulong ReadUnsigned(ReadOnlySpan<byte> source, ref int offset)
     {
@@ -48,5 +40,25 @@ internal static class VarInt
         return count <= (ulong)max
             ? (int)count
             : throw new InvalidDataException($"invalid {fieldName} in dense block: {count} exceeds the maximum of {max}");
+    }
+
+    internal static void WriteUnsigned(ByteBuffer output, ulong value)
+    {
+        Span<byte> bytes = stackalloc byte[MaxBytes];
+        output.Add(bytes[..WriteUnsigned(bytes, value)]);
+    }
+
+    internal static void WriteSigned(ByteBuffer output, long value) => WriteUnsigned(output, ZigZag.Encode(value));
+
+    private static int WriteUnsigned(Span<byte> destination, ulong value)
+    {
+        var length = 0;
+        for (; value >= 0x80; value >>= 7)
+        {
+            destination[length++] = (byte)(value | 0x80);
+        }
+
+        destination[length++] = (byte)value;
+        return length;
     }
 }

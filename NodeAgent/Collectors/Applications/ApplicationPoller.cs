@@ -18,12 +18,15 @@ internal sealed record PollResult(
 /// <summary>Runs one reader with a timeout, and determines when to retry. Polls must not overlap.</summary>
 internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationContext context) : IDisposable
 {
+    private static readonly ExponentialBackoff LoginBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
+    private static readonly ExponentialBackoff SetupBackoff = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(1));
+
     /// <summary>The time that a reader has to react to cancellation before it is abandoned.</summary>
     private static readonly TimeSpan CancellationGracePeriod = TimeSpan.FromSeconds(1);
 
     // Frequent failed logins fill the server log and can lock the account.
-    private readonly RetryBackoff _loginBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
-    private readonly RetryBackoff _setupBackoff = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(1));
+    private int _loginFailures;
+    private int _setupFailures;
     private readonly string? _namespace = ContainerNameResolver.GetNamespace(target.Process?.Container);
     private IApplicationReader? _reader;
     private RefusedLogin? _refusedLogin;
@@ -56,16 +59,18 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
 
             if (failure is { State: ApplicationState.ApplicationLoginRefused, IsSecretError: false })
             {
-                _refusedLogin = new RefusedLogin(failure, startTimestamp, _loginBackoff.GetNextDelay());
+                _refusedLogin = new RefusedLogin(failure, startTimestamp, LoginBackoff.GetDelay(++_loginFailures));
             }
 
-            var retryDelay = failure.State == ApplicationState.ApplicationNeedsSetup ? _setupBackoff.GetNextDelay() : TimeSpan.Zero;
+            var retryDelay = failure.State == ApplicationState.ApplicationNeedsSetup
+                ? SetupBackoff.GetDelay(++_setupFailures)
+                : TimeSpan.Zero;
             return new PollResult(failure, [], reading.Address, reading.Version, GetDelay(reading, retryDelay));
         }
 
         _hasResponded = true;
-        _loginBackoff.Reset();
-        _setupBackoff.Reset();
+        _loginFailures = 0;
+        _setupFailures = 0;
         if (reading.UptimeSeconds < _uptimeSeconds)
         {
             _generation++;

@@ -30,7 +30,8 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(1);
 
     // Servers log every refused login. The maximum delay limits how long a hung server can go undetected.
-    private readonly RetryBackoff _loginBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5));
+    private readonly ExponentialBackoff _loginBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5));
+    private int _loginFailures;
     private Task _poll = Task.CompletedTask;
     private DbConnection? _connection;
     private ApplicationStatus? _setupStatus;
@@ -240,7 +241,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
             throw new ApplicationStatusException(ApplicationStatus.LoginRefused(reason));
         }
 
-        _nextLoginTime = Now + _loginBackoff.GetNextDelay();
+        _nextLoginTime = Now + _loginBackoff.GetDelay(++_loginFailures);
         return _setupStatus = CreateSetupStatus(reason) with { HasResponded = true };
     }
 
@@ -253,7 +254,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
             {
                 _connection = await OpenAsync().ConfigureAwait(false);
                 _setupStatus = null;
-                _loginBackoff.Reset();
+                _loginFailures = 0;
                 return true;
             }
             catch (DbException e) when (Classify(e) == DatabaseError.TooManyConnections)

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Custom;
@@ -42,7 +41,7 @@ internal static partial class OpenMetricsParser
             return new CustomMetricSource(source, [], TooLargeMessage);
         }
 
-        text = ToUtf8(text);
+        using var reader = TextFile.CreateReader(new MemoryStream(text.ToArray()));
         var values = ImmutableArray.CreateBuilder<CustomMetricValue>();
         var seenSeries = new HashSet<MetricDescriptor>(SeriesIdentityComparer.Instance);
         var families = new Dictionary<string, MetricFamily>(StringComparer.Ordinal);
@@ -51,11 +50,9 @@ internal static partial class OpenMetricsParser
         var firstError = "";
         var droppedCount = 0;
         var size = default(SeriesSize);
-        while (!text.IsEmpty)
+        while (reader.ReadLine()?.Trim() is { } line)
         {
             lineNumber++;
-            var raw = ReadLine(ref text);
-            var line = Encoding.UTF8.GetString(raw).Trim();
             if (line is "# EOF")
             {
                 break;
@@ -68,15 +65,15 @@ internal static partial class OpenMetricsParser
             }
 
             // Invalid UTF-8 corrupts only the label text, so the sample is still accepted.
-            var parseError = ReadSample(line, families, out var value);
+            var parseError = ReadSample(line.Replace(TextFile.Unreadable, '\uFFFD'), families, out var value);
             var lineError = parseError is null
                 ? AddValue(value)
                 : includeTextInErrors ? parseError : "invalid sample; expected name{label=\"value\"} 1";
-            if (!Utf8.IsValid(raw))
+            if (line.Contains(TextFile.Unreadable, StringComparison.Ordinal))
             {
                 lineError = "invalid UTF-8; convert the input to UTF-8";
             }
-            else if (lineError is not null && raw.Contains((byte)0))
+            else if (lineError is not null && line.Contains('\0', StringComparison.Ordinal))
             {
                 lineError = "unexpected null bytes; UTF-16 input requires a byte order mark";
             }
@@ -120,25 +117,6 @@ internal static partial class OpenMetricsParser
             values.Add(value with { ReadAt = readAt });
             return null;
         }
-    }
-
-    private static ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> text)
-    {
-        var encoding = TextFile.EncodingOf(text);
-        if (encoding is not UTF8Encoding)
-        {
-            text = Encoding.UTF8.GetBytes(encoding.GetString(text));
-        }
-
-        return text.StartsWith(Encoding.UTF8.Preamble) ? text[Encoding.UTF8.Preamble.Length..] : text;
-    }
-
-    private static ReadOnlySpan<byte> ReadLine(ref ReadOnlySpan<byte> text)
-    {
-        var end = text.IndexOfAny("\r\n"u8);
-        var line = end < 0 ? text : text[..end];
-        text = end < 0 ? [] : text[(text[end..].StartsWith("\r\n"u8) ? end + 2 : end + 1)..];
-        return line;
     }
 
     /// <summary>Stores TYPE and UNIT metadata by family name. HELP and other comments are ignored.</summary>

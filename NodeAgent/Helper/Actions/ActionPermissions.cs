@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using ClusterMonitor.NodeAgent.Helper.Logs;
 using LogSource = ClusterMonitor.NodeAgent.Helper.Logs.LogSource;
 
@@ -75,8 +74,8 @@ internal sealed record ActionPermissions
 
     /// <summary>Returns true if the unit or container matches a pattern that is configured for the action.</summary>
     public bool IsAllowed(string action, string target) => IsContainer(target)
-        ? ContainerPatterns.GetValueOrDefault(action, []).Any(p => MatchesPattern(p, target[ContainerPrefix.Length..]))
-        : UnitPatterns.GetValueOrDefault(action, []).Any(p => MatchesPattern(p, NormalizeUnitName(target)));
+        ? ContainerPatterns.GetValueOrDefault(action, []).Any(p => NamePattern.Matches(p, target[ContainerPrefix.Length..]))
+        : UnitPatterns.GetValueOrDefault(action, []).Any(p => NamePattern.Matches(p, NormalizeUnitName(target)));
 
     /// <summary>Returns true if the log may be read. Wildcards in its name are treated as literal characters.</summary>
     public bool IsLogAllowed(LogSource log) => LogSources.Any(pattern => pattern.Matches(log));
@@ -91,12 +90,6 @@ internal sealed record ActionPermissions
     }
 
     public static bool HasWildcard(string pattern) => pattern.AsSpan().ContainsAny('*', '?');
-
-    /// <summary>
-    /// Matches a name against a pattern with <c>*</c> and <c>?</c> wildcards. Backslashes are literal because they occur in unit names.
-    /// </summary>
-    public static bool MatchesPattern(string pattern, string name) =>
-        FileSystemName.MatchesSimpleExpression(pattern.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase: false);
 
     /// <summary>Appends ".service" if the name has no unit suffix, as systemctl does.</summary>
     public static string NormalizeUnitName(string name) =>

@@ -16,7 +16,7 @@ internal static class ContainerActionHandler
         [
             .. from action in ActionNames.WorkloadActions
                from container in containers.OrderBy(c => c.Name, StringComparer.Ordinal)
-               where patternsByAction[action].Any(p => ActionPermissions.MatchesPattern(p, container.Name))
+               where patternsByAction[action].Any(p => NamePattern.Matches(p, container.Name))
                select (action, ActionPermissions.ContainerPrefix + container.Name, FormatState(container)),
         ];
     }

@@ -28,7 +28,7 @@ internal static partial class UnitActionHandler
                from unit in units.Zip(states)
                where patternsByAction[action].Any(
                    p =>
-                       p == unit.First || (unit.Second != SystemctlClient.NotFoundState && ActionPermissions.MatchesPattern(p, unit.First)))
+                       p == unit.First || (unit.Second != SystemctlClient.NotFoundState && NamePattern.Matches(p, unit.First)))
                select (action, unit.First, unit.Second),
         ];
     }

@@ -117,7 +117,7 @@ internal sealed class ContainerLogSearcher(LogQuery query, HelperRequest request
                 if (cursor.Advance(line.Span, out var text) && LogTimestamp.ToMicroseconds(cursor.LineTime) is var timeUs
                     && (follow || IsSearched(timeUs)))
                 {
-                    results.Add(query.CreateLine(timeUs, source, TerminalText.Decode(text)));
+                    results.Add(query.CreateLine(timeUs, source, Encoding.UTF8.GetString(text)));
                 }
             }
 

@@ -57,5 +57,5 @@ internal static class ContainerOutputPolicy
     }
 
     private static bool IsShared(LogSource unit) =>
-        Array.Exists(SharedUnits, pattern => ActionPermissions.MatchesPattern(pattern, unit.Name));
+        Array.Exists(SharedUnits, pattern => NamePattern.Matches(pattern, unit.Name));
 }

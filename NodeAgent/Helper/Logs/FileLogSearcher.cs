@@ -146,9 +146,9 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             return;
         }
 
-        if (log.IsCompressed && !log.Source.Name.EndsWith(RotatedLogName.GzipExtension, StringComparison.Ordinal))
+        if (log.IsCompressed && !RotatedLogName.ReadableExtensions.Contains(Path.GetExtension(log.Source.Name)))
         {
-            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because only gzip compression is supported");
+            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because only gzip and Zstandard compression are supported");
             return;
         }
 
@@ -159,13 +159,13 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
                 var isRotated = HasRotatedName(log.Source.Name);
                 var timestamps = Detect(log.File, log.IsCompressed, isRotated, request.Time.LocalTimeZone, log.Modified, cancellationToken);
                 await (log.IsCompressed
-                    ? SearchGzipAsync(log, timestamps, results, cancellationToken)
+                    ? SearchCompressedAsync(log, timestamps, results, cancellationToken)
                     : SearchTextAsync(log, timestamps, results, cancellationToken)).ConfigureAwait(false);
             }
         }
         catch (InvalidDataException)
         {
-            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} is not a valid gzip file");
+            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} is damaged and cannot be decompressed");
         }
     }
 
@@ -184,16 +184,16 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         return format == LogFileFormat.Text;
     }
 
-    /// <summary>A gzip file is not seekable, so it is read from the start until the time range ends or the search times out.</summary>
-    private async Task SearchGzipAsync(
+    /// <summary>A compressed file is not seekable, so it is read until the time range ends or the search times out.</summary>
+    private async Task SearchCompressedAsync(
         OpenLog log, FileTimestamps timestamps, LogResultBuilder results, CancellationToken cancellationToken)
     {
-        await using var gzip = log.File.OpenGzip(out var skippedBytes, cancellationToken);
-        var reader = new LogLineReader(gzip);
+        await using var decompressed = log.File.OpenDecompressed(out var skippedBytes, cancellationToken);
+        var reader = new LogLineReader(decompressed);
         var nextProbeOffset = (long)ProbeBytes;
         var isPastRange = false;
         await ScanAsync(log, timestamps, reader, IsPastRange, results, cancellationToken).ConfigureAwait(false);
-        if (!isPastRange && !log.File.MatchesGzipTrailer(skippedBytes + reader.BytesConsumed))
+        if (!isPastRange && log.File.IsTruncatedGzip(skippedBytes + reader.BytesConsumed))
         {
             results.Warn(LogWarningKinds.Incomplete, $"{log.Source} may be truncated; verify it with `gzip --test`");
         }
@@ -276,7 +276,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
 
             if (isMatch && (timeUs is null || query.IsInRange(timeUs.Value)))
             {
-                var match = query.CreateLine(timeUs ?? 0, log.Source, TerminalText.Decode(line.Span));
+                var match = query.CreateLine(timeUs ?? 0, log.Source, Encoding.UTF8.GetString(line.Span));
                 if (timeUs is not null)
                 {
                     results.Add(match);
@@ -297,7 +297,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
                     trailing.Dequeue();
                 }
 
-                trailing.Enqueue(query.CreateLine(timeUs.Value, log.Source, TerminalText.Decode(line.Span)));
+                trailing.Enqueue(query.CreateLine(timeUs.Value, log.Source, Encoding.UTF8.GetString(line.Span)));
             }
         }
 
@@ -375,7 +375,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             if (query.Matcher.IsMatch(line.Span))
             {
                 timeUs = LogTimestamp.Find(line.Span, request.Time.LocalTimeZone, request.Time.GetUtcNow()) ?? timeUs;
-                results.Add(query.CreateLine(timeUs, log.Source, TerminalText.Decode(line.Span)));
+                results.Add(query.CreateLine(timeUs, log.Source, Encoding.UTF8.GetString(line.Span)));
             }
         }
 

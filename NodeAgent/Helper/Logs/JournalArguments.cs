@@ -58,9 +58,7 @@ internal static class JournalArguments
         _ => isFirst ? $"(?:{GetVariants(rune)})" : $@"(?:{GetVariants(rune)}|[\x00-\x1f](*ACCEPT))",
     };
 
-    // journalctl runs PCRE2 on bytes, so it ignores case only for ASCII. Each variant can be encoded as UTF-8 or Latin-1.
-    private static string GetVariants(Rune rune) => string.Join(
-        '|',
-        new[] { rune, Rune.ToLowerInvariant(rune), Rune.ToUpperInvariant(rune) }.Distinct()
-            .Select(variant => variant.Value <= 0xff ? $@"{variant}|\x{variant.Value:x2}" : $"{variant}"));
+    // journalctl runs PCRE2 on bytes, so it ignores case only for ASCII.
+    private static string GetVariants(Rune rune) =>
+        string.Join('|', new[] { rune, Rune.ToLowerInvariant(rune), Rune.ToUpperInvariant(rune) }.Distinct());
 }

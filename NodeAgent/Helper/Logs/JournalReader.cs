@@ -137,7 +137,7 @@ internal static class JournalReader
 
             if (line.Span.IndexOf((byte)'=') is >= 0 and var separator)
             {
-                fields.TryAdd(Encoding.UTF8.GetString(line.Span[..separator]), TerminalText.Decode(line.Span[(separator + 1)..]));
+                fields.TryAdd(Encoding.UTF8.GetString(line.Span[..separator]), Encoding.UTF8.GetString(line.Span[(separator + 1)..]));
                 continue;
             }
 
@@ -146,7 +146,7 @@ internal static class JournalReader
             var header = await reader.ReadBlockAsync(sizeof(long), cancellationToken).ConfigureAwait(false);
             var length = BinaryPrimitives.ReadInt64LittleEndian(header.Span);
             var value = await reader.ReadBlockAsync(length, cancellationToken).ConfigureAwait(false);
-            fields.TryAdd(name, TerminalText.Decode(value.Span));
+            fields.TryAdd(name, Encoding.UTF8.GetString(value.Span));
             await reader.ReadBlockAsync(1, cancellationToken).ConfigureAwait(false);
         }
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Compression;
 using System.Runtime.InteropServices;
 using ClusterMonitor.NodeAgent.Helper.Actions;
 using ClusterMonitor.NodeAgent.Helper.Logs.Counting;
@@ -32,7 +31,14 @@ internal sealed partial class LogFile : IDisposable
     private const int SeekData = 3; // SEEK_DATA
     private const int SkipBufferBytes = 8192;
 
-    private LogFile(SafeFileHandle handle, (ulong Device, ulong Inode) id) => (Stream, Id) = (new(handle, FileAccess.Read, 0), id);
+    private readonly string _compressionExtension;
+
+    private LogFile(SafeFileHandle handle, string path, (ulong Device, ulong Inode) id)
+    {
+        _compressionExtension = RotatedLogName.GetCompressionExtension(path);
+        Stream = new FileStream(handle, FileAccess.Read, bufferSize: 0);
+        Id = id;
+    }
 
     /// <summary>Gets the unbuffered contents.</summary>
     public FileStream Stream { get; }
@@ -80,7 +86,7 @@ internal sealed partial class LogFile : IDisposable
 
         return statx((int)location.DangerousGetHandle(), "", EmptyPath, TypeAndInodeMask, out var status) == 0
             && (status.Mode & FileTypeMask) == RegularFileType
-                ? new LogFile(OpenHandle(GetDescriptorPath(location), NonBlockingFile.OpenFlag, path), (status.Device, status.Inode))
+                ? new LogFile(OpenHandle(GetDescriptorPath(location), NonBlockingFile.OpenFlag, path), path, (status.Device, status.Inode))
                 : throw new IOException($"{path} is not a regular file");
     }
 
@@ -96,9 +102,9 @@ internal sealed partial class LogFile : IDisposable
         bool isCompressed = false, int length = FileCursor.FingerprintBytes, CancellationToken cancellationToken = default)
     {
         Stream.Position = isCompressed ? 0 : FindTextStart(cancellationToken);
-        using var gzip = isCompressed ? OpenGzip(out _, cancellationToken) : null;
+        using var decompressed = isCompressed ? OpenDecompressed(out _, cancellationToken) : null;
         var head = new byte[length];
-        return head[..((Stream?)gzip ?? Stream).ReadAtLeast(head, head.Length, throwOnEndOfStream: false)];
+        return head[..(decompressed ?? Stream).ReadAtLeast(head, head.Length, throwOnEndOfStream: false)];
     }
 
     /// <param name="head">The result of <see cref="ReadHead"/>.</param>
@@ -131,37 +137,42 @@ internal sealed partial class LogFile : IDisposable
         return start + CountLeadingNulBytes(Stream, cancellationToken);
     }
 
-    /// <summary>Returns the decompressed contents of a gzip file, without leading NUL bytes.</summary>
+    /// <summary>Returns the decompressed contents of the file, without leading NUL bytes.</summary>
     /// <exception cref="InvalidDataException">The file is corrupt.</exception>
-    public GZipStream OpenGzip(out long skippedBytes, CancellationToken cancellationToken)
+    public Stream OpenDecompressed(out long skippedBytes, CancellationToken cancellationToken)
     {
         using (var probe = Decompress())
         {
             skippedBytes = CountLeadingNulBytes(probe, cancellationToken);
         }
 
-        var gzip = Decompress();
+        var decompressed = Decompress();
         Span<byte> buffer = stackalloc byte[SkipBufferBytes];
         for (var remaining = skippedBytes; remaining > 0 && !cancellationToken.IsCancellationRequested; remaining -= buffer.Length)
         {
-            gzip.ReadExactly(buffer[..(int)Math.Min(remaining, buffer.Length)]);
+            decompressed.ReadExactly(buffer[..(int)Math.Min(remaining, buffer.Length)]);
         }
 
-        return gzip;
+        return decompressed;
 
-        GZipStream Decompress()
+        Stream Decompress()
         {
             Stream.Position = 0;
-            return new GZipStream(Stream, CompressionMode.Decompress, leaveOpen: true);
+            return RotatedLogName.Decompress(Stream, _compressionExtension);
         }
     }
 
-    /// <summary>Checks the ISIZE field of RFC 1952, because <see cref="GZipStream"/> does not report truncated input.</summary>
-    public bool MatchesGzipTrailer(long decompressedBytes)
+    /// <summary>Checks the ISIZE field of RFC 1952, because .NET reports truncated input only for Zstandard.</summary>
+    public bool IsTruncatedGzip(long decompressedBytes)
     {
+        if (_compressionExtension != RotatedLogName.GzipExtension)
+        {
+            return false;
+        }
+
         Span<byte> size = stackalloc byte[sizeof(uint)];
         RandomAccess.Read(Stream.SafeFileHandle, size, Math.Max(0, Stream.Length - size.Length));
-        return BinaryPrimitives.ReadUInt32LittleEndian(size) == unchecked((uint)decompressedBytes);
+        return BinaryPrimitives.ReadUInt32LittleEndian(size) != unchecked((uint)decompressedBytes);
     }
 
     public void Dispose() => Stream.Dispose();
@@ -208,7 +219,7 @@ internal sealed partial class LogFile : IDisposable
         : !ActionPermissions.HasWildcard(pattern) ? [pattern]
         : Directory.EnumerateFileSystemEntries(directory)
             .Select(entry => Path.GetFileName(entry))
-            .Where(name => ActionPermissions.MatchesPattern(pattern, name));
+            .Where(name => NamePattern.Matches(pattern, name));
 
     private static string GetDescriptorPath(SafeFileHandle handle) => $"/proc/self/fd/{handle.DangerousGetHandle()}";
 

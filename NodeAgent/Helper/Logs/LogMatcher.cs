@@ -24,7 +24,7 @@ internal sealed class LogMatcher(string text)
     public bool IsMatch(ReadOnlySpan<byte> line)
     {
         var buffer = ArrayPool<char>.Shared.Rent(line.Length);
-        var isMatch = IsMatch(buffer.AsSpan(0, TerminalText.Decode(line, buffer)));
+        var isMatch = IsMatch(buffer.AsSpan(0, Encoding.UTF8.GetChars(line, buffer)));
         ArrayPool<char>.Shared.Return(buffer);
         return isMatch;
     }

@@ -53,7 +53,7 @@ internal sealed record LogSource(LogSourceKind Kind, string Name)
     {
         LogSourceKind.Kernel or LogSourceKind.Journald => true,
         LogSourceKind.File when Name.AsSpan().Count('/') != log.Name.AsSpan().Count('/') => false,
-        _ => ActionPermissions.MatchesPattern(Name, log.Name),
+        _ => NamePattern.Matches(Name, log.Name),
     };
 
     public override string ToString() => Kind switch

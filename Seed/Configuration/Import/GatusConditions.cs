@@ -25,13 +25,6 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
 
     public bool IsInverted { get; private set; }
 
-    /// <summary>Parses a Go duration such as <c>1h30m</c> into seconds, or returns null if it is invalid.</summary>
-    public static double? ParseDuration(string text) => DurationRegex().Match(text) is { Success: true } match
-        ? match.Groups["number"].Captures.Zip(match.Groups["unit"].Captures, (number, unit) =>
-            double.Parse(number.ValueSpan, CultureInfo.InvariantCulture)
-                * unit.Value switch { "h" => 3600, "m" => 60, "s" => 1, _ => 0.001 }).Sum()
-        : null;
-
     public void Convert(List<string> conditions)
     {
         if (conditions.Count is 0 or > MaxConditions)
@@ -76,7 +69,7 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
 
     private static int? ParseInteger(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    private static double? ParseMilliseconds(string text) => ParseDuration(text) * 1000 ?? ParseInteger(text);
+    private static double? ParseMilliseconds(string text) => GoDuration.ParseSeconds(text) * 1000 ?? ParseInteger(text);
 
     private static int ToDays(double ms) => (int)Math.Ceiling(Math.Min(ms / 86_400_000, 36_500));
 
@@ -295,9 +288,6 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
         JsonNode comparison = new JsonObject { ["path"] = path, ["op"] = op, ["value"] = value };
         ((JsonArray)(check.Body["json"] ??= new JsonArray())).Add(comparison);
     }
-
-    [GeneratedRegex(@"\A((?<number>[0-9]{1,9}(\.[0-9]{1,9})?)(?<unit>ms|h|m|s)){1,4}\z")]
-    private static partial Regex DurationRegex();
 
     [GeneratedRegex(@"\A\[BODY\](?<path>(\.[\w-]+|\[[0-9]+\])+)\z")]
     private static partial Regex BodyPathRegex();

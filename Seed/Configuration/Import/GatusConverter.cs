@@ -43,7 +43,7 @@ internal sealed class GatusConverter
             return defaultValue;
         }
 
-        if (GatusConditions.ParseDuration(record[key]) is { } seconds)
+        if (GoDuration.ParseSeconds(record[key]) is { } seconds)
         {
             return seconds > 0 ? seconds : defaultValue;
         }

@@ -24,7 +24,7 @@ internal sealed class GrafanaConverter(GrafanaResources resources, QueryRewriter
     {
         try
         {
-            var root = ImportBudget.ForCurrentHeap().ParseJson(file.Name, file.Text.TrimStart('\uFEFF'));
+            var root = ImportBudget.ForCurrentHeap().ParseJson(file.Name, file.Text);
             var dashboard = new[] { root.At("dashboard"), root.At("spec"), root }
                 .FirstOrDefault(json => json.At("panels").Items().Count + json.At("rows").Items().Count > 0);
             return dashboard.ValueKind == JsonValueKind.Object

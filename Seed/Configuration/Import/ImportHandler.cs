@@ -38,7 +38,7 @@ internal sealed class ImportHandler(ConfigService service, BoardRequestHandler b
         return [GrafanaConverter.Convert(dashboard, request.Name, rewriter)];
 
         static bool IsDashboard(string text) =>
-            text.AsSpan().TrimStart("\uFEFF \t\r\n") is ['{', ..] && text.Contains("\"panels\"", StringComparison.Ordinal);
+            text.AsSpan().TrimStart() is ['{', ..] && text.Contains("\"panels\"", StringComparison.Ordinal);
     }
 
     private async Task<IMessage> ImportQueriesAsync(ImportConfig request, Caller caller, Func<JobMap, List<ConvertedEntry>> convert)

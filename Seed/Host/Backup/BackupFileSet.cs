@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Journal;
@@ -88,7 +87,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
     }
 
     public static bool ShouldInclude(string path) =>
-        !ExcludedPatterns.Any(n => FileSystemName.MatchesSimpleExpression(n, Path.GetFileName(path), ignoreCase: false));
+        !ExcludedPatterns.Any(n => NamePattern.Matches(n, Path.GetFileName(path)));
 
     public static string GetEntryPath(DataFolder folder, string path) =>
         Path.GetRelativePath(folder.Path, path).Replace(Path.DirectorySeparatorChar, '/');

@@ -30,7 +30,11 @@ public sealed class HostEventReaderTests : IDisposable
             gzip.Write("2024-10-27 01:30:00 install old:all <none> 1\n2024-10-27 02:20:00 install curl:amd64 <none> 7.88\n"u8);
         }
 
-        File.WriteAllText(_root.File("var/log/dpkg.log.1"), "2024-10-27 02:25:00 remove vim:amd64 2:9.0 <none>\n");
+        using (var zstd = new ZstandardStream(File.Create(_root.File("var/log/dpkg.log.1.zst")), CompressionMode.Compress))
+        {
+            zstd.Write("2024-10-27 02:25:00 remove vim:amd64 2:9.0 <none>\n"u8);
+        }
+
         File.WriteAllText(
             _root.File("var/log/dpkg.log"),
             $"{new string('x', 100_000)}\n\0\02024-10-27 02:30:00 upgrade nginx:amd64 1.22 1.24\n"

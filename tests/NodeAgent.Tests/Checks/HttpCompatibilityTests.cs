@@ -27,8 +27,8 @@ public sealed class HttpCompatibilityTests
     [InlineData("gzip", "gzip")]
     [InlineData("X-GZIP", "gzip")]
     [InlineData("deflate", "deflate")]
-    [InlineData("deflate", "raw")]
     [InlineData("br", "br")]
+    [InlineData("zstd", "zstd")]
     [InlineData("gzip, br", "gzip", "br")]
     public async Task Decompresses_the_response_body(string header, params string[] contentEncodings)
     {
@@ -47,17 +47,17 @@ public sealed class HttpCompatibilityTests
 
     [Theory]
     [InlineData("text/html; charset=windows-1252", "", "5 € für Žluťoučký", "windows-1252", "5 € für")]
-    [InlineData("text/html; charset=ISO-8859-1", "", "5 €", "windows-1252", "5 €")]
+    [InlineData("text/html; charset=ISO-8859-1", "", "Größe", "iso-8859-1", "Größe")]
     [InlineData("text/html; charset=utf8", "", "Größe", "utf-8", "Größe")]
     [InlineData("text/html; charset=utf8; charset=utf-8", "", "Größe", "utf-8", "Größe")]
-    [InlineData("text/html", "<meta charset=\"Shift_JIS\">", "東京", "shift_jis", "東京")]
-    [InlineData("text/html", "<!-- <meta charset=utf-8> --><meta content='text/html; charset=gb2312'>", "朱镕基", "gb18030", "镕")]
-    [InlineData("text/xml", "<?xml version=\"1.0\" encoding=\"koi8-r\"?>", "Привет", "koi8-r", "Привет")]
-    [InlineData("text/html; charset=euc-kr", "", "안녕 똠", "ks_c_5601-1987", "똠")]
+    [InlineData("text/html; charset=\"Shift_JIS\"", "", "東京", "shift_jis", "東京")]
+    [InlineData("text/xml; charset=koi8-r", "", "Привет", "koi8-r", "Привет")]
+    [InlineData("text/html; charset=euc-kr", "", "안녕", "euc-kr", "안녕")]
+    [InlineData("text/html; charset=utf-7", "", "Größe", "utf-8", "Größe")]
     [InlineData("text/html; charset=iso-8859-1", "\uFEFF", "Größe", "utf-16", "Größe")]
-    [InlineData("text/html", "", "Größe", "windows-1252", "Größe")]
+    [InlineData("text/html", "", "Größe", "utf-8", "Größe")]
     [InlineData("text/html; charset=iso-2022-jp", "", "これは東京です", "iso-2022-jp", "東京")]
-    public async Task Finds_expected_text_in_encodings_supported_by_browsers(
+    public async Task Finds_expected_text_in_the_declared_charset_or_else_UTF8(
         string contentType, string head, string text, string encodingName, string expectedText)
     {
         var encoding = CodePagesEncodingProvider.Instance.GetEncoding(encodingName) ?? Encoding.GetEncoding(encodingName);
@@ -68,13 +68,34 @@ public sealed class HttpCompatibilityTests
     }
 
     [Theory]
-    [InlineData("latin6", 0xA2, "Ē")]
-    [InlineData("iso-8859-14", 0xFE, "ŷ")]
-    [InlineData("iso-8859-16", 0xFF, "ÿ")]
-    [InlineData("macintosh", 0x80, "Ä")]
-    [InlineData("unknown", 0x80, "€")]
-    public void Charset_labels_map_to_their_standard_encodings(string label, byte encodedByte, string text) =>
-        Assert.Equal(text, CharsetDetector.GetEncoding(label).GetString([encodedByte]));
+    [InlineData("application/json", "\uFEFF", "utf-8")]
+    [InlineData("application/json", "\uFEFF", "utf-16")]
+    [InlineData("application/json; charset=windows-1252", "", "windows-1252")]
+    public async Task Reads_JSON_in_the_same_encodings_as_text(string contentType, string head, string encodingName)
+    {
+        var encoding = CodePagesEncodingProvider.Instance.GetEncoding(encodingName) ?? Encoding.GetEncoding(encodingName);
+        await using var server = CreateServer(
+            $"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n", encoding.GetBytes($$"""{{head}}{"größe":"5 €"}"""));
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => (e.JsonPath, e.JsonValue) = ("größe", "5 €")).AssertPassedAsync();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(4)]
+    [InlineData(7)]
+    public void Finds_text_that_spans_chunks(int chunkLength)
+    {
+        var present = new StreamingTextMatcher("hello");
+        var absent = new StreamingTextMatcher("hell!");
+        foreach (var chunk in "hel hehello!".Chunk(chunkLength))
+        {
+            present.ProcessChunk(chunk);
+            absent.ProcessChunk(chunk);
+        }
+
+        Assert.Equal((true, false), (present.IsFound, absent.IsFound));
+    }
 
     [Theory]
     [InlineData("audio/mpeg", "", true)]
@@ -153,6 +174,7 @@ public sealed class HttpCompatibilityTests
             "gzip" => new GZipStream(compressed, CompressionLevel.Fastest),
             "deflate" => new ZLibStream(compressed, CompressionLevel.Fastest),
             "br" => new BrotliStream(compressed, CompressionLevel.Fastest),
+            "zstd" => new ZstandardStream(compressed, CompressionLevel.Fastest),
             _ => new DeflateStream(compressed, CompressionLevel.Fastest),
         })
         {

@@ -94,11 +94,11 @@ public sealed class HttpOptionsTests
     public async Task Absence_of_text_is_not_assumed_for_a_body_that_cannot_be_searched()
     {
         await using var large = FakeHttpServer.WithResponse("200 OK", new string('a', HttpBodyValidator.MaxBodyBytes) + " Fatal");
-        await using var encoded = FakeHttpServer.WithResponse("200 OK\r\nContent-Encoding: zstd", "data");
+        await using var encoded = FakeHttpServer.WithResponse("200 OK\r\nContent-Encoding: compress", "data");
         await ProbeHttpAsync(large.Url, http => http.NotText = "Fatal")
             .AssertSkippedAsync("cannot search the whole response body (larger than 4 MiB)");
         await ProbeHttpAsync(encoded.Url, http => http.NotRegex = "Fatal")
-            .AssertSkippedAsync("cannot search the whole response body (unsupported Content-Encoding \"zstd\")");
+            .AssertSkippedAsync("cannot search the whole response body (unsupported Content-Encoding \"compress\")");
     }
 
     [Theory]

@@ -21,8 +21,8 @@ public sealed class HttpProberTests
     [InlineData("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", "status 503 Service Unavailable")]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nother", "\"hello\" not found in the response body")]
     [InlineData(
-        "HTTP/1.1 200 OK\r\nContent-Encoding: zstd\r\nContent-Length: 4\r\n\r\nzzzz",
-        "\"hello\" not found in the response body (unsupported Content-Encoding \"zstd\")")]
+        "HTTP/1.1 200 OK\r\nContent-Encoding: compress\r\nContent-Length: 4\r\n\r\nzzzz",
+        "\"hello\" not found in the response body (unsupported Content-Encoding \"compress\")")]
     [InlineData(
         "HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Length: 4\r\n\r\nzzzz",
         "failed to decode response body with Content-Encoding gzip")]

@@ -16,7 +16,7 @@ public sealed class JsonValueExtractorTests
     [InlineData("""{"a":{"b":[1,{"c":"x"}]}}""", "a.b.1.c.d", null)]
     [InlineData("""{"x":{"a":1},"a":true}""", "a", "true")]
     [InlineData("""[[],[{"a":null}]]""", "1.0.a", "null")]
-    [InlineData("\ufeff{\"a\":\"\\u00fc\"}", "a", "ü")]
+    [InlineData("{\"a\":\"\\u00fc\"}", "a", "ü")]
     [InlineData("5", "a", null)]
     [InlineData("""{"s":{"db.main":"ok","db":[{"x.y":1}]}}""", "s['db.main']", "ok")]
     [InlineData("""{"s":{"db.main":"ok","db":[{"x.y":1}]}}""", "s.\"db.main\"", "ok")]

@@ -25,10 +25,28 @@ public sealed partial class LogSearchTests
     }
 
     [Fact]
+    public async Task Searches_Zstandard_files_and_warns_about_a_truncated_one()
+    {
+        Append("a.log", "");
+        using (var zstd = new ZstandardStream(File.Create(Root.File("a.log.1.zst")), CompressionLevel.Fastest))
+        {
+            zstd.Write(Encoding.UTF8.GetBytes($"{Ago(2):O} failed\n"));
+        }
+
+        await File.WriteAllBytesAsync(Root.File("a.log.2.zst"), (await File.ReadAllBytesAsync(Root.File("a.log.1.zst")))[..^5]);
+        Allow("file:/a.log*");
+
+        var results = await SearchAsync("failed", "file:/a.log");
+
+        Assert.EndsWith(" failed", Assert.Single(results.Lines).Text);
+        Assert.Contains("a.log.2.zst is damaged", Assert.Single(results.Warnings).Message);
+    }
+
+    [Fact]
     public async Task Warns_about_rotated_files_that_cannot_be_decompressed()
     {
         Append("a.log", "");
-        Append("a.log.1.zst", "data");
+        Append("a.log.1.xz", "data");
         Append("a.log.2.gz", "not compressed");
         WriteGzip("a.log.3.gz", string.Join('\n', Enumerable.Range(0, 1_000)));
         await File.WriteAllBytesAsync(Root.File("a.log.3.gz"), (await File.ReadAllBytesAsync(Root.File("a.log.3.gz")))[..500]);
@@ -41,7 +59,7 @@ public sealed partial class LogSearchTests
         Assert.Collection(
             results.Warnings.Select(w => w.Message).Order(),
             message => Assert.Contains("only gzip", message),
-            message => Assert.Contains("not a valid gzip file", message),
+            message => Assert.Contains("cannot be decompressed", message),
             message => Assert.Contains("may be truncated", message));
     }
 

@@ -22,16 +22,16 @@ public sealed class LogTextSearchTests : LogSearchTestBase
     }
 
     [Fact]
-    public async Task Finds_Latin1_text_and_warns_about_UTF16_without_a_byte_order_mark()
+    public async Task Finds_ASCII_text_beside_invalid_bytes_and_warns_about_UTF16_without_a_byte_order_mark()
     {
-        await File.WriteAllBytesAsync(Root.File("latin1.log"), Encoding.Latin1.GetBytes("Größe\n"));
+        await File.WriteAllBytesAsync(Root.File("latin1.log"), Encoding.Latin1.GetBytes("Größe exceeded\n"));
         await File.WriteAllBytesAsync(Root.File("le.log"), Encoding.Unicode.GetBytes("Größe exceeded\n"));
         await File.WriteAllBytesAsync(Root.File("be.log"), Encoding.BigEndianUnicode.GetBytes("Größe exceeded\n"));
         Allow("file:/*.log");
 
-        var results = await SearchAsync("GRÖßE");
+        var results = await SearchAsync("EXCEEDED");
 
-        Assert.Equal("Größe", Assert.Single(results.Lines).Text);
+        Assert.Equal("Gr\uFFFD\uFFFDe exceeded", Assert.Single(results.Lines).Text);
         Assert.Equal(2, results.Warnings.Count(w => w.Message.Contains("not UTF-8 text")));
     }
 

@@ -54,13 +54,11 @@ public sealed class ReconnectPolicyTests
     [Fact]
     public void Backoff_grows_from_zero_to_about_ten_seconds()
     {
-        var backoff = new ReconnectBackoff(new Random(1));
-        var delays = Enumerable.Range(0, 12).Select(_ => backoff.GetNextDelay().TotalSeconds).ToList();
+        var random = new Random(1);
+        var delays = Enumerable.Range(0, 12).Select(attempts => ReconnectPolicy.GetDelay(attempts, random).TotalSeconds).ToList();
         Assert.Equal(0, delays[0]);
         Assert.InRange(delays[1], 0.4, 0.6);
         Assert.InRange(delays[^1], 8, 12);
-        backoff.Reset();
-        Assert.Equal(TimeSpan.Zero, backoff.GetNextDelay());
     }
 
     private ReconnectPolicy CreatePolicy() => new(_clock, _restartReasons.Add);

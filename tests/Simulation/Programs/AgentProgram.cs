@@ -7,7 +7,6 @@ using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.NodeAgent.Sampling;
 using ClusterMonitor.NodeAgent.Uplink;
-using ReconnectBackoff = ClusterMonitor.NodeAgent.Host.ReconnectBackoff;
 
 namespace ClusterMonitor.Simulation.Programs;
 
@@ -19,8 +18,8 @@ internal sealed class AgentProgram
 
     private readonly Fleet _fleet;
     private readonly CountingSource _source;
-    private readonly ReconnectBackoff _backoff;
     private readonly Sampler _sampler;
+    private int _attempts;
     private int _systemCount;
     private TimeSpan _systemStartedAt;
 
@@ -29,7 +28,6 @@ internal sealed class AgentProgram
         (_fleet, Host, Generation) = (fleet, host, generation);
         Process = new SimulatedProcess(fleet.Time, fleet.GetWallClock(host));
         Rng = new Random(fleet.Options.RandomSeed ^ StableHash.Compute($"{host}.{generation}"));
-        _backoff = new ReconnectBackoff(Rng);
         _source = new CountingSource(new Random(Rng.Next()));
 
         // Simulates an OS-assigned port, which may or may not be reused after a restart.
@@ -68,10 +66,10 @@ internal sealed class AgentProgram
     {
         if (seedReplaced || _fleet.Time.Elapsed - _systemStartedAt >= StableUptime)
         {
-            _backoff.Reset();
+            _attempts = 0;
         }
 
-        Process.After(_backoff.GetNextDelay(), StartActorSystem);
+        Process.After(ReconnectPolicy.GetDelay(_attempts++, Rng), StartActorSystem);
     }
 
     /// <summary>Simulates a probe that completes immediately.</summary>

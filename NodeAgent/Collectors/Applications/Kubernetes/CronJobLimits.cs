@@ -32,9 +32,9 @@ internal static partial class CronJobLimits
             fields = rest;
         }
 
-        if (fields is ["@every", var duration])
+        if (fields is ["@every", var duration] && GoDuration.ParseSeconds(duration) is { } seconds)
         {
-            return ParseDuration(duration);
+            return TimeSpan.FromHours(Math.Clamp(Math.Ceiling(seconds / 3600), 1, MaxPeriodHours));
         }
 
         // Treat a range such as MON-FRI as "*", because it does not change the interval between the runs within it.
@@ -48,24 +48,6 @@ internal static partial class CronJobLimits
         };
     }
 
-    /// <summary>Parses a Go duration such as <c>1h30m</c>, and rounds it up to whole hours.</summary>
-    private static TimeSpan ParseDuration(string text)
-    {
-        var seconds = DurationPartRegex().Matches(text).Sum(part =>
-            double.Parse(part.Groups[1].ValueSpan, CultureInfo.InvariantCulture) * GetUnitSeconds(part.Groups[2].Value));
-        return TimeSpan.FromHours(Math.Clamp(Math.Ceiling(seconds / 3600), 1, MaxPeriodHours));
-
-        static int GetUnitSeconds(string unit) => unit switch
-        {
-            "h" => 3600,
-            "m" => 60,
-            _ => 1,
-        };
-    }
-
     [GeneratedRegex(@"^(\*|\w+-\w+)(/1)?$")]
     private static partial Regex ConsecutiveValuesRegex();
-
-    [GeneratedRegex(@"([0-9]*\.?[0-9]+)(h|m(?!s)|s)")]
-    private static partial Regex DurationPartRegex();
 }

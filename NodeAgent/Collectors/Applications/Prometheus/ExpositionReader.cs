@@ -19,8 +19,8 @@ internal interface IExpositionHandler
 /// <summary>Streams a response in the Prometheus or OpenMetrics text format through a fixed-size buffer.</summary>
 internal sealed class ExpositionReader
 {
-    public const int MaxBodyBytes = 16 << 20;
-    public const int MaxLineBytes = 32 << 10;
+    public const int MaxBodyLength = 16 << 20;
+    public const int MaxLineLength = 32 << 10;
 
     // Stops reading a large response early if it is clearly in another format.
     private const int MaxExcessInvalidLines = 100;
@@ -36,51 +36,45 @@ internal sealed class ExpositionReader
     public static async Task ReadAsync(Stream body, IExpositionHandler handler, CancellationToken cancellationToken)
     {
         var reader = new ExpositionReader(handler);
-        var bytes = ArrayPool<byte>.Shared.Rent(MaxLineBytes);
-        var chars = ArrayPool<char>.Shared.Rent(MaxLineBytes);
+        using var text = new StreamReader(body, bufferSize: 4096, leaveOpen: true);
+        var chars = ArrayPool<char>.Shared.Rent(MaxLineLength);
         try
         {
-            var totalBytes = 0;
+            var totalLength = 0;
             var length = 0;
-            while (await body.ReadAsync(bytes.AsMemory(length..MaxLineBytes), cancellationToken).ConfigureAwait(false) is > 0 and var count)
+            while (await text.ReadAsync(chars.AsMemory(length..MaxLineLength), cancellationToken).ConfigureAwait(false)
+                is > 0 and var count)
             {
                 // A read completes without checking the token if data is already buffered.
                 cancellationToken.ThrowIfCancellationRequested();
-                totalBytes += count;
-                if (totalBytes > MaxBodyBytes)
+                totalLength += count;
+                if (totalLength > MaxBodyLength)
                 {
-                    throw new InvalidDataException($"the response exceeds {MaxBodyBytes >> 20} MiB");
+                    throw new InvalidDataException($"the response exceeds {MaxBodyLength >> 20} MiB");
                 }
 
                 length += count;
-                var end = bytes.AsSpan(0, length).LastIndexOf((byte)'\n') + 1;
-                reader.ReadLines(bytes.AsSpan(0, end), chars);
-                bytes.AsSpan(end..length).CopyTo(bytes);
+                var end = chars.AsSpan(0, length).LastIndexOf('\n') + 1;
+                reader.ReadLines(chars.AsSpan(0, end));
+                chars.AsSpan(end..length).CopyTo(chars);
                 length -= end;
-                if (length == MaxLineBytes)
+                if (length == MaxLineLength)
                 {
-                    throw new InvalidDataException($"the response contains a line longer than {MaxLineBytes >> 10} KiB");
+                    throw new InvalidDataException($"the response contains a line longer than {MaxLineLength >> 10} KiB");
                 }
             }
 
-            reader.ReadLines(bytes.AsSpan(0, length), chars);
+            reader.ReadLines(chars.AsSpan(0, length));
             reader.ThrowIfMostlyInvalid(tolerance: 0);
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(bytes);
             ArrayPool<char>.Shared.Return(chars);
         }
     }
 
-    private void ReadLines(ReadOnlySpan<byte> bytes, char[] buffer)
+    private void ReadLines(ReadOnlySpan<char> text)
     {
-        ReadOnlySpan<char> text = buffer.AsSpan(0, Encoding.UTF8.GetChars(bytes, buffer));
-        if (_lineNumber == 0)
-        {
-            text = text.TrimStart('\uFEFF');
-        }
-
         while (!text.IsEmpty)
         {
             var length = text.IndexOf('\n') is >= 0 and var end ? end + 1 : text.Length;

@@ -122,7 +122,8 @@ internal sealed class FileMatchCounter : IFileMatchCounter
         $"{modifiedTicks} {cursor.Format()} {previousCursor.Format()}";
 
     private List<RotatedLogFile> FindRotated() =>
-        RotatedLogFile.Find(_request, LogPath).FindAll(file => file.Extension is "" or RotatedLogName.GzipExtension);
+        RotatedLogFile.Find(_request, LogPath)
+            .FindAll(file => file.Extension.Length == 0 || RotatedLogName.ReadableExtensions.Contains(file.Extension));
 
     private void ReadNewLines(bool isResuming)
     {
@@ -259,7 +260,7 @@ internal sealed class FileMatchCounter : IFileMatchCounter
             }
             catch (InvalidDataException)
             {
-                _buffer.ReportDrop("lines may be missing because a rotated file is not a valid gzip file");
+                _buffer.ReportDrop("lines may be missing because a rotated file cannot be decompressed");
             }
             finally
             {

@@ -54,15 +54,15 @@ internal sealed class FileMatchScanner(string pattern, Action<string> reportDrop
 
     private long ScanCompressed(LogFile file, ref FileCursor cursor)
     {
-        using var gzip = file.OpenGzip(out _, CancellationToken.None);
+        using var decompressed = file.OpenDecompressed(out _, CancellationToken.None);
         var remaining = cursor.Offset;
-        while (Read(gzip, 0, remaining) is > 0 and var skipped)
+        while (Read(decompressed, 0, remaining) is > 0 and var skipped)
         {
             remaining -= skipped;
         }
 
-        var count = CountLines(gzip, MaxBacklogBytes, ref cursor);
-        if (gzip.ReadByte() >= 0)
+        var count = CountLines(decompressed, MaxBacklogBytes, ref cursor);
+        if (decompressed.ReadByte() >= 0)
         {
             reportDrop(BacklogError);
         }

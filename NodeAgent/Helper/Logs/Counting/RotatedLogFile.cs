@@ -27,24 +27,33 @@ internal sealed record RotatedLogFile(string LogPath, string Suffix, string Exte
                select new RotatedLogFile(path, suffix, extension, file.LastWriteTimeUtc.Ticks),
         ];
         var uncompressed = files.Where(f => !f.IsCompressed).Select(f => f.Suffix).ToHashSet(StringComparer.Ordinal);
-        return files.FindAll(f => f.Extension != GzipExtension || !uncompressed.Contains(f.Suffix) || !f.IsBeingCompressed(request));
+        return files.FindAll(
+            f => !ReadableExtensions.Contains(f.Extension) || !uncompressed.Contains(f.Suffix) || !f.IsBeingCompressed(request));
     }
 
     /// <summary>Opens the file, even if it was compressed after it was found. Returns null if it no longer exists.</summary>
     public LogFile? Open(HelperRequest request, out bool isCompressed)
     {
-        var file = IsCompressed ? null : TryOpen(request, Suffix);
-        isCompressed = file is null;
-        return file ?? TryOpen(request, Suffix + GzipExtension);
+        var file = TryOpen(request, Suffix + Extension);
+        isCompressed = IsCompressed || file is null;
+        return file ?? ReadableExtensions.Select(extension => TryOpen(request, Suffix + extension)).FirstOrDefault(f => f is not null);
     }
 
     // Compares the contents, because an uncompressed file with the same number can also be left over from before compression was enabled.
     private bool IsBeingCompressed(HelperRequest request)
     {
         using var original = TryOpen(request, Suffix);
-        using var compressed = TryOpen(request, Suffix + GzipExtension);
-        return original is null || compressed is null
-            || original.ReadHead().AsSpan().StartsWith(compressed.ReadHead(isCompressed: true));
+        using var compressed = TryOpen(request, Suffix + Extension);
+        try
+        {
+            return original is null || compressed is null
+                || original.ReadHead().AsSpan().StartsWith(compressed.ReadHead(isCompressed: true));
+        }
+        catch (InvalidDataException)
+        {
+            // A Zstandard file is unreadable until its first block is complete.
+            return true;
+        }
     }
 
     private LogFile? TryOpen(HelperRequest request, string suffix)

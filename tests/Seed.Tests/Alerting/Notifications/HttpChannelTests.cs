@@ -286,8 +286,11 @@ public sealed class HttpChannelTests
     [InlineData("chat.example.org", "fd00::/8", false)]
     [InlineData("[fd00::1]:8065", "fd00::/8", true)]
     [InlineData("[::1]", "[::1]", true)]
-    public void No_proxy_list_matches_addresses_networks_and_subdomains(string host, string noProxy, bool isDirect) =>
-        Assert.Equal(isDirect, EnvironmentWebProxy.MatchesNoProxy(new Uri($"http://{host}/hook"), noProxy));
+    public void No_proxy_list_matches_addresses_networks_and_subdomains(string host, string noProxy, bool isDirect)
+    {
+        var url = new Uri($"http://{host}/hook");
+        Assert.Equal(isDirect, NoProxyList.Contains(noProxy, url.IdnHost, url.Port));
+    }
 
     [Fact]
     public void Rejects_a_URL_with_credentials_and_redacts_them_in_errors()

@@ -24,7 +24,7 @@ public sealed class GrafanaConverterTests
     [Fact]
     public void A_dashboard_becomes_a_valid_board_and_a_list_of_dropped_features()
     {
-        var converted = ConvertFile("\uFEFF" + Dashboard);
+        var converted = ConvertFile(Dashboard);
         var (entry, body) = converted;
         var metrics = converted.Queries.SelectMany(query => QueryText.GetSelectors(query.Text)).Select(selector => selector.Name).Order();
         var board = Board.Read(entry.Name, body!, validate: true);

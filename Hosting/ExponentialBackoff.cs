@@ -1,7 +1,7 @@
-namespace ClusterMonitor.Seed.Common;
+namespace ClusterMonitor.Hosting;
 
 /// <summary>Computes a retry delay that doubles after each consecutive failure.</summary>
-internal readonly record struct ExponentialBackoff(TimeSpan InitialDelay, TimeSpan MaxDelay)
+public readonly record struct ExponentialBackoff(TimeSpan InitialDelay, TimeSpan MaxDelay)
 {
     public TimeSpan GetDelay(int failures)
     {
