@@ -4,7 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Hocon;
 
 /// <summary>An immutable, resolved HOCON value: an object, a list or a scalar.</summary>
-public abstract class HoconValue
+public closed class HoconValue
 {
     private protected HoconValue(HoconOrigin origin, int depth, long size, long valueCount)
     {

@@ -25,6 +25,8 @@ version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$root/Directory.Build.p
 [[ $tag == "v$version" ]] || fail "the tag is $tag, but the version is $version; tag the commit as v$version, or change the version"
 [[ ! -e $out ]] || fail "$out already exists; remove it or choose another directory"
 
+"$root/packaging/check-runtime.sh"
+
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 

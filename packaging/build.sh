@@ -107,6 +107,9 @@ compiler() {
     echo "$to/bin/$target-"
 }
 
+# The size limits of the native programs for amd64.
+declare -A max_megabytes=([agent]=56 [tui]=66)
+
 # publish ARCH: the programs that are wanted. Each processor has build folders of its own, so that both can be built at a time.
 publish() {
     local runtime=linux-x64 build=$here/artifacts/build/$1 part program to compiler='' machine_code
@@ -130,6 +133,10 @@ publish() {
         if [[ -n $compiler && $part != seed && $("${compiler}readelf" --version-info "$to/$program") == *GLIBC_2.28* ]]; then
             rm "$to/$program"
             fail "$program requires glibc 2.28, but its package declares 2.27; raise the documented minimum and the package's dependency"
+        fi
+        if [[ -n $compiler && $part != seed && $1 == amd64 ]] && (($(stat -c %s "$to/$program") > ${max_megabytes[$part]} * 1000000)); then
+            rm "$to/$program"
+            fail "$program is larger than ${max_megabytes[$part]} MB; check that TrimReplacedLibraries in packaging/Trimmed.props still runs"
         fi
     done
 }

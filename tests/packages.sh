@@ -114,7 +114,7 @@ shown() {
 # The steps of an image are run on a plain system with this machine's network; what it starts shares the machines' network.
 image() {
     local part=$1 root=$work/image-$1/root
-    plain_root "$part"
+    base=$work/debian-13 plain_root "$part"
     mkdir "$root/setup"
     cp "$packages/$(package "$part")" "$here/packaging/container/setup.sh" "$root/setup/"
     systemd-nspawn --quiet --directory "$root" --register=no --keep-unit sh /setup/setup.sh "$part"
@@ -122,6 +122,8 @@ image() {
 
 # Both mostly wait for packages from the network.
 images() {
+    sed s/bookworm/trixie/g "$sources" >"$work/${sources##*/}"
+    mmdebstrap --variant=minbase trixie "$work/debian-13" "$work/${sources##*/}"
     image seed &
     image agent
     wait $!

@@ -39,7 +39,7 @@ internal static class ConfigFields
             HoconObject block => new HoconObject(
                 [.. block.Fields.Select(field => KeyValuePair.Create(field.Key, Visit(field.Value, path.Add(field.Key))))], block.Origin),
             HoconArray list => new HoconArray([.. GetChildren(list).Select(item => Visit(item.Value, path.Add(item.Key)))], list.Origin),
-            _ => replace(path, (HoconScalar)value),
+            HoconScalar scalar => replace(path, scalar),
         };
     }
 

@@ -45,8 +45,7 @@ internal static class ConfigValueText
     {
         HoconArray list => $"[{string.Join(", ", list.Items.Select(FormatInline))}]",
         HoconObject block => $"{{ {string.Join(", ", block.Fields.Select(f => $"{FormatString(f.Key)} = {FormatInline(f.Value)}"))} }}",
-        HoconScalar { IsNull: false } scalar => FormatString(scalar.Text),
-        _ => "null",
+        HoconScalar scalar => scalar.IsNull ? "null" : FormatString(scalar.Text),
     };
 
     private static string FormatString(string text) =>

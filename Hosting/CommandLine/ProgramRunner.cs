@@ -29,8 +29,8 @@ public sealed class ProgramRunner
         _root = new Command(context.Name, description) { new HelpOption(), new VersionOption() };
         foreach (var version in _root.Options.OfType<VersionOption>())
         {
-            version.Action = new PrintVersionAction(
-                $"{context.Name} {ProgramContext.Version}{(ProgramContext.Commit.Length > 0 ? $" (commit {ProgramContext.Commit})" : "")}");
+            var commit = ProgramContext.Commit.Length > 0 ? $", commit {ProgramContext.Commit}" : "";
+            version.Action = new PrintVersionAction($"{context.Name} {ProgramContext.Version} (.NET {Environment.Version}{commit})");
         }
 
         Root = new ProgramCommand(_root, context, context.IsUnifiedCli ? SeedLookup.Client : SeedLookup.None, []);

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
-/// <summary>Creates file handles whose reads honor the offset, and fail instead of waiting for a pipe or a device.</summary>
+/// <summary>Creates handles for regular files only, because opening or reading a pipe or a device can wait forever.</summary>
 internal static partial class NonBlockingFile
 {
     public const int OpenFlag = 0x800; // O_NONBLOCK
@@ -11,18 +11,16 @@ internal static partial class NonBlockingFile
     private const int SetStatusFlags = 4; // F_SETFL
 
     /// <summary>Takes ownership of a descriptor that was opened for reading with <see cref="OpenFlag"/>.</summary>
-    /// <exception cref="IOException">The handle cannot be configured.</exception>
+    /// <exception cref="NotSupportedException">The descriptor does not refer to a regular file.</exception>
     public static SafeFileHandle CreateHandle(int descriptor)
     {
-        // .NET 11 treats a descriptor with O_NONBLOCK as asynchronous: its reads ignore the offset and wait for data. SafeFileHandle
-        // caches IsAsync, so clear the flag until that value has been read.
-        var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        // .NET 11 treats a descriptor with O_NONBLOCK as asynchronous, so its reads would ignore the offset.
         _ = fcntl(descriptor, SetStatusFlags, 0);
-        _ = handle.IsAsync;
-        if (fcntl(descriptor, SetStatusFlags, OpenFlag) != 0 || handle.IsAsync)
+        var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        if (handle.Type != FileHandleType.RegularFile)
         {
             handle.Dispose();
-            throw new IOException("cannot configure the file handle for synchronous reads");
+            throw new NotSupportedException("not a regular file");
         }
 
         return handle;

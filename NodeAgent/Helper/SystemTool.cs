@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
@@ -7,6 +8,7 @@ namespace ClusterMonitor.NodeAgent.Helper;
 internal sealed record SystemTool(string Path)
 {
     private static readonly string[] SearchDirectories = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+    private static readonly SafeFileHandle NullInput = File.OpenNullHandle();
 
     /// <summary>Searches the system directories for a program. Returns null if the program is not installed.</summary>
     /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
@@ -26,7 +28,9 @@ internal sealed record SystemTool(string Path)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutCts.CancelAfter(timeout);
-        using var process = Start(Path, arguments);
+        var startInfo = CreateStartInfo(arguments);
+        startInfo.RedirectStandardOutput = true;
+        using var process = ProcessLauncher.Start(startInfo);
         try
         {
             var output = await process.StandardOutput.ReadToEndAsync(timeoutCts.Token).ConfigureAwait(false);
@@ -45,11 +49,13 @@ internal sealed record SystemTool(string Path)
     public async Task<int> RunStreamingAsync(
         IEnumerable<string> arguments, Func<string, Task> writeLine, CancellationToken cancellationToken)
     {
-        // Use a shell to merge stderr into stdout so that the line order is preserved.
-        using var process = Start("/bin/sh", ["-c", "exec \"$@\" 2>&1", "sh", Path, .. arguments]);
+        // Both streams share one pipe, which preserves the order of their lines.
+        SafeFileHandle.CreateAnonymousPipe(out var readEnd, out var writeEnd, asyncRead: true);
+        using var output = new StreamReader(new FileStream(readEnd, FileAccess.Read, bufferSize: 0, isAsync: true));
+        using var process = StartWithOutput(arguments, writeEnd);
         try
         {
-            await foreach (var line in OutputLineReader.ReadAsync(process.StandardOutput, cancellationToken).ConfigureAwait(false))
+            await foreach (var line in OutputLineReader.ReadAsync(output, cancellationToken).ConfigureAwait(false))
             {
                 await writeLine(line).ConfigureAwait(false);
             }
@@ -78,19 +84,24 @@ internal sealed record SystemTool(string Path)
         }
     }
 
-    private static Process Start(string program, IEnumerable<string> arguments)
+    /// <summary>Closes the handle, so that the reader sees the end of the output when the process exits.</summary>
+    private Process StartWithOutput(IEnumerable<string> arguments, SafeFileHandle output)
     {
-        var startInfo = new ProcessStartInfo(program, arguments)
+        using (output)
         {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            WorkingDirectory = "/",
-        };
-        startInfo.Environment["LC_ALL"] = "C";
-        var process = ProcessLauncher.Start(startInfo);
-        process.StandardInput.Close();
-        return process;
+            var startInfo = CreateStartInfo(arguments);
+            startInfo.StandardOutputHandle = output;
+            startInfo.StandardErrorHandle = output;
+            return ProcessLauncher.Start(startInfo);
+        }
     }
+
+    private ProcessStartInfo CreateStartInfo(IEnumerable<string> arguments) => new(Path, arguments)
+    {
+        StandardInputHandle = NullInput,
+        WorkingDirectory = "/",
+        Environment = { ["LC_ALL"] = "C" },
+    };
 
     private static void KillIfRunning(Process process)
     {

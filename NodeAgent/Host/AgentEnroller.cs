@@ -78,7 +78,8 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
 
                 // Jitter spreads out hosts that boot at the same time.
                 var maxDelay = rejection is { Transient: false } ? MaxRetryDelay : MaxTransientRetryDelay;
-                var delay = new ExponentialBackoff(TimeSpan.FromSeconds(1), maxDelay).GetDelay(attempt + 1) * (1 + context.Random.NextDouble()) / 2;
+                var backoff = new ExponentialBackoff(TimeSpan.FromSeconds(1), maxDelay);
+                var delay = backoff.GetDelay(attempt + 1) * (1 + context.Random.NextDouble()) / 2;
                 await Task.Delay(delay, context.Time, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -1,7 +1,7 @@
 namespace Hocon.Parsing;
 
 /// <summary>An unresolved syntax node, before substitutions and overrides have been applied.</summary>
-internal abstract class HoconNode(HoconOrigin origin)
+internal closed class HoconNode(HoconOrigin origin)
 {
     public HoconOrigin Origin { get; } = origin;
 

@@ -189,7 +189,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
                 HoconObject.EnsureWithinLimits(new HoconArray([.. array.Items.Select(ResolveNode).OfType<HoconValue>()], array.Origin)),
             SubstitutionNode substitution => Substitute(substitution),
             ConcatenationNode parts => Concatenate(parts),
-            _ => throw new HoconException(node.Origin, "+= requires a key"),
+            AppendNode or WhitespaceNode => throw new HoconException(node.Origin, "+= requires a key"),
         };
     }
 

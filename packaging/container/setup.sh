@@ -1,5 +1,5 @@
 #!/bin/sh
-# setup.sh seed|agent: the steps of an image, on a plain Debian 12 with the packages beside this file.
+# setup.sh seed|agent: the steps of an image, on a plain Debian 13 with the packages beside this file.
 set -eu
 package=$(ls -t "$(dirname "$0")/clustermonitor-$1"_*_"$(dpkg --print-architecture)".deb | head -n 1)
 # Existing volumes belong to 999, the first system ID that Debian assigns. The Containerfile uses the same IDs.

@@ -7,7 +7,7 @@ public sealed class TypeNameTests
 {
     // Nested types are excluded because their names are qualified by the containing type.
     private static readonly Regex TypeDeclarationPattern = new(
-        @"^(message|enum|((public|internal|file|static|abstract|sealed|readonly|ref|partial|unsafe) )+"
+        @"^(message|enum|((public|internal|file|static|abstract|closed|sealed|readonly|ref|partial|unsafe) )+"
             + @"(class|record struct|record|struct|enum|interface)) (?<name>\w+)",
         RegexOptions.Multiline);
     private static readonly Regex NamespacePattern = new(@"^(namespace |option csharp_namespace = "")(?<name>[\w.]+)", RegexOptions.Multiline);

@@ -19,7 +19,6 @@ internal static class TestHocon
         HoconScalar s => s.Text,
         HoconArray a => $"[{string.Join(',', a.Items.Select(ToCompactString))}]",
         HoconObject o => $"{{{string.Join(',', o.Fields.Select(f => $"{f.Key}:{f.Value.ToCompactString()}"))}}}",
-        _ => throw new ArgumentException("unknown kind"),
     };
 
     public static HoconException AssertParseFails(string text) => Assert.Throws<HoconException>(() => Parse(text));

@@ -29,13 +29,14 @@ if [[ ! -e worker/initrd.img ]]; then
 fi
 
 if ! podman image exists localhost/workload:1; then
+    [[ -d image ]] || unshare --mount debootstrap --variant=minbase trixie image
     # As in the official image, APT keeps no package cache.
-    echo 'Dir::Cache { pkgcache ""; srcpkgcache ""; };' >debian/etc/apt/apt.conf.d/no-cache
-    tar -C debian -c --exclude=./{var/cache/apt,var/lib/apt/lists,usr/share/{doc,info,locale,man}}/'*' . | podman import - debian:12-slim
+    echo 'Dir::Cache { pkgcache ""; srcpkgcache ""; };' >image/etc/apt/apt.conf.d/no-cache
+    tar -C image -c --exclude=./{var/cache/apt,var/lib/apt/lists,usr/share/{doc,info,locale,man}}/'*' . | podman import - debian:13-slim
     mkdir -p workload
     printf '#include <unistd.h>\nint main(void) { return pause(); }\n' | gcc -static -x c -o workload/pause -
     cat >workload/Containerfile <<'END'
-FROM debian:12-slim
+FROM debian:13-slim
 RUN apt-get update && apt-get install --yes --no-install-recommends busybox redis-server && rm -r /var/lib/apt/lists /var/cache/apt \
     && ln -s busybox /bin/httpd
 COPY pause /

@@ -64,8 +64,8 @@ internal sealed class MetricFile(string path, IProgramRunner programs)
         && (OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.OtherRead));
 
     /// <summary>
-    /// Reads until the end of the file or until the size limit is exceeded. The expected length is only a hint because devices report no
-    /// length and files can grow.
+    /// Reads until the end of the file or until the size limit is exceeded. The expected length is only a hint because files in /proc
+    /// report no length and other files can grow.
     /// </summary>
     private static ReadOnlySpan<byte> ReadAll(SafeFileHandle file, long expectedLength)
     {

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <summary>The state of a device-mapper device, as reported by <see cref="ReadDeviceMapperTask"/>.</summary>
 /// <param name="Type">The component type, such as raid.</param>
 /// <param name="State">The health of the device, or null if it is unknown.</param>
-internal abstract record DeviceMapperStatus(string Type, string Name, HardwareState? State)
+internal closed record DeviceMapperStatus(string Type, string Name, HardwareState? State)
 {
     /// <summary>Gets the reason why the state is unknown.</summary>
     public string? Error { get; init; }

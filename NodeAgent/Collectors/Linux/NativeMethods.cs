@@ -65,7 +65,8 @@ internal static unsafe partial class NativeMethods
     /// Opens a file for reading without an advisory lock. File.OpenHandle fails if another process holds a lock, and any user can lock a
     /// readable file in /proc.
     /// </summary>
-    /// <param name="nonBlocking">True to open a FIFO without waiting for a writer. The FIFO then reads as empty.</param>
+    /// <param name="nonBlocking">True to accept only a regular file, without waiting for the writer of a FIFO.</param>
+    /// <exception cref="NotSupportedException">The file is not a regular file.</exception>
     /// <exception cref="IOException">The file cannot be opened. <see cref="Exception.HResult"/> is the errno value.</exception>
     public static SafeFileHandle OpenUnlocked(string path, bool nonBlocking = false)
     {

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
-internal abstract record MemberEvent(Address Address);
+internal closed record MemberEvent(Address Address);
 
 /// <summary>
 /// Sent by <see cref="MemberListener"/> when the status of a cluster member changes, including when the member is removed.

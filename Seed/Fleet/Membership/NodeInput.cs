@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Fleet.Membership;
 
 /// <summary>An event about a single node, used as input to <see cref="NodeStateMachine"/>.</summary>
-internal abstract record NodeInput
+internal closed record NodeInput
 {
     private NodeInput()
     {

@@ -239,7 +239,10 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             current with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceReason = m.Reason },
         NodeInput.MonitoringResumed r => ApplyPause(current, r, now),
         NodeInput.PeerObservation e => ApplyPeerObservation(current, e, now),
-        _ => current,
+
+        // These inputs are stale, or change only the state and not the observations.
+        NodeInput.SampleReceived or NodeInput.FrameReceived or NodeInput.Tick or NodeInput.SeedOffline
+            or NodeInput.OwnershipTransferred => current,
     };
 
     /// <summary>Excludes a pause from all timeouts. Restarting the timeouts instead would let repeated pauses hide an outage.</summary>

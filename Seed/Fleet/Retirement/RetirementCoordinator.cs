@@ -244,7 +244,6 @@ internal sealed class RetirementCoordinator(
             RetirementOperation.CleanUp cleanup => CleanUpAsync(cleanup),
             RetirementOperation.Delete delete => DeleteAsync(delete, delete.Removals),
             RetirementOperation.Remove remove => DeleteAsync(remove, [remove.Removal]),
-            _ => throw new InvalidOperationException($"Unknown retirement operation {operation.GetType().Name}."),
         };
         task.PipeTo(context.Self, context.Self, failure: error => new RetirementResult.Failed(operation, error));
     }

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Fleet.Membership;
 namespace ClusterMonitor.Seed.Fleet.Retirement;
 
 /// <summary>A database operation in the queue of the <see cref="RetirementCoordinator"/>.</summary>
-internal abstract record RetirementOperation(IActorRef? ReplyTo)
+internal closed record RetirementOperation(IActorRef? ReplyTo)
 {
     internal sealed record Save(IReadOnlyList<NodeRecord> Candidates, string User, long TimeMs, IActorRef? ReplyTo = null)
         : RetirementOperation(ReplyTo);
@@ -19,7 +19,7 @@ internal abstract record RetirementOperation(IActorRef? ReplyTo)
 }
 
 /// <summary>The result of a <see cref="RetirementOperation"/>, which is piped to the membership actor.</summary>
-internal abstract record RetirementResult(RetirementOperation Operation)
+internal closed record RetirementResult(RetirementOperation Operation)
 {
     internal sealed record Saved(RetirementOperation.Save Request, IReadOnlyList<NodeRecord> Nodes) : RetirementResult(Request);
 

@@ -62,6 +62,12 @@ internal static partial class PostgresDump
     private static void Run(string program, string[] arguments, Dictionary<string, string?> variables, CancellationToken cancellationToken)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardError = true };
+        if (OperatingSystem.IsLinux() || OperatingSystem.IsWindows())
+        {
+            // A dump that outlives the seed would keep its locks and its partial file.
+            start.KillOnParentExit = true;
+        }
+
         foreach (var (name, value) in variables.Where(variable => !string.IsNullOrEmpty(variable.Value)))
         {
             start.Environment[name] = value;

@@ -57,8 +57,9 @@ internal static class BackgroundSeed
             .ConfigureAwait(false);
     }
 
+    /// <summary>The shell opens the log, because a handle from <see cref="FileMode.Append"/> does not append in another process.</summary>
     private static ProcessStartInfo CreateUnixStartInfo(string[] command, string logFile) =>
-        new("/bin/sh", ["-c", """exec setsid "$@" </dev/null 2>>"$0" """, logFile, .. command]);
+        new("/bin/sh", ["-c", """exec "$@" 2>>"$0" """, logFile, .. command]) { StartDetached = true };
 
     /// <summary>The process gets a hidden console of its own, so it is not ended when the user closes the current one.</summary>
     private static ProcessStartInfo CreateWindowsStartInfo(string[] command) =>

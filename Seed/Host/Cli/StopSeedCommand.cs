@@ -1,14 +1,13 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using ClusterMonitor.Seed.Storage;
-using ClusterMonitor.Tui.Terminal;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
 /// <summary>Implements <c>seed stop</c>. It signals the process that locks the data directory, so there is no stale PID file.</summary>
 internal static class StopSeedCommand
 {
-    private const int SigTerm = 15;
     private const string Unit = "clustermonitor-seed.service";
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
@@ -102,9 +101,17 @@ internal static class StopSeedCommand
                 throw new UserError($"failed to stop the service; run `sudo systemctl stop {Unit}`");
             }
         }
-        else if (Libc.Kill(pid, SigTerm) != 0)
+        else
         {
-            throw new UserError($"cannot stop process {pid}: {Marshal.GetLastPInvokeErrorMessage()}");
+            try
+            {
+                using var seed = Process.GetProcessById(pid);
+                seed.Signal(PosixSignal.SIGTERM);
+            }
+            catch (Exception e) when (e is Win32Exception or ArgumentException)
+            {
+                throw new UserError($"cannot stop process {pid}: {e.Message}", e);
+            }
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ClusterMonitor.Seed.PromQL.Syntax;
 
 namespace ClusterMonitor.Seed.PromQL.Evaluation;
@@ -78,7 +79,9 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
                 .Evaluate(Evaluate(binary.Children[0], grid), Evaluate(binary.Children[1], grid)),
             AggregateExpression aggregate => new Aggregation(aggregate, _allocator, grid.Count)
                 .Evaluate(Evaluate(aggregate.Children[^1], grid), EvaluateScalars(aggregate, grid).FirstOrDefault()),
-            _ => EvaluateCall((CallExpression)expression, grid),
+            CallExpression call => EvaluateCall(call, grid),
+            StringLiteral or SubqueryExpression =>
+                throw new UnreachableException("The parser accepts strings and subqueries only as arguments."),
         };
         _allocator.Release(mark, result);
         return result;

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.PromQL.Syntax;
 
 /// <summary>A node of a parsed and type-checked expression.</summary>
-internal abstract class Expression(QueryResultType type, params Expression[] children)
+internal closed class Expression(QueryResultType type, params Expression[] children)
 {
     public QueryResultType Type => type;
 
@@ -28,7 +28,7 @@ internal readonly record struct TimeModifiers(long OffsetMs, Func<QueryRange, lo
 
 /// <summary>An expression that reads samples at its own time, which is a selector or a subquery.</summary>
 /// <param name="rangeMs">The length of the window, or 0 for an instant selector.</param>
-internal abstract class WindowExpression(long rangeMs, TimeModifiers modifiers, params Expression[] children)
+internal closed class WindowExpression(long rangeMs, TimeModifiers modifiers, params Expression[] children)
     : Expression(rangeMs > 0 ? QueryResultType.Matrix : QueryResultType.Vector, children)
 {
     public long RangeMs => rangeMs;

@@ -87,9 +87,9 @@ internal static class SignInPages
                 "An admin can invite other users and change all settings.",
                 CreateForm(
                     "Create admin", error, secretField, CreateNameField(name, "required autofocus"), CreateNewPasswordFields("required"))),
-            _ => new MessagePage(
+            GuestInvitation guest => new MessagePage(
                 "Welcome",
-                $"This guest link signs in one browser with the {((GuestInvitation)invitation).Rights.Role.Name} role. "
+                $"This guest link signs in one browser with the {guest.Rights.Role.Name} role. "
                     + "It can be used only once and cannot set or reset a password.",
                 CreateForm("Sign in", error, secretField)),
         };

@@ -107,8 +107,7 @@ internal static partial class FieldText
     {
         HoconArray list => list.Items.SelectMany(GetTerms),
         HoconObject block => block.Fields.SelectMany(field => GetTerms(field.Value).Select(term => $"{field.Key}={term}")),
-        HoconScalar { IsNull: false } scalar => [scalar.Text],
-        _ => [],
+        HoconScalar scalar => scalar.IsNull ? [] : [scalar.Text],
     };
 
     /// <summary>Matches a comma only before the next name, because a header value can contain commas.</summary>

@@ -104,7 +104,8 @@ public sealed class ProgramRunnerTests
         Assert.Contains("--log-level", _out.ToString(), StringComparison.Ordinal);
         _out.GetStringBuilder().Clear();
         Assert.Equal(0, await Run("--version"));
-        Assert.StartsWith($"Seed {ProgramContext.Version}", Assert.Single(GetLines(_out)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Seed {ProgramContext.Version} (.NET {Environment.Version}", Assert.Single(GetLines(_out)), StringComparison.Ordinal);
         Assert.Matches(@"^\d+\.\d+\.\d+$", ProgramContext.Version);
         Assert.Equal("", _error.ToString());
     }

@@ -25,7 +25,7 @@ public sealed class JsonAssertionTests
         comparison.IsStructured = value.StartsWith('[');
         foreach (var size in new[] { 1, 7, 1000 })
         {
-            var assertion = new JsonAssertion(comparison, charset: null);
+            var assertion = new JsonAssertion(comparison);
             foreach (var chunk in Encoding.UTF8.GetBytes(Body).Chunk(size))
             {
                 assertion.ProcessChunk(chunk, isFinal: false);

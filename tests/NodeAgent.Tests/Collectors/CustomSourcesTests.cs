@@ -84,7 +84,7 @@ public sealed class CustomSourcesTests : IDisposable
                 $"{_harness.Tree.Root}/file (not a directory)",
                 "old.prom (the symbolic link target is missing or inaccessible)",
                 $"old.sh (skipped: {_harness.MetricsDirectory}/removed.sh does not exist or is not accessible)",
-                "zero.prom (input exceeds the maximum size of 1 MiB)",
+                "zero.prom (not a regular file)",
             ],
             set.Messages);
     }

@@ -27,11 +27,9 @@ public sealed class NonBlockingFileTests : IDisposable
     {
         var path = _folder.File("fifo");
         await Process.RunAsync("mkfifo", [path]);
-        using var writer = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        using var file = NativeMethods.OpenUnlocked(path, nonBlocking: true);
 
-        var read = Task.Run(() => RandomAccess.Read(file, new byte[1], 0));
+        var open = Task.Run(() => NativeMethods.OpenUnlocked(path, nonBlocking: true));
 
-        await Assert.ThrowsAsync<IOException>(() => read.WaitAsync(TimeSpan.FromMinutes(1)));
+        await Assert.ThrowsAsync<NotSupportedException>(() => open.WaitAsync(TimeSpan.FromMinutes(1)));
     }
 }

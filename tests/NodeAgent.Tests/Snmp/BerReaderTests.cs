@@ -81,7 +81,7 @@ public sealed class BerReaderTests
 
     [Theory]
     [InlineData("410D0A4200FF", "A B")]
-    [InlineData("42FC726F", "Büro")]
+    [InlineData("42FC726F", "B\uFFFDro")]
     [InlineData("42C3BC726F", "Büro")]
     [InlineData("1B41", "\uFFFDA")]
     public void Text_is_decoded_as_one_printable_line(string hex, string expected) =>

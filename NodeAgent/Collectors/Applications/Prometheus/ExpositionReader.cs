@@ -36,7 +36,7 @@ internal sealed class ExpositionReader
     public static async Task ReadAsync(Stream body, IExpositionHandler handler, CancellationToken cancellationToken)
     {
         var reader = new ExpositionReader(handler);
-        using var text = new StreamReader(body, bufferSize: 4096, leaveOpen: true);
+        using var text = new StreamReader(body, leaveOpen: true);
         var chars = ArrayPool<char>.Shared.Rent(MaxLineLength);
         try
         {

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 /// The base type for rule conditions. To add a condition, derive from this type, register it in <see cref="ConditionCatalog"/>, and
 /// document it in docs/reference/rules.md.
 /// </summary>
-internal abstract record Condition
+internal closed record Condition
 {
     /// <summary>The template for firing alerts if the rule does not define one.</summary>
     public abstract string DefaultText { get; }

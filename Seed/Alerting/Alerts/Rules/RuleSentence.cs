@@ -21,7 +21,6 @@ internal static class RuleSentence
             LogCondition log => (DescribeLog(log), []),
             QueryCondition query => (DescribeQuery(query), []),
             SeriesCondition series => DescribeSeries(series),
-            _ => throw new InvalidOperationException($"No sentence is defined for {rule.Condition.GetType().Name}."),
         };
         if (rule is { ForMs: > 0, Condition: TrendCondition })
         {

@@ -44,7 +44,6 @@ internal static class AlertEventMapper
             },
         },
         ReportsPlanned reports => new ReportsSent { Receiver = reports.Receiver, UntilMs = reports.UntilMs },
-        _ => throw new ArgumentException($"unsupported event: {e.GetType().Name}", nameof(e)),
     };
 
     public static IMessage ToMessage(IMessage e) => e switch

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 namespace ClusterMonitor.Seed.Alerting.Alerts.State;
 
 /// <summary>A change to the delivery record. <see cref="AlertEventMapper"/> converts it to and from its journal message.</summary>
-internal abstract record DeliveryEvent;
+internal closed record DeliveryEvent;
 
 internal sealed record GroupExtended(AlertsGrouped Joined) : DeliveryEvent;
 
@@ -14,7 +14,7 @@ internal sealed record NotificationAdded(NotificationPlanned Notification) : Del
 internal sealed record NotificationAccepted(string Key, long TimeMs, string MessageId, bool IsQueued) : DeliveryEvent;
 
 /// <summary>A pending notification will not be sent.</summary>
-internal abstract record NotificationCanceled(string Key, string Reason) : DeliveryEvent
+internal closed record NotificationCanceled(string Key, string Reason) : DeliveryEvent
 {
     /// <summary>The reasons that apply to individual alerts instead of <see cref="Reason"/>, by alert ID.</summary>
     public IReadOnlyDictionary<string, string> Causes { get; init; } = ImmutableDictionary<string, string>.Empty;

@@ -62,10 +62,11 @@ internal sealed record CommandChannel(
             var outputTask = Task.WhenAll(
                 ReadTailAsync(process.StandardOutput, cancellationToken), ReadTailAsync(process.StandardError, cancellationToken));
             await WriteInputAsync(process, NotificationJsonSerializer.Serialize(notification), cancellationToken).ConfigureAwait(false);
-            await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
+            var status = await process.WaitForExitStatusAsync(cancellationToken).ConfigureAwait(false);
             var output = await DrainOutputAsync(outputTask, cancellationToken).ConfigureAwait(false);
-            var reason = $"{Command[0]} exited with code {process.ExitCode}: {GetLastLine(output)}";
-            return process.ExitCode switch
+            var outcome = status.Signal is { } signal ? $"was killed by signal {signal}" : $"exited with code {status.ExitCode}";
+            var reason = $"{Command[0]} {outcome}: {GetLastLine(output)}";
+            return status.ExitCode switch
             {
                 0 => DeliveryResult.Delivered(),
                 DataErrorExitCode => DeliveryResult.Rejected(reason),

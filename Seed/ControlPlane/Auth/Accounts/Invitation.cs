@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 
 /// <summary>A single-use sign-in link.</summary>
 /// <param name="Hash">The hash of the link's secret. Also used as the entry name.</param>
-internal abstract record Invitation(string Hash, DateTimeOffset ExpiresAt)
+internal closed record Invitation(string Hash, DateTimeOffset ExpiresAt)
 {
     public const string Kind = "invitations";
 

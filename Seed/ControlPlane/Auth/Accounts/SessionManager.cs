@@ -128,7 +128,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         {
             UserInvitation invitation => invitation.UserName,
             GuestInvitation invitation => invitation.Name,
-            _ => name,
+            SetupInvitation or null => name,
         };
         accounts.Update(author, snapshot => snapshot.FindInvitation(invitationHash, now) switch
         {
@@ -137,7 +137,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             GuestInvitation { Rights.Role: var role } when snapshot.RequiresSecondFactor(role) => throw new UsageError(
                 $"The {role.Name} role requires two-factor authentication, which guest links do not support. Ask an admin for an account."),
             GuestInvitation invitation => RedeemForGuest(invitation),
-            _ => [],
+            null => [],
         });
         return session;
 

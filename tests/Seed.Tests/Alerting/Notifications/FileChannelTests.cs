@@ -118,6 +118,7 @@ public sealed class FileChannelTests : IDisposable
     [Theory]
     [InlineData("exit 0", DeliveryOutcome.Delivered, "")]
     [InlineData("echo fine; echo no such pager >&2; exit 65", DeliveryOutcome.Rejected, "exited with code 65: no such pager")]
+    [InlineData("kill -KILL $$", DeliveryOutcome.Retry, "was killed by signal SIGKILL: no output")]
     [InlineData("exit 1", DeliveryOutcome.Retry, "exited with code 1: no output")]
     [InlineData("echo $TOKEN; exit 75", DeliveryOutcome.Retry, "exited with code 75: ***")]
     [InlineData("sleep 60", DeliveryOutcome.Retry, "timed out after 1s")]
