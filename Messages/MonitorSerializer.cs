@@ -146,8 +146,6 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("j60", typeof(ActionRecord), () => ActionRecord.Parser),
 
         // Configuration commands
-        ("d90", typeof(KeepRule), () => KeepRule.Parser),
-        ("d91", typeof(KeepReceiver), () => KeepReceiver.Parser),
         ("d92", typeof(TestReceiver), () => TestReceiver.Parser),
         ("d93", typeof(CreateJoinToken), () => CreateJoinToken.Parser),
         ("d94", typeof(SaveMaintenance), () => SaveMaintenance.Parser),
@@ -290,7 +288,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     public static IEnumerable<Type> Types => Manifests.Keys;
 
     /// <summary>Gets the manifests of removed message types, which must not be reused.</summary>
-    public static IReadOnlyList<string> Retired { get; } = [];
+    public static IReadOnlyList<string> Retired { get; } = ["d90", "d91"];
 
     /// <inheritdoc/>
     public override int Identifier => SerializerIdentifier;

@@ -86,7 +86,7 @@ public static class Quantity
     /// Formats a value with its UCUM unit for use in a message, for example <c>91.2%</c>, <c>1.50 GiB</c>, <c>350ms</c> or <c>3
     /// processes</c>.
     /// </summary>
-    public static string Say(double value, string unit)
+    public static string Format(double value, string unit)
     {
         if (double.IsNaN(value))
         {

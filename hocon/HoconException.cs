@@ -8,9 +8,6 @@ namespace Hocon;
 /// <param name="Column">The column number, or 0 if the source has no lines.</param>
 public readonly record struct HoconOrigin(string Source, int Line, int Column)
 {
-    /// <summary>Gets the path by which the source refers to the value, or null if it is the same as the value's path in the tree.</summary>
-    public string? OriginalPath { get; init; }
-
     /// <summary>Formats the location as <c>file:line:column</c>, which editors and terminals recognize as a link.</summary>
     public override string ToString() => Line == 0 ? Source : $"{Source}:{Line}:{Column}";
 }

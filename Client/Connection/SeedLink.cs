@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Hosting.Links;
 using ClusterMonitor.Hosting.Seeds;
 
 namespace ClusterMonitor.Client.Connection;
@@ -29,7 +30,7 @@ internal sealed class SeedLink : IAsyncDisposable
         _userName = CurrentUser.GetName(context.Environment.GetValueOrDefault);
         _errorTracker = system.ActorOf(Props.Create(() => new ConnectionErrorTracker(ActorRefs.Nobody)));
         var listener = system.ActorOf(Props.Create(() => new LinkRejectionListener(_rejection)));
-        system.EventStream.Subscribe(listener, typeof(Hosting.Links.LinkTerminated));
+        system.EventStream.Subscribe(listener, typeof(LinkTerminated));
         System = system;
         Failover = failover;
         _context = context;
@@ -311,6 +312,11 @@ internal sealed class SeedLink : IAsyncDisposable
                     .ConfigureAwait(false);
                 if (response is DashboardWelcome welcome)
                 {
+                    if (MinimumVersion.Seed.GetRefusal(welcome.Seed.Name, welcome.Seed.Version) is { } refusal)
+                    {
+                        return new QueryRefused { Text = refusal };
+                    }
+
                     Failover.HandleWelcome(welcome);
                 }
 

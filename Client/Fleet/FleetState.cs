@@ -30,7 +30,7 @@ internal sealed class FleetState
     /// <summary>Gets whether pull requests ask for the <see cref="Status"/>.</summary>
     public bool IncludesStatus { get; init; }
 
-    /// <summary>Gets the seed's status, or null if it was not requested or the seed is too old to compute it.</summary>
+    /// <summary>Gets the seed's status, or null if it was not requested.</summary>
     public StatusSummary? Status { get; private set; }
 
     /// <summary>Gets the number of checks that are down, or 0 if there is no <see cref="Status"/>.</summary>

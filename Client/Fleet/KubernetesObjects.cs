@@ -6,9 +6,6 @@ internal static class KubernetesObjects
     /// <summary>The kind of the row that explains why a cluster cannot be read. Filters must not hide this row.</summary>
     public const string ClusterKind = "Cluster";
 
-    /// <summary>Seeds before version 0.3 respond to a Kubernetes query with containers.</summary>
-    public const string UnsupportedMessage = "the seed does not support Kubernetes; upgrade the seed";
-
     public static bool IsMetric(string? name) => name is not null && name.StartsWith("kubernetes.", StringComparison.Ordinal);
 
     /// <summary>The workloads of an operator can have the same kind, but they have a namespace.</summary>

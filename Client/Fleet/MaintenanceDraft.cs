@@ -55,7 +55,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
 
         HoconUnits.TryDuration(Duration, out duration);
 
-        // Older seeds support only `to`, which is limited to one day.
+        // `to` keeps the end time when the clocks change, but is limited to one day.
         var end = duration > TimeSpan.FromDays(1) ? ("for", Duration) : ("to", FormatTime(from.Add(duration)));
         (string Key, string Value)[] fields =
         [
@@ -67,7 +67,6 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         List<KeyValuePair<string, HoconValue>> selector = [new("name", CreateArray(terms[false]))];
         if (terms.Contains(true))
         {
-            // Older seeds do not accept LABEL=PATTERN in `nodes`.
             var labels = terms[true]
                 .Select(term => term.Split('=', 2))
                 .GroupBy(parts => parts[0], parts => parts[1], StringComparer.Ordinal)
@@ -92,9 +91,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         return new SaveMaintenance
         {
             Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"),
-
-            // Older seeds accept only the legacy keys.
-            Maintenance = LegacyKeyMap.RulesFile.Downgrade(block, ["maintenance", name]).ToHocon(),
+            Maintenance = block.ToHocon(),
             User = user,
         };
 

@@ -104,7 +104,7 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
         var labels = string.Join(' ', metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
         var rateSuffix = metric.Kind == MetricKindProto.MetricKindCounter ? "/s" : "";
         return new CustomMetric(
-            $"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rateSuffix));
+            $"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Format(value, metric.Unit + rateSuffix));
     }
 
     private string FormatUpdateStatus()
@@ -114,12 +114,12 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
         var parts = new List<string>();
         if (pending > 0)
         {
-            parts.Add(Quantity.Say(pending, "{update}") + " pending");
+            parts.Add(Quantity.Format(pending, "{update}") + " pending");
         }
 
         if (security > 0)
         {
-            parts.Add(Quantity.Say(security, "") + " security");
+            parts.Add(Quantity.Format(security, "") + " security");
         }
 
         if (Find("system.updates.age") is > 7 * 86_400 and var age)

@@ -94,7 +94,7 @@ internal static class AlertFormatter
     public static bool AreReceiversUnknown(AlertInfo alert) =>
         alert is { State: AlertState.Resolved, ReceiversRecorded: false, Notified.Count: 0, Deliveries.Count: 0 };
 
-    /// <summary>Describes an alert without deliveries. Seeds before 0.6.0 report only the names of the receivers.</summary>
+    /// <summary>Describes an alert without deliveries. Releases before 0.6.0 stored only the names of the receivers.</summary>
     public static string FormatReceivers(AlertInfo alert)
     {
         if (AreReceiversUnknown(alert))

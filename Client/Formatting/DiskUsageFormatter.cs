@@ -136,7 +136,7 @@ internal static class DiskUsageFormatter
     private static string[] FormatMostFiles(DiskUsage usage) =>
         FormatEntries("most files", usage, usage.MostFiles.Where(entry => entry.Files > 1), e => $"({FormatCount(e.Files, "item")})");
 
-    private static string FormatSize(long bytes) => Quantity.Say(bytes, "By");
+    private static string FormatSize(long bytes) => Quantity.Format(bytes, "By");
 
     private static string FormatCount(long count) => count.ToString("N0", System.Globalization.CultureInfo.InvariantCulture);
 

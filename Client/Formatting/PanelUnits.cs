@@ -34,7 +34,7 @@ internal static class PanelUnits
 
         if (unit is "1" or "By" or "By/s" or "Cel" || (unit == "s" && value is >= 60 and < MaxDurationSeconds))
         {
-            return Quantity.Say(value, unit);
+            return Quantity.Format(value, unit);
         }
 
         if (unit == "s" && value is > 0 and < 1)

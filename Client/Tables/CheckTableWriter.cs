@@ -117,7 +117,7 @@ internal static class CheckTableWriter
     public static string FormatPush(PushStatus push, Clock clock)
     {
         var buffer = new char[Quantity.BufferSize];
-        var duration = push.DurationMs > 0 ? $" after {Quantity.Say(push.DurationMs / 1000.0, "s")}" : "";
+        var duration = push.DurationMs > 0 ? $" after {Quantity.Format(push.DurationMs / 1000.0, "s")}" : "";
         var last = push.LastMs > 0 ? $"last push at {clock.FormatShortTime(push.LastMs, buffer)}{duration}" : "no push yet";
         return $"{last}; deadline {clock.FormatTimestamp(push.DeadlineMs, buffer)}";
     }

@@ -255,8 +255,9 @@ public static class EnrollmentClient
         if (options.CryptoProvider.IsIssuedBy(leaf, caCertificate) && CertificateNames.GetRole(leaf) == AkkaConfig.SeedRole)
         {
             // The peer is authenticated at this point, so the current CA certificate that it sent can be trusted.
-            var current = greeting.CurrentAuthority.IsEmpty ? greeting.Authority : greeting.CurrentAuthority;
-            return X509CertificateLoader.LoadCertificate(current.Span);
+            return greeting.CurrentAuthority.IsEmpty
+                ? throw new InvalidDataException($"the seed is older than {MinimumVersion.Seed.Version}; upgrade the seed first")
+                : X509CertificateLoader.LoadCertificate(greeting.CurrentAuthority.Span);
         }
 
         throw new InvalidDataException(

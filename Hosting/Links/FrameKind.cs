@@ -6,9 +6,6 @@ namespace ClusterMonitor.Hosting.Links;
 /// </summary>
 internal enum FrameKind : byte
 {
-    /// <summary>The first frame sent by version 0.1.0. The response instructs the peer to upgrade.</summary>
-    LegacyHello = 1,
-
     /// <summary>The last frame on a link. Contains a one-byte code followed by the reason text.</summary>
     Goodbye = 6,
 

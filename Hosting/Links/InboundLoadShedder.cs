@@ -22,7 +22,7 @@ internal sealed class InboundLoadShedder(SeedBacklog backlog, int jitter)
     /// </summary>
     private const long ResyncIntervalMs = 1_000;
 
-    /// <summary>Agents up to version 0.4 repeat an unanswered handshake every second, each time with their whole schema.</summary>
+    /// <summary>An agent repeats an unanswered handshake every second until it learns that the seed is behind.</summary>
     internal const long MinHelloIntervalMs = 5_000;
 
     private long _gapEndMs = long.MinValue;

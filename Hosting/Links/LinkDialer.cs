@@ -72,8 +72,6 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
         {
             FrameKind.Hello => LinkHello.Read(frame.Body),
             FrameKind.Goodbye => throw new LinkRejectedException(LinkFrame.ReadStrings(frame.Body[1..], 1)[0]),
-
-            // A 0.1.0 seed sends either an enrollment greeting or a legacy hello frame.
             _ => throw new InvalidDataException("the seed uses an older protocol version; upgrade the seed first"),
         };
     }

@@ -195,13 +195,9 @@ internal sealed class LinkListener : IDisposable
     {
         var reader = new FrameReader(stream, LinkHello.MaxFrameSize);
         var frame = await reader.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
-        var hello = frame.Kind switch
-        {
-            FrameKind.Hello => LinkHello.Read(frame.Body),
-            FrameKind.LegacyHello => throw new InvalidDataException(
-                "the seed runs a newer version; upgrade this node (samples are retained until then)"),
-            _ => throw new InvalidDataException($"expected a hello frame, got frame kind {(int)frame.Kind}"),
-        };
+        var hello = frame.Kind == FrameKind.Hello
+            ? LinkHello.Read(frame.Body)
+            : throw new InvalidDataException($"expected a hello frame, got frame kind {(int)frame.Kind}; upgrade the connecting program");
         reader.MaxFrameSize = _settings.MaxFrameSize;
         return (hello, reader);
     }

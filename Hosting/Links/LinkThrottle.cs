@@ -89,7 +89,7 @@ internal sealed class LinkThrottle(SeedBacklog backlog)
         backlogBytes >= FullWindowBytes && backlog.Queue.NowMs - Volatile.Read(ref _windowOpenMs) > MaxFullWindowMs && backlog.IsBusy;
 
     /// <summary>Ends the current wait.</summary>
-    public void Release()
+    private void Release()
     {
         if (_turn is { Task.IsCompleted: false } turn)
         {

@@ -123,16 +123,9 @@ public sealed partial class PeerLinkManager
 
     private void SendBehindIfDue(Link link)
     {
-        var silentMs = NowMs - link.Heartbeat.LastSentMs;
-        if (silentMs >= Backlog.GetHeartbeatIntervalMs(link.Peer))
+        if (NowMs - link.Heartbeat.LastSentMs >= Backlog.GetHeartbeatIntervalMs(link.Peer))
         {
             link.Heartbeat.SendBehind();
-        }
-
-        // The agent may already have sent a ping, which is answered only when it is read.
-        if (link.Peer.IsTunneled && silentMs >= SeedBacklog.PingTimeoutMs - BacklogCheckInterval.TotalMilliseconds)
-        {
-            link.Throttle?.Release();
         }
     }
 }

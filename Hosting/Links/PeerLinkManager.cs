@@ -11,7 +11,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
 {
     /// <summary>
     /// The host used in the addresses of actor systems that share these links. It sorts before all other hosts, so each such system becomes
-    /// the leader of its cluster. The host must not be routable, because older agents dial it after losing their link.
+    /// the leader of its cluster. The host is not routable, because such a system has no port of its own.
     /// </summary>
     private const string SharedSystemHost = "0.0.0.0";
 

@@ -25,10 +25,7 @@ public sealed class SeedBacklog
     /// <summary>How long a seed that is behind may be silent. With little CPU time, a garbage collection takes many seconds.</summary>
     internal const long MaxSilenceMs = 20_000;
 
-    /// <summary>
-    /// How long an agent waits for a response through a tunnel. Agents up to version 0.4 also send a WebSocket ping after this much idle
-    /// time, and wait for the pong even if other data arrives.
-    /// </summary>
+    /// <summary>How long an agent waits for a response through a tunnel.</summary>
     internal const long PingTimeoutMs = 10_000;
 
     /// <summary>The number of thread pool work items that it takes to pass data from the socket of a tunnel to its link.</summary>

@@ -203,7 +203,7 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         ? this with { Seeds = Seeds.Remove(seed).Insert(0, seed) }
         : this;
 
-    /// <summary>Serializes the roster with one line per seed. Announced addresses have their own line, which 0.4.0 skips.</summary>
+    /// <summary>Serializes the roster with one line per seed. Announced addresses have their own line.</summary>
     public IEnumerable<string> ToLines() =>
     [
         .. Seeds.Where(s => s.Name.Length > 0).Select(s => FormatLine("seed", s.Name, s.Addresses)),

@@ -16,8 +16,6 @@ public class ConfigBlock(HoconObject block, string path)
 
     public HoconOrigin Origin => block.Origin;
 
-    private string DisplayPath => block.Origin.OriginalPath ?? path;
-
     public bool Contains(string key) => Find(key) is not null;
 
     public bool IsBlock(string key) => Find(key) is HoconObject;
@@ -147,7 +145,7 @@ public class ConfigBlock(HoconObject block, string path)
             {
                 throw new HoconException(
                     value.Origin,
-                    $"unknown key {GetQuotedPath(key, value)}{SpellingSuggester.FormatHint(key, _knownKeys)} (valid keys: "
+                    $"unknown key {GetQuotedPath(key)}{SpellingSuggester.FormatHint(key, _knownKeys)} (valid keys: "
                         + $"{string.Join(", ", _knownKeys)})");
             }
         }
@@ -163,7 +161,7 @@ public class ConfigBlock(HoconObject block, string path)
         {
             if (SpellingSuggester.FormatHint(key, keys) is { Length: > 0 } hint)
             {
-                return new HoconException(value.Origin, $"unknown key {GetQuotedPath(key, value)}{hint}");
+                return new HoconException(value.Origin, $"unknown key {GetQuotedPath(key)}{hint}");
             }
         }
 
@@ -171,7 +169,7 @@ public class ConfigBlock(HoconObject block, string path)
     }
 
     public HoconException CreateMissingKeyError(string key, string expected = "set") =>
-        new(block.Origin, $"{DisplayPath}: missing key \"{key}\", which must be {expected}")
+        new(block.Origin, $"{path}: missing key \"{key}\", which must be {expected}")
         {
             MissingKey = key,
             Detail = $"must be {expected}",
@@ -180,7 +178,7 @@ public class ConfigBlock(HoconObject block, string path)
     public HoconException CreateInvalidValueError(string key, string expected) =>
         Find(key) is { } value
             ? CreateInvalidValueError(key, value, expected)
-            : new(block.Origin, $"missing key \"{GetDisplayPath(key, block)}\", which must be {expected}")
+            : new(block.Origin, $"missing key \"{GetFullPath(key)}\", which must be {expected}")
             {
                 MissingKey = key,
                 Detail = $"must be {expected}",
@@ -188,7 +186,7 @@ public class ConfigBlock(HoconObject block, string path)
 
     /// <summary>Creates an error for the name of this block.</summary>
     public HoconException CreateInvalidNameError(string expected, string subject = "name") =>
-        CreateInvalidNameError(block.Origin, $"{DisplayPath}: {subject}", expected);
+        CreateInvalidNameError(block.Origin, $"{path}: {subject}", expected);
 
     /// <param name="subject">The text that precedes "must be" in the error message.</param>
     public static HoconException CreateInvalidNameError(HoconOrigin origin, string subject, string expected) =>
@@ -198,11 +196,11 @@ public class ConfigBlock(HoconObject block, string path)
     /// <param name="message">The text that follows the key in the error message.</param>
     public HoconException CreateError(string key, string message) => CreateError(key, Find(key) ?? block, message);
 
-    public HoconException CreateError(string message) => new(block.Origin, $"{DisplayPath}: {message}");
+    public HoconException CreateError(string message) => new(block.Origin, $"{path}: {message}");
 
     /// <summary>Creates an error located at a specific value, such as one item of a list.</summary>
     protected HoconException CreateError(string key, HoconValue value, string message) =>
-        new(value.Origin, $"{GetDisplayPath(key, value)} {message}")
+        new(value.Origin, $"{GetFullPath(key)} {message}")
         {
             // The error of an unset key is located at the block, whose label would be the wrong subject.
             Detail = ReferenceEquals(value, block) ? null : message,
@@ -234,7 +232,7 @@ public class ConfigBlock(HoconObject block, string path)
             : throw CreateInvalidAddressError(key, value, message);
 
     private HoconException CreateInvalidAddressError(string key, HoconScalar value, string message) =>
-        new(value.Origin, $"{GetDisplayPath(key, value)} has invalid value \"{value.Text}\": {message}") { Detail = message };
+        new(value.Origin, $"{GetFullPath(key)} has invalid value \"{value.Text}\": {message}") { Detail = message };
 
     private static string FormatChoices(IEnumerable<string> choices) => "one of " + string.Join(", ", choices);
 
@@ -250,17 +248,9 @@ public class ConfigBlock(HoconObject block, string path)
 
     private string GetFullPath(string key) => path.Length == 0 ? key : $"{path}.{key}";
 
-    /// <summary>Returns the path of a key as the user wrote it, which may include legacy names.</summary>
-    /// <param name="value">The value of the key, or the enclosing block if the key is not set.</param>
-    private string GetDisplayPath(string key, HoconValue value) => value.Origin.OriginalPath switch
-    {
-        null => GetFullPath(key),
-        var original => ReferenceEquals(value, block) ? $"{original}.{key}" : original,
-    };
-
     /// <summary>Quotes the path unless it already has a quoted segment, as in <c>"shop.example".interval</c>.</summary>
-    private string GetQuotedPath(string key, HoconValue value) =>
-        GetDisplayPath(key, value) is var text && text.Contains('"', StringComparison.Ordinal) ? text : $"\"{text}\"";
+    private string GetQuotedPath(string key) =>
+        GetFullPath(key) is var text && text.Contains('"', StringComparison.Ordinal) ? text : $"\"{text}\"";
 
     private HoconObject? FindObject(string key) => Find(key) switch
     {

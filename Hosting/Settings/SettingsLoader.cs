@@ -11,7 +11,6 @@ public static class SettingsLoader
     public const string ConfigKey = "monitor.config";
 
     private const string EnvironmentPrefix = "MONITOR_";
-    private const string ObsoleteSettingWarning = "is obsolete and has no effect; remove it";
 
     /// <summary>The settings that contain paths, in which a leading <c>~</c> is expanded.</summary>
     private static readonly string[] HomePathKeys =
@@ -31,15 +30,6 @@ public static class SettingsLoader
 
     /// <summary>The settings that accept either a single value or a block with user-defined content.</summary>
     private static readonly string[] ScalarOrBlockKeys = ["monitor.agent.applications"];
-
-    /// <summary>Obsolete settings that are ignored with a warning instead of being rejected.</summary>
-    private static readonly string[] ObsoleteKeys =
-    [
-        "monitor.cluster.heartbeat-interval",
-        "monitor.cluster.acceptable-pause",
-        "monitor.cluster.overdue-after",
-        "monitor.cluster.retry-after",
-    ];
 
     private static readonly string[] ReferenceConfigNames = ["common", "seed", "agent", "tui"];
     private static readonly Lazy<HoconObject> LazyReferenceConfig = new(ReadReferenceConfig);
@@ -61,11 +51,12 @@ public static class SettingsLoader
         var file = overrides.Find(ConfigKey) is HoconScalar { Text.Length: > 0 } path ? path : null;
         try
         {
-            var root = file is null ? ReferenceConfig : ReadFile(file.Text, environment, beforeRead);
+            var root = file is null
+                ? ReferenceConfig
+                : HoconFile.ReadChecked(file.Text, environment.GetValueOrDefault, ReferenceConfig, beforeRead);
             ValidateTopLevelKeys(root);
+            RejectFormerKeys(root);
             ValidateObject(root, ReferenceConfig, []);
-            warnings.AddRange(
-                ObsoleteKeys.Where(k => root.Find(k) is not null).Select(k => $"{root.Find(k)!.Origin}: {k} {ObsoleteSettingWarning}"));
             ValidatePaths(root);
             var settings = HomePathKeys.Aggregate(overrides.Over(root), (all, key) => ExpandHomePath(all, key, environment));
             foreach (var key in GetKeys())
@@ -82,10 +73,14 @@ public static class SettingsLoader
         }
     }
 
-    private static HoconObject ReadFile(string path, IReadOnlyDictionary<string, string> environment, Action<string>? beforeRead) =>
-        LegacyKeyMap.Settings.Upgrade(
-            HoconFile.ReadChecked(path, environment.GetValueOrDefault, LegacyKeyMap.Settings.AddLegacyNames(ReferenceConfig), beforeRead),
-            ReferenceConfig);
+    /// <summary>Other top-level blocks exist only for substitutions, so they can have any keys.</summary>
+    private static void RejectFormerKeys(HoconObject root)
+    {
+        if (root.Find(["monitor"]) is HoconObject settings)
+        {
+            FormerKeys.Reject(settings, ["monitor"]);
+        }
+    }
 
     /// <summary>
     /// Rejects a duration without a unit, and a size without a unit that is less than 1% of the default, which is unlikely to mean bytes.
@@ -99,16 +94,15 @@ public static class SettingsLoader
             return;
         }
 
-        var name = value.Origin.OriginalPath ?? key;
         if (HoconUnits.TryDuration(defaultValue.Text, out _))
         {
-            throw new HoconException(value.Origin, $"{name} {durationError}");
+            throw new HoconException(value.Origin, $"{key} {durationError}");
         }
 
         if (HoconUnits.TrySize(defaultValue.Text, out var defaultSize) && HoconUnits.TrySize(value.Text, out var size)
             && size < defaultSize / 100)
         {
-            throw new HoconException(value.Origin, $"{name} must include a unit, such as {value.Text}MiB or {value.Text}B");
+            throw new HoconException(value.Origin, $"{key} must include a unit, such as {value.Text}MiB or {value.Text}B");
         }
     }
 
@@ -121,8 +115,7 @@ public static class SettingsLoader
             var paths = value is HoconArray list ? list.Items : [value];
             if (paths.OfType<HoconScalar>().FirstOrDefault(p => p.Text.Any(char.IsControl)) is { } path)
             {
-                throw new HoconException(
-                    path.Origin, $"{path.Origin.OriginalPath ?? key} contains a control character; {HoconFile.BackslashHint}");
+                throw new HoconException(path.Origin, $"{key} contains a control character; {HoconFile.BackslashHint}");
             }
         }
     }
@@ -189,7 +182,7 @@ public static class SettingsLoader
                 throw new UserError($"{origin}: invalid value \"{text}\": {error}") { ExitCode = ExitCodes.Usage };
             }
 
-            fields[label.Key] = CreateScalar($"{key}.{label.Key}", label.Value, origin with { OriginalPath = label.Key });
+            fields[label.Key] = CreateScalar($"{key}.{label.Key}", label.Value, origin);
         }
 
         return new HoconObject([.. fields], origin);
@@ -197,8 +190,7 @@ public static class SettingsLoader
 
     private static HoconObject FromEnvironment(IReadOnlyDictionary<string, string> environment, List<string> warnings)
     {
-        var defaults = LegacyKeyMap.Settings.AddLegacyNames(ReferenceConfig);
-        var keys = GetLeafKeys(defaults, []).ToDictionary(GetEnvironmentVariableName, StringComparer.Ordinal);
+        var keys = GetKeys().ToDictionary(GetEnvironmentVariableName, StringComparer.Ordinal);
         var layer = HoconObject.Empty;
         foreach (var (name, text) in environment
             .Where(e => e.Key.StartsWith(EnvironmentPrefix, StringComparison.Ordinal))
@@ -206,15 +198,13 @@ public static class SettingsLoader
         {
             if (!keys.TryGetValue(name, out var key))
             {
-                var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name)
-                    ? ObsoleteSettingWarning
-                    : $"does not match any setting{SpellingSuggester.FormatHint(name, GetKeys().Select(GetEnvironmentVariableName))}";
-                warnings.Add($"environment variable {name} {warning}");
+                RejectFormerVariable(name, keys.Keys);
+                warnings.Add($"environment variable {name} does not match any setting{SpellingSuggester.FormatHint(name, keys.Keys)}");
                 continue;
             }
 
             var origin = new HoconOrigin($"environment variable {name}", 0, 0);
-            var template = defaults.Find(key);
+            var template = ReferenceConfig.Find(key);
             var isScalar = template is HoconScalar;
             var values = isScalar ? [text] : text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
             layer = CreateTree(key, CreateValue(key, template, values, origin)).Over(layer);
@@ -222,11 +212,32 @@ public static class SettingsLoader
 
         try
         {
-            return LegacyKeyMap.Settings.Upgrade(layer);
+            RejectFormerKeys(layer);
+            return layer;
         }
         catch (HoconException e)
         {
             throw new UserError(e.Message, e) { ExitCode = ExitCodes.Usage };
+        }
+    }
+
+    private static void RejectFormerVariable(string name, ICollection<string> validNames)
+    {
+        foreach (var key in FormerKeys.All.Where(key => key.Parent is ["monitor", ..]))
+        {
+            // The variables of the settings in a renamed block start with the variable name of the block.
+            var prefix = GetEnvironmentVariableName($"{key.ParentPath}.{key.Name}");
+            if (key.NewName is null && name == prefix)
+            {
+                throw new UserError($"environment variable {name} {key.Problem}") { ExitCode = ExitCodes.Usage };
+            }
+
+            if (key.NewName is not null && name.StartsWith(prefix, StringComparison.Ordinal)
+                && GetEnvironmentVariableName($"{key.ParentPath}.{key.NewName}") + name[prefix.Length..] is var newName
+                && validNames.Contains(newName))
+            {
+                throw new UserError($"environment variable {name} has been renamed to {newName}") { ExitCode = ExitCodes.Usage };
+            }
         }
     }
 
@@ -261,21 +272,18 @@ public static class SettingsLoader
             {
                 string[] keyPath = [.. path, key];
                 var name = HoconPath.Render(keyPath);
-                if (!ObsoleteKeys.Contains(name))
-                {
-                    // If no key is similar, suggest a known block at the same depth.
-                    var blocks = GetKeys().Select(known => string.Join('.', known.Split('.').Take(keyPath.Length))).Distinct();
-                    var candidates = SpellingSuggester.FindClosest(name, GetKeys()) is null ? blocks : GetKeys();
-                    var hint = SpellingSuggester.FormatHint(name, candidates);
-                    throw new HoconException(value.Origin, $"unknown setting \"{value.Origin.OriginalPath ?? name}\"{hint}");
-                }
+
+                // If no key is similar, suggest a known block at the same depth.
+                var blocks = GetKeys().Select(known => string.Join('.', known.Split('.').Take(keyPath.Length))).Distinct();
+                var candidates = SpellingSuggester.FindClosest(name, GetKeys()) is null ? blocks : GetKeys();
+                throw new HoconException(value.Origin, $"unknown setting \"{name}\"{SpellingSuggester.FormatHint(name, candidates)}");
             }
         }
     }
 
     private static void ValidateValueType(HoconValue value, HoconValue defaultValue, string[] path)
     {
-        var name = value.Origin.OriginalPath ?? HoconPath.Render(path);
+        var name = HoconPath.Render(path);
         switch (defaultValue, value)
         {
             case (HoconScalar, HoconScalar { IsNull: true }):

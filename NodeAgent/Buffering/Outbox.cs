@@ -137,18 +137,6 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
-    /// <summary>Gets whether any seed stores each schema in full, so that changes must be throttled.</summary>
-    public bool HasLegacySeed
-    {
-        get
-        {
-            lock (SyncRoot)
-            {
-                return _cursors.Values.Any(c => c.IsLegacySeed);
-            }
-        }
-    }
-
     public bool IsDeliveringToAllSeeds
     {
         get

@@ -46,9 +46,6 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
 
     public long AckedSequence => Volatile.Read(ref _ackedSequence);
 
-    /// <summary>Gets or sets whether the seed lacked support for schema deltas in its last handshake.</summary>
-    public bool IsLegacySeed { get; set; }
-
     /// <summary>Gets or sets the block length that the seed announced in its last handshake, or 0 if it announced none.</summary>
     public int BlockSeconds { get; set; }
 

@@ -48,10 +48,8 @@ internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, Ca
     }
 
     /// <summary>Records a warning without failing the check.</summary>
-    /// <exception cref="CheckException">The seed is an older version that alerts only on failures.</exception>
-    public void SetWarning(CheckWarningKind kind, string text) => Result.Warning ??= Task.AllowWarnings
-        ? new CheckWarning { Kind = kind, Text = CheckReasonFormatter.ToSingleLine(text) }
-        : throw CheckException.Failed(text);
+    public void SetWarning(CheckWarningKind kind, string text) =>
+        Result.Warning ??= new CheckWarning { Kind = kind, Text = CheckReasonFormatter.ToSingleLine(text) };
 
     /// <summary>Returns the elapsed microseconds. The minimum is 1, because 0 denotes a phase that did not occur.</summary>
     public long GetElapsedUs(long startTimestamp) =>

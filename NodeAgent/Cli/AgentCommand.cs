@@ -112,14 +112,6 @@ internal static class AgentCommand
     private static void AddNodeOptions(ProgramCommand command)
     {
         command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: host name]", OptionValidators.ValidateNodeName);
-        if (!command.Context.IsUnifiedCli)
-        {
-            command.AddOption(
-                "--host", "monitor.agent.host", "ADDR", "Ignored; agents do not listen on a port", OptionValidators.ValidateHost);
-            command.AddOption(
-                "--port", "monitor.agent.port", "PORT", "Ignored; agents do not listen on a port", OptionValidators.ValidatePort);
-        }
-
         command.AddListOption(
             "--label", "monitor.agent.labels", "KEY=VALUE", "Label to attach to this node", OptionValidators.ValidateLabel);
     }

@@ -31,11 +31,6 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
 
     private async Task RunAsync(CancellationToken stoppingToken)
     {
-        foreach (var warning in AgentOptions.GetObsoleteSettingWarnings(options.Settings))
-        {
-            LogWarning(warning);
-        }
-
         UpdateFingerprint();
         using var systemdNotifier = new SystemdNotifier(context.Environment, context.Time);
         using var stopRegistration = stoppingToken.Register(systemdNotifier.NotifyStopping);

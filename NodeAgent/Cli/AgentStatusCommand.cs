@@ -154,7 +154,7 @@ internal static class AgentStatusCommand
     {
         AgentStatusReport.Disconnected => "running, but not connected to a seed",
         AgentStatusReport.Stalled => "running, but not collecting samples; see its log",
-        AgentStatusReport.Unresponsive => "running, but not responding; it may be starting, hung or an earlier version",
+        AgentStatusReport.Unresponsive => "running, but not responding; it may be starting or hung",
         AgentStatusReport.Stopped => "stopped; for a service, see `systemctl status 'clustermonitor-*' --all`",
         _ => state,
     };

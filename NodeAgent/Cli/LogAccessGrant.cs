@@ -28,11 +28,9 @@ internal sealed record LogAccessGrant(string Path, string Text)
                 return new LogAccessGrant(path, "");
             }
 
-            // Setting the current key while the file uses its former name would be a conflict.
-            var key = actions.Find([ActionNames.Log])?.Origin.OriginalPath ?? ActionPermissions.LogConfigKey;
             var list = string.Join(", ", allowed.Union(Sources).Select(source => new HoconScalar(source, quoted: true, default).ToHocon()));
             var text = "\n# Logs that operators can search and use in alert rules. Added by `clustermonitor agent join --allow-logs`.\n"
-                + $"{key} = [{list}]\n";
+                + $"{ActionPermissions.LogConfigKey} = [{list}]\n";
             using var reader = new StreamReader(File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite));
             var firstLine = reader.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries)
                 .FirstOrDefault(line => line is not ([] or ['#', ..] or ['/', '/', ..]));

@@ -40,18 +40,6 @@ internal sealed record AgentOptions(
         _ => SeedAddressSource.Joined,
     };
 
-    /// <summary>Returns one warning for each obsolete setting that is configured but ignored.</summary>
-    public static IEnumerable<string> GetObsoleteSettingWarnings(MonitorSettings settings)
-    {
-        string[] obsoleteKeys =
-        [
-            .. settings.GetOptionalString("monitor.agent.host") is null ? [] : new[] { "monitor.agent.host (--host)" },
-            .. settings.GetPort("monitor.agent.port") == 0 ? [] : new[] { "monitor.agent.port (--port)" },
-        ];
-        return obsoleteKeys.Select(
-            key => $"Setting {key} is ignored because agents only make outbound connections; remove it from the configuration");
-    }
-
     /// <summary>Merges the configured labels with those saved at join time. Configured labels take precedence.</summary>
     public static ImmutableSortedDictionary<string, string> GetLabels(
         MonitorSettings settings, ImmutableSortedDictionary<string, string>? savedLabels = null)

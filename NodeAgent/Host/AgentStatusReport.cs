@@ -81,7 +81,7 @@ internal sealed record AgentStatusReport(string Name, string State)
             Started = ToUtc(state.Profile.StartedMs),
             Seeds = [.. seeds.Select(seed => seed with { Error = seed.Error is null ? null : HiddenLogin.In(seed.Error) })],
             Buffer = new AgentBufferStatus(samples, samples > 0 ? ToUtc(firstMs) : null, state.Outbox.Counters.DroppedSamples),
-            CollectorErrors = [.. state.Source.Failures.Concat(state.ChurnGuard.Errors).Select(error => error.Text)],
+            CollectorErrors = [.. state.Source.Failures.Select(error => error.Text)],
         };
     }
 

@@ -171,7 +171,6 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             ListsHostEvents = Machine is not null,
             ListsApplications = Applications is not null,
             TakesActions = ActionRunner is not null,
-            PollsDevices = CheckRunner is not null,
             SupportsScrapeTargets = ScrapeTargets is not null,
             SeedAddressSource = SeedAddressSource,
         };
@@ -199,7 +198,6 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             Counters = GetCounters(),
         };
         live.CollectorErrors.Add(Source.Failures);
-        live.CollectorErrors.Add(ChurnGuard.Errors);
         for (var i = 0; i < live.CollectorErrors.Count; i++)
         {
             live.FailedCollectors.Add(live.CollectorErrors[i].Text);

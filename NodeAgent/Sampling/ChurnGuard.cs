@@ -20,10 +20,6 @@ internal sealed class ChurnGuard
     private const int ReservedSeries = 1000;
     private const int MaxReservedSeriesPerMetric = 100;
 
-    // The rate of changes for which seeds up to data format 3 were designed.
-    private const int LegacyBurst = 12;
-    private const int LegacyIntervalSeconds = 300;
-
     private readonly Dictionary<string, int> _newSeriesByMetric = new(StringComparer.Ordinal);
     private MetricSchema? _input;
     private MetricSchema _output = MetricSchema.Empty;
@@ -32,19 +28,14 @@ internal sealed class ChurnGuard
     private int[]? _sourceColumns;
     private MetricDescriptor? _gauge;
     private long _seconds;
-    private long _legacyRefillSeconds;
     private int _newSeries;
     private int _reserveUsed;
     private int[] _droppedColumns = [];
-    private bool _isDelayed;
-
-    public IReadOnlyList<CollectorError> Errors =>
-        _isDelayed ? [new("new series", "delayed by up to 5 minutes until all seeds are upgraded")] : [];
 
     public static MetricDescriptor DescribeGauge(string metric, string label) =>
         MetricDescriptor.Of("monitor.series.dropped", "{series}", MetricKind.Gauge, 0, ("metric_name", metric), ("label_name", label));
 
-    public CollectedValues Apply(CollectedValues collected, bool hasLegacySeed)
+    public CollectedValues Apply(CollectedValues collected)
     {
         var isNewWindow = ++_seconds % WindowSeconds == 0;
         if (isNewWindow)
@@ -52,14 +43,13 @@ internal sealed class ChurnGuard
             StartWindow();
         }
 
-        var canChange = !hasLegacySeed || _legacyRefillSeconds <= _seconds + ((LegacyBurst - 1) * LegacyIntervalSeconds);
         if (_input is null)
         {
             _input = _output = collected.Schema;
         }
-        else if (collected.Schema.Hash != _input.Hash || isNewWindow || (_isDelayed && canChange))
+        else if (collected.Schema.Hash != _input.Hash || isNewWindow)
         {
-            UpdateSchema(collected.Schema, canChange, hasLegacySeed);
+            UpdateSchema(collected.Schema);
         }
 
         return _sourceColumns is null ? collected : collected with { Schema = _output, Values = Project(collected.Values, _sourceColumns) };
@@ -119,21 +109,12 @@ internal sealed class ChurnGuard
         _newSeriesByMetric.Clear();
     }
 
-    private void UpdateSchema(MetricSchema input, bool canChange, bool hasLegacySeed)
+    private void UpdateSchema(MetricSchema input)
     {
-        _droppedColumns = [];
-        var output = canChange
-            ? Admit(input)
-            : new MetricSchema(HistogramFallback.Apply(_output.Descriptors, labeled => HistogramFallback.IsSummed(input, labeled)));
-        if (hasLegacySeed && canChange && output.Hash != _output.Hash)
-        {
-            _legacyRefillSeconds = Math.Max(_legacyRefillSeconds, _seconds) + LegacyIntervalSeconds;
-        }
-
+        var output = Admit(input);
         _input = input;
         _output = output;
         _sourceColumns = output.Hash == input.Hash ? null : [.. output.Descriptors.Select(input.IndexOf)];
-        _isDelayed = !canChange && _sourceColumns is not null;
     }
 
     private MetricSchema Admit(MetricSchema input)

@@ -51,13 +51,7 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
         state.LateSampleCount += (step.Flags & SampleFlags.Late) != 0 ? 1 : 0;
         state.LastSampleTimeMs = step.SampleTimeMs;
         state.LastSampleTimestamp = time.GetTimestamp();
-        var collected = state.ChurnGuard.Apply(state.Source.Collect(), state.Outbox.HasLegacySeed);
-        if (state.Outbox.HasLegacySeed && !collected.Processes.IsDefaultOrEmpty)
-        {
-            // Seeds up to data format 3 would read a stored script or count as part of the process name.
-            collected = collected with { Processes = [.. collected.Processes.Select(p => p with { Script = "", Count = 1 })] };
-        }
-
+        var collected = state.ChurnGuard.Apply(state.Source.Collect());
         var sample = new CollectedSample(
             collected.Schema, new Sample(step.SampleTimeMs, collected.Values, collected.Processes, step.Flags));
         state.LatestSample = sample;

@@ -21,15 +21,13 @@ internal sealed class DeltaEncoder(AgentState state)
     private ulong _sequence = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
     private CollectedSample? _previous;
     private long _firstReferencedBlock;
-    private bool _isEnabled;
 
     /// <summary>Discards the delta baseline, so that the next sample is sent in full.</summary>
     /// <returns>The previous baseline, which the seed may have failed to decode, or null if there is none.</returns>
-    public CollectedSample? Reset(bool seedSupportsDeltas)
+    public CollectedSample? Reset()
     {
         var previous = _previous;
         _previous = null;
-        _isEnabled = seedSupportsDeltas;
 
         // Skip the current block, because the seed may not have received its earlier samples.
         _firstReferencedBlock = state.Outbox.Counters.LastSequence + 2;
@@ -42,19 +40,15 @@ internal sealed class DeltaEncoder(AgentState state)
             ? _differences.WriteSparse(sample.Sample.Values, _previous.Sample.Values)
             : null;
         var live = state.CreateLiveSample(sample, nowMs, delta);
-        if (_isEnabled)
-        {
-            live.Sequence = unchecked(++_sequence);
-            _previous = sample;
-        }
-
+        live.Sequence = unchecked(++_sequence);
+        _previous = sample;
         return live;
     }
 
     public IMessage Encode(OutboxItem item)
     {
         var message = item.ToMessage(state.Profile);
-        if (_isEnabled && message is BlockOffered { Block.Length: >= MinReferencedBlockBytes } offer
+        if (message is BlockOffered { Block.Length: >= MinReferencedBlockBytes } offer
             && offer.Samples <= BlockLength.DefaultSeconds && offer.Sequence >= _firstReferencedBlock)
         {
             offer.BlockHash = ByteString.CopyFrom(SHA256.HashData(offer.Block.Span));

@@ -11,8 +11,6 @@ internal sealed class SchemaAnnouncer(Action<SchemaAnnounced> send)
     private MetricSchema? _liveSchema;
     private MetricSchema? _blockSchema;
 
-    public bool UseDeltas { get; set; }
-
     public void Reset()
     {
         _liveSchema = null;
@@ -43,5 +41,5 @@ internal sealed class SchemaAnnouncer(Action<SchemaAnnounced> send)
     }
 
     private void Send(MetricSchema schema, MetricSchema? known) =>
-        send(UseDeltas && known is not null ? SchemaDelta.Create(known, schema).ToProto() : schema.ToProto());
+        send(known is not null ? SchemaDelta.Create(known, schema).ToProto() : schema.ToProto());
 }

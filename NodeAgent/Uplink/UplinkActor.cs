@@ -193,14 +193,19 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
+        if (!accepted.SupportsSchemaDeltas)
+        {
+            var text = $"seed {accepted.SeedName} is too old for this agent; upgrade ClusterMonitor on that seed";
+            HandleHelloRefused(new HelloRefused { Reason = HelloRefusal.UnsupportedVersion, Text = text });
+            return;
+        }
+
         _seedClock.Update(accepted.ClockMs);
-        _schemaAnnouncer.UseDeltas = accepted.SupportsSchemaDeltas;
-        _outboxCursor.IsLegacySeed = !accepted.SupportsSchemaDeltas;
         ApplyBlockLength(accepted);
         if (_seed is not null && accepted.SeedIncarnation == _session.SeedIncarnation)
         {
             // The seed resends its acceptance to update the send window or to request a full sample.
-            if (_encoder.Reset(accepted.SupportsDeltas) is { } lastSent)
+            if (_encoder.Reset() is { } lastSent)
             {
                 _seed.Tell(EncodeLiveSample(lastSent), Self);
             }
@@ -234,7 +239,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         _schemaAnnouncer.Reset();
         _checkResultSender.Reset();
-        _encoder.Reset(accepted.SupportsDeltas);
+        _encoder.Reset();
         _lastAckTimestamp = _time.GetTimestamp(); // Restart the ack timeout.
         if (_state.LatestSample is { } latest)
         {

@@ -185,7 +185,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             return;
         }
 
-        // The embedded dashboard and seeds that run an older version set no owner.
+        // The embedded dashboard sets no owner.
         if (owner.Length == 0)
         {
             owner = Sender.Path.Address.ToString();

@@ -6,7 +6,7 @@ internal static class KubernetesListMerger
     /// <param name="namespaceName">The namespace to list, or an empty string for all objects.</param>
     public static WorkloadList Merge(IMessage[] responses, string namespaceName, int maxCount, long nowMs)
     {
-        // Older agents respond to an unknown kind with their containers.
+        // An invalid response of one agent must not fail the request.
         var lists = responses.OfType<WorkloadList>().Where(list => list.Workloads.All(line => line.Kubernetes is not null)).ToList();
         var lines = lists.SelectMany(list => list.Workloads).ToList();
         var namespaces = lines.Select(line => line.Kubernetes.Namespace).Where(name => name.Length > 0).Distinct();

@@ -123,6 +123,6 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         {
             T response => response,
             QueryRefused error => throw new QueryRefusedException(error),
-            _ => throw new UserError("another seed is too old to list what is muted; upgrade all seeds"),
+            var other => throw new InvalidOperationException($"Unexpected response {other.GetType().Name}."),
         };
 }

@@ -24,7 +24,7 @@ internal sealed class ProcessQueryHandler : ReceiveActor
         }
         catch (AskTimeoutException)
         {
-            return new QueryRefused { Text = "the agent did not respond; older agent versions do not support this request" };
+            return new QueryRefused { Text = "the agent did not respond" };
         }
     }
 

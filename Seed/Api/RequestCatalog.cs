@@ -82,8 +82,6 @@ internal static class RequestCatalog
             RequestTarget.Local,
             r => r.Replace ? new("check.replace-url", r.Check) { Check = r.Check } : null,
             NodeScopeRules.ApplyAsync),
-        Command<KeepRule>(Configure, RequestTarget.Local, r => new("rule.create", r.Name, r.Remark)),
-        Command<KeepReceiver>(Configure, RequestTarget.Local, r => new("receiver.create", r.Name)),
         Command<TestReceiver>(Configure, RequestTarget.Local, r => new("receiver.test", r.Name)),
         Query<ListReceiverTypes>(Read, RequestTarget.Local),
         Command<CreateJoinToken>(ManageNodes, RequestTarget.Local, CommandDescriptions.Describe),

@@ -221,12 +221,11 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
 
         // Clone the response because an in-process sender still owns the original.
         var list = received.Clone();
-        list.Total = Math.Max(list.Total, list.Workloads.Count); // Older agents omit the total.
         foreach (var workload in list.Workloads)
         {
             workload.Node = GetNodeName(node);
 
-            // Older agents do not redact credentials in job output.
+            // An agent cannot be trusted to have redacted the credentials in job output.
             workload.Output = Hocon.HiddenLogin.In(workload.Output);
         }
 

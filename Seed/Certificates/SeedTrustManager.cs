@@ -33,6 +33,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private readonly IssuingSeedClient _issuingSeed;
     private readonly LocalAddressCache _localAddresses;
     private readonly RejectionReporter _rejectionReporter;
+    private readonly OutdatedPeerGuard _outdatedPeers;
     private readonly Action<object> _publishDenial;
     private readonly ICancelable _pollTimer;
     private readonly ITimer _renewalTimer;
@@ -74,6 +75,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         _ephemeralPools = _registry.GetEphemeralPools();
         _localAddresses = new LocalAddressCache(time);
         _rejectionReporter = new RejectionReporter(time, refused => membership.Tell(refused, ActorRefs.NoSender));
+        _outdatedPeers = new OutdatedPeerGuard(problems, time);
         _issuingSeed = new IssuingSeedClient(system, folder);
         _authority = IsJoinedSeed(folder) ? null : CertificateAuthorityStore.LoadOrCreate(folder, time, LogInformation);
         var nodes = new NodeLookup(system.ActorSelection("/user/" + SeedPaths.Router));
@@ -104,6 +106,7 @@ internal sealed partial class SeedTrustManager : IDisposable
             problems.SetAndLog(SeedProblemKind.General, "certificate list", _lastError);
             _registrar.Flush();
             problems.Replace("rejected joins", rejections.GetProblems());
+            problems.Replace("outdated agents", _outdatedPeers.GetAgentProblems());
             RenewAfterClockJump(interval);
         }));
     }
@@ -236,7 +239,8 @@ internal sealed partial class SeedTrustManager : IDisposable
 
     private AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? recipient, object message)
     {
-        var denial = RolePolicy.Authorize(peer, recipient, message, Callers, ResolveDefinition, _publishDenial);
+        var denial = RolePolicy.Authorize(peer, recipient, message, Callers, ResolveDefinition, _publishDenial)
+            ?? _outdatedPeers.Authorize(peer, message);
         if (denial is not null)
         {
             _rejectionReporter.Add(peer.Name, peer.Description, denial.Reason);

@@ -2,7 +2,7 @@ using System.Buffers.Text;
 
 namespace ClusterMonitor.Seed.Clustering;
 
-/// <summary>Encodes the address of a client in the name of its proxy actor. Older seeds could not read a message envelope.</summary>
+/// <summary>Encodes the address of a client in the name of its proxy actor.</summary>
 internal static class ClientProxyName
 {
     private const string Prefix = "client";

@@ -7,10 +7,7 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 
 namespace ClusterMonitor.Seed.Configuration;
 
-/// <summary>
-/// Handles the setup.proto commands that add a rule, receiver or maintenance schedule, or test a receiver. Methods block the calling
-/// thread.
-/// </summary>
+/// <summary>Adds and removes maintenance schedules, and tests receivers. Methods block the calling thread.</summary>
 internal sealed class ConfigCommandHandler(
     ConfigService service,
     ReceiverRequestHandler receivers,
@@ -27,19 +24,6 @@ internal sealed class ConfigCommandHandler(
 
     private readonly Lock _lock = new();
 
-    public CommandSucceeded Save(KeepRule request, Caller caller)
-    {
-        var result = Create(RulesDocument.RulesKey, request.Name, request.Rule, caller);
-        return CreateResponse(
-            $"Added rule {request.Name}; the rule is now active"
-                + (HasEnabledReceiver() ? "" : ". Add a receiver to get notifications"),
-            result);
-    }
-
-    public CommandSucceeded Save(KeepReceiver request, Caller caller) => CreateResponse(
-        $"Added receiver {request.Name}; the receiver is now active",
-        Create(RulesDocument.ReceiversKey, request.Name, request.Receiver, caller));
-
     public CommandSucceeded Save(SaveMaintenance request, Caller caller)
     {
         if (request.Maintenance.Length == 0)
@@ -47,15 +31,28 @@ internal sealed class ConfigCommandHandler(
             return RemoveMaintenance(request, caller);
         }
 
-        var result = Create(RulesDocument.MaintenanceKey, request.Name, request.Maintenance, caller);
+        const string Kind = RulesDocument.MaintenanceKey;
+        if (service.Find(Kind, request.Name) is { Source: ConfigItemSource.Store })
+        {
+            throw new ConfigError(QueryRefusal.Conflict, $"{Kind}/{request.Name} already exists; choose a different name");
+        }
+
+        var put = new PutConfig
+        {
+            Kind = Kind,
+            Name = request.Name,
+            Body = request.Maintenance,
+            Precondition = new ConfigPrecondition { IfNoneMatch = { "*" } },
+        };
+        var result = service.Put(put, caller);
         var nowMs = channels.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var window = RuleSetReader.ReadMaintenance(request.Name, HoconReader.Read(result.Item.Body, request.Name))
             .ToProto(nowMs, subjects: []);
-        return CreateResponse(
-            $"Added maintenance {request.Name}" + (window.FromMs == 0 ? ", but the schedule has no upcoming window"
-                : window.FromMs <= nowMs ? $"; the current window ends at {TimestampFormat.Format(window.ToMs)} UTC"
-                : $"; the next window is from {TimestampFormat.Format(window.FromMs)} to {TimestampFormat.Format(window.ToMs)} UTC"),
-            result);
+        var next = window.FromMs == 0 ? ", but the schedule has no upcoming window"
+            : window.FromMs <= nowMs ? $"; the current window ends at {TimestampFormat.Format(window.ToMs)} UTC"
+            : $"; the next window is from {TimestampFormat.Format(window.FromMs)} to {TimestampFormat.Format(window.ToMs)} UTC";
+        var warnings = string.Concat(result.Warnings.Select(warning => $". Warning: {warning}"));
+        return new CommandSucceeded { Text = $"Added maintenance {request.Name}{next}{warnings}" };
     }
 
     /// <param name="onTested">Receives the recipients that were reached, unless the test used settings that are not saved.</param>
@@ -115,27 +112,13 @@ internal sealed class ConfigCommandHandler(
         .SelectMany(field => field.Choices)
         .First(choice => choice.Value == suggestion.Value).Label;
 
-    private static CommandSucceeded CreateResponse(string text, ConfigResult result) =>
-        new() { Text = text + string.Concat(result.Warnings.Select(warning => $". Warning: {warning}")) };
-
-    /// <summary>Adds an entry. These commands never replace an existing entry, but they can override a default rule.</summary>
-    private ConfigResult Create(string kind, string name, string body, Caller caller)
-    {
-        var current = service.Find(kind, name);
-        var precondition = current is { Source: ConfigItemSource.Default }
-            ? new ConfigPrecondition { IfMatch = { current.Revision } }
-            : new ConfigPrecondition { IfNoneMatch = { "*" } };
-        return WithLegacyErrors(
-            () => service.Put(new PutConfig { Kind = kind, Name = name, Body = body, Precondition = precondition }, caller));
-    }
-
     private CommandSucceeded RemoveMaintenance(SaveMaintenance request, Caller caller)
     {
         const string Kind = RulesDocument.MaintenanceKey;
         var isInFile = service.Find(Kind, request.Name) is { Source: ConfigItemSource.File };
         if (!isInFile || config.Current.Find(Kind, request.Name) is not null)
         {
-            WithLegacyErrors(() => service.Delete(new DeleteConfig { Kind = Kind, Name = request.Name }, caller));
+            service.Delete(new DeleteConfig { Kind = Kind, Name = request.Name }, caller);
         }
 
         if (isInFile)
@@ -154,22 +137,4 @@ internal sealed class ConfigCommandHandler(
                 + "Run `clustermonitor maintenance list` to list the affected nodes, or `clustermonitor maintenance end NODES` to end it",
         };
     }
-
-    /// <summary>
-    /// For compatibility, <c>POST /api/v1/maintenance</c> returns status code 400 for a duplicate or unknown name.
-    /// </summary>
-    private static ConfigResult WithLegacyErrors(Func<ConfigResult> change)
-    {
-        try
-        {
-            return change();
-        }
-        catch (ConfigError e) when (e.Reason is QueryRefusal.NotFound or QueryRefusal.Conflict or QueryRefusal.PreconditionFailed)
-        {
-            throw new ConfigError(QueryRefusal.Unspecified, e.Message, e);
-        }
-    }
-
-    private bool HasEnabledReceiver() =>
-        service.List(RulesDocument.ReceiversKey).Items.Any(item => HoconReader.Read(item.Body, item.Name).IsEnabled());
 }

@@ -330,6 +330,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         var fields = body ?? HoconObject.Empty;
         try
         {
+            FormerKeys.Reject(fields, [kind.Name, name]);
             var prepared = kind.Prepare(name, body, snapshot, caller);
             return prepared with
             {
@@ -437,7 +438,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
                 Item = item,
                 Created = previous is null && item is not null,
                 IsToggled = previous is not null && IsToggled(previousBody, ReadStored(kind, name, updated)),
-                Warnings = { store.PeerWarning is { Length: > 0 } warning ? [.. prepared.Warnings, warning] : prepared.Warnings },
+                Warnings = { prepared.Warnings },
                 FieldWarnings = { prepared.FieldWarnings },
                 GeneratedSecret = isDryRun ? "" : prepared.GeneratedSecret ?? "",
             };

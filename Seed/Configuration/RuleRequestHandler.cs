@@ -68,15 +68,6 @@ internal sealed class RuleRequestHandler(ICanTell router)
         return result;
     }
 
-    public async Task<IMessage> AddWarningsAsync(KeepRule request, CommandSucceeded result)
-    {
-        var warnings = await GetWarningsAsync(request.Name, request.Rule).ConfigureAwait(false);
-        return new CommandSucceeded(result)
-        {
-            Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning.Text}")),
-        };
-    }
-
     private static ConfigItem Describe(ConfigItem item, RuleStatus? status)
     {
         var described = new ConfigItem(AdjustDefaults(RulesDocument.RulesKey, item)) { RuleStatus = status };
@@ -105,7 +96,7 @@ internal sealed class RuleRequestHandler(ICanTell router)
         {
             return item.Source == ConfigItemSource.Default
                 ? DefaultRules.RuleSet.Find(item.Name)
-                : StoredRuleReader.ReadRule(item.Name, ReadBody(item.Name, item.Body).WithoutEnabledKey()).Rule;
+                : StoredRuleReader.ReadRule(item.Name, HoconReader.Read(item.Body, item.Name).WithoutEnabledKey()).Rule;
         }
         catch (HoconException)
         {
@@ -113,13 +104,10 @@ internal sealed class RuleRequestHandler(ICanTell router)
         }
     }
 
-    private static HoconObject ReadBody(string name, string body) =>
-        LegacyKeyMap.RulesFile.Upgrade(HoconReader.Read(body, name), [RulesDocument.RulesKey, name]);
-
     /// <summary>Returns a warning if no node reports the metric of a valid rule.</summary>
     private async Task<List<FieldWarning>> GetWarningsAsync(string name, string body)
     {
-        var block = ReadBody(name, body);
+        var block = HoconReader.Read(body, name);
         if (StoredRuleReader.ReadRule(name, block).Rule is not { } rule || RuleStatusReader.CreateValidationQuery([rule]) is not { } query)
         {
             return [];
@@ -131,8 +119,7 @@ internal sealed class RuleRequestHandler(ICanTell router)
             return [new() { Text = $"cannot verify that a node reports the metrics of the rule: {(response as QueryRefused)?.Text}" }];
         }
 
-        // A primary seed with an earlier version sends only the text.
-        return [.. statuses.Rules.Values.Where(s => s.Warning.Length > 0).Select(s => s.FieldWarning ?? new() { Text = s.Warning })];
+        return [.. statuses.Rules.Values.Select(status => status.FieldWarning).OfType<FieldWarning>()];
     }
 
     private async Task<IMessage> AskAsync(IMessage query)

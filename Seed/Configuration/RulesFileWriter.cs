@@ -18,8 +18,6 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         string BuildText()
         {
             EnsureNameAvailable(section, name);
-
-            // Legacy keys are not upgraded: after a downgrade, the previous release would reject the whole file.
             var fields = FormatIndented(block);
             return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} {{\n{fields}}}\n";
         }

@@ -16,7 +16,6 @@ internal sealed record SeedIdentity(string Name, string Address, string Version,
 
     public SeedInfo ToInfo(int dashboardCount) => new()
     {
-        SupportsConfig = true,
         MeshDisabled = !IsMeshEnabled(),
         Name = Name,
         Address = Address,

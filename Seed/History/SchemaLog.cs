@@ -76,13 +76,13 @@ internal sealed class SchemaLog
         : _chains.SelectMany(chain => chain.GetSchemas(predicate)).Aggregate(new SchemaLog(_pool), (log, schema) => log.Add(schema));
 
     /// <summary>Returns the selected schemas, oldest first. The recipient must already have all others.</summary>
-    public IEnumerable<SchemaAnnounced> ToProto(bool useDeltas, Func<ulong, bool> predicate)
+    public IEnumerable<SchemaAnnounced> ToProto(Func<ulong, bool> predicate)
     {
         foreach (var hash in Hashes.Where(predicate))
         {
             var (chain, position) = Locate(hash)!.Value;
             var delta = position == 0 ? chain.Link : chain.Deltas[position - 1];
-            yield return useDeltas && delta is not null ? delta.ToProto() : chain.GetSchema(position).ToProto();
+            yield return delta?.ToProto() ?? chain.GetSchema(position).ToProto();
         }
     }
 }

@@ -37,17 +37,14 @@ internal static partial class WebAssets
             {
                 var page = Path.GetFileNameWithoutExtension(name);
                 var handler = CreateHandler(name, () => RenderPage(files, page));
-                foreach (var path in GetPagePaths(page))
+                var endpoint = app.MapGet(page == "nodes" ? "/" : $"/{page}", handler);
+                if (page == WallPage)
                 {
-                    var endpoint = app.MapGet(path, handler);
-                    if (page == WallPage)
-                    {
-                        endpoint.WithMetadata(new AllowAnonymousMetadata());
-                    }
-                    else
-                    {
-                        endpoint.RequirePermission(Permission.Read);
-                    }
+                    endpoint.WithMetadata(new AllowAnonymousMetadata());
+                }
+                else
+                {
+                    endpoint.RequirePermission(Permission.Read);
                 }
             }
             else
@@ -59,16 +56,6 @@ internal static partial class WebAssets
             }
         }
     }
-
-    private static string[] GetPagePaths(string page) => page switch
-    {
-        "nodes" => ["/"],
-
-        // Keep /services and /compare as aliases for backward compatibility.
-        "checks" => ["/checks", "/services"],
-        "explorer" => ["/explorer", "/compare"],
-        _ => ["/" + page],
-    };
 
     /// <param name="files">The resource names, keyed by path.</param>
     private static byte[] RenderPage(Dictionary<string, string> files, string page)

@@ -18,10 +18,6 @@ internal static class AlertsCommand
             await using var link = SeedLink.Open(run);
             var search = run.Arguments.GetValue(filterOption) ?? "";
             var (alerts, omittedCount, currentFrame) = await QueryAlertsAsync(link, range, search).ConfigureAwait(false);
-
-            // Seeds before version 0.3 ignore the filter.
-            var filter = new AlertFilter("", search);
-            alerts.RemoveAll(alert => !filter.Matches(alert));
             if (alerts.Count == 0 && AlertFilter.FindError(search) is { } error)
             {
                 throw new UsageError($"invalid --filter: {error}");

@@ -24,11 +24,6 @@ internal static class KubernetesCommand
             };
             await using var link = SeedLink.Open(run);
             var list = await link.AskAsync<WorkloadList>(query).ConfigureAwait(false);
-            if (list.Workloads.Any(line => line.Kubernetes is null))
-            {
-                throw new UserError(KubernetesObjects.UnsupportedMessage);
-            }
-
             if (run.Arguments.GetValue(json))
             {
                 JsonLinesOutput.Write(run, new KubernetesDto(list).Workloads);

@@ -135,6 +135,6 @@ internal static class MetricListCommand
     private static string FormatValue(MetricDescriptorProto metric, double value)
     {
         var unit = metric.Kind == MetricKindProto.MetricKindCounter ? $"{metric.Unit}/s" : metric.Unit;
-        return double.IsNaN(value) ? "-" : Quantity.Say(value, KnownMetric.GetFormatUnit(metric.Name, unit));
+        return double.IsNaN(value) ? "-" : Quantity.Format(value, KnownMetric.GetFormatUnit(metric.Name, unit));
     }
 }

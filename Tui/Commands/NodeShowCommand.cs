@@ -129,6 +129,6 @@ internal static class NodeShowCommand
             output.RemainingLines,
             "file systems");
 
-        static string FormatSize(double bytes) => double.IsFinite(bytes) ? Quantity.Say(bytes, "By") : "-";
+        static string FormatSize(double bytes) => double.IsFinite(bytes) ? Quantity.Format(bytes, "By") : "-";
     }
 }

@@ -1,3 +1,5 @@
+using ClusterMonitor.Hosting.Links;
+
 namespace ClusterMonitor.Tui.Connection;
 
 /// <summary>
@@ -71,6 +73,12 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         if (handshake.Response is not DashboardWelcome welcome)
         {
             OnConnectionLost(handshake.Response);
+            return;
+        }
+
+        if (MinimumVersion.Seed.GetRefusal(welcome.Seed.Name, welcome.Seed.Version) is { } refusal)
+        {
+            OnConnectionLost(new QueryRefused { Text = refusal });
             return;
         }
 

@@ -86,10 +86,10 @@ internal sealed class CheckForm : EntryForm
     private static FormMessage Describe(CheckTestResult result)
     {
         var passed = result.Locations.Count(location => location.Result == LocationResult.Passed);
-        var summary = $"Passed from {passed} of {Quantity.Say(result.Locations.Count, "{location}")}. Not saved yet.";
+        var summary = $"Passed from {passed} of {Quantity.Format(result.Locations.Count, "{location}")}. Not saved yet.";
         var lines = result.Locations.OrderBy(location => location.Result == LocationResult.Passed).Select(location =>
         {
-            var duration = location.Last?.Phases is { TotalUs: > 0 } phases ? $" in {Quantity.Say(phases.TotalUs / 1e6, "s")}" : "";
+            var duration = location.Last?.Phases is { TotalUs: > 0 } phases ? $" in {Quantity.Format(phases.TotalUs / 1e6, "s")}" : "";
             var details = string.Join("  ", new[] { location.Last?.Reason, location.Last?.Warning?.Text }.Distinct()).Trim();
             return $"{location.Node}: {CheckTableWriter.FormatResult(location.Result)}{duration}  {details}";
         });

@@ -40,8 +40,6 @@ internal sealed class ReceiverForm : EntryForm
 
     protected override string SuggestName() => TypeField.Text;
 
-    protected override IMessage CreateLegacyRequest(string body) => new KeepReceiver { Name = Name, Receiver = body };
-
     protected override HoconObject CreateBody(Func<FormField, bool> isOmitted)
     {
         var body = base.CreateBody(isOmitted).WithValue(["type"], FieldText.Quote(TypeField.Text));

@@ -161,8 +161,6 @@ internal sealed class RuleForm : EntryForm
 
     protected override EntryForm Recreate(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo> catalog) => new RuleForm(item, catalog);
 
-    protected override IMessage CreateLegacyRequest(string body) => new KeepRule { Name = Name, Rule = body, Remark = Message.Text };
-
     protected override string SuggestName()
     {
         var subject = Settings.GetText(TypeField.Text);

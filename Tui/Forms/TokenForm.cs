@@ -120,7 +120,7 @@ internal sealed class TokenForm : Form
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        if (_isLocalOnly && _listener is null && state.LiveFleet.Seed.SupportsConfig)
+        if (_isLocalOnly && _listener is null)
         {
             var request = new GetConfig { Kind = EnrollmentCommands.ListenersKind, Name = EnrollmentCommands.RemoteAgents };
             yield return new SeedRequest("remote agents", request, response =>
@@ -160,7 +160,7 @@ internal sealed class TokenForm : Form
 
     /// <summary>Returns what to do instead if this form cannot allow remote connections, or null if it can.</summary>
     private string? GetRemoteAccessBlocker(AppState state) =>
-        !state.LiveFleet.Seed.SupportsConfig || _listener?.Source == ConfigItemSource.File ? "restart the seed with --host 0.0.0.0"
+        _listener?.Source == ConfigItemSource.File ? "restart the seed with --host 0.0.0.0"
         : state.IsAdmin == false ? "ask an admin to allow remote agents"
         : null;
 

@@ -11,7 +11,6 @@ internal sealed class ThemeCatalog
     private const string ConfigKey = "monitor.dashboard.themes";
     private const string ThemeKey = "monitor.dashboard.theme";
     private const string ColorBlindThemeName = "color-blind";
-    private const string LegacyColorBlindThemeName = "colour-blind";
 
     private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes =
         ImmutableSortedDictionary<string, ThemeColors>.Empty
@@ -66,7 +65,7 @@ internal sealed class ThemeCatalog
             };
         }
 
-        if (!_themes.TryGetValue(ResolveName(name), out var colors))
+        if (!_themes.TryGetValue(name, out var colors))
         {
             return null;
         }
@@ -77,20 +76,17 @@ internal sealed class ThemeCatalog
 
     /// <exception cref="UserError">The configured theme does not exist.</exception>
     public string GetConfiguredName(MonitorSettings settings) =>
-        ResolveName(settings.GetString(ThemeKey)) is var name && Names.Contains(name) ? name : settings.GetChoice(ThemeKey, [.. Names]);
+        settings.GetString(ThemeKey) is var name && Names.Contains(name) ? name : settings.GetChoice(ThemeKey, [.. Names]);
 
-    /// <summary>Translates a legacy theme name, unless a custom theme has that name.</summary>
-    public string ResolveName(string name) => ResolveName(name, _themes);
-
-    private static string ResolveName(string name, ImmutableSortedDictionary<string, ThemeColors> themes) =>
-        name == LegacyColorBlindThemeName && !themes.ContainsKey(name) ? ColorBlindThemeName : name;
+    /// <summary>Translates the name that earlier releases saved in the preferences, unless a custom theme has that name.</summary>
+    public string ResolveSavedName(string name) => name == "colour-blind" && !_themes.ContainsKey(name) ? ColorBlindThemeName : name;
 
     private static ThemeColors ParseTheme(string name, HoconObject config, ImmutableSortedDictionary<string, ThemeColors> themes)
     {
         var colors = ThemeColors.Dark;
         if (config.TryGet("extends", out var baseTheme))
         {
-            colors = baseTheme is HoconScalar { Text: var baseName } && themes.TryGetValue(ResolveName(baseName, themes), out var found)
+            colors = baseTheme is HoconScalar { Text: var baseName } && themes.TryGetValue(baseName, out var found)
                 ? found
                 : throw CreateInvalidValueError(baseTheme, $"{name}.extends", $"one of {string.Join(", ", themes.Keys)}");
         }
@@ -128,7 +124,7 @@ internal sealed class ThemeCatalog
 
     private static UserError CreateInvalidValueError(HoconValue value, string key, string expected) =>
         new($"{value.Origin}: invalid value {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)} for "
-            + $"{value.Origin.OriginalPath ?? $"{ConfigKey}.{key}"}; expected {expected}")
+            + $"{ConfigKey}.{key}; expected {expected}")
         {
             ExitCode = ExitCodes.Usage,
         };

@@ -185,7 +185,7 @@ internal sealed class AppState
             })
         { IsRequired = true, IsPaused = IsFramePending, Interval = CoalesceInterval };
         yield return Alerts.CreateRequest();
-        if (IsAdmin is null && IsOperator && LiveFleet.Seed.SupportsConfig)
+        if (IsAdmin is null && IsOperator)
         {
             yield return new SeedRequest("role", new ListConfigKinds(), response =>
                 IsAdmin = (response as ConfigKindList)?.Kinds.Any(kind => kind is { Name: "users", Writable: true }))
@@ -282,12 +282,12 @@ internal sealed class AppState
 
     public bool TrySetTheme(string name)
     {
-        if (!Themes.Names.Contains(Themes.ResolveName(name)))
+        if (!Themes.Names.Contains(name))
         {
             return false;
         }
 
-        ThemeName = Themes.ResolveName(name);
+        ThemeName = name;
         UpdateTheme();
         return true;
     }
@@ -319,7 +319,7 @@ internal sealed class AppState
     /// <summary>Restores the preferences of the previous session, ignoring values that are no longer valid.</summary>
     public void RestorePreferences(Preferences preferences)
     {
-        TrySetTheme(preferences.Theme);
+        TrySetTheme(Themes.ResolveSavedName(preferences.Theme));
         if (preferences.Columns.Length > 0)
         {
             Nodes.Columns = [.. preferences.Columns.Split('\n').Select(name => NodeColumn.Parse(name, out _)).OfType<NodeColumn>()];

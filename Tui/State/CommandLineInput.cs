@@ -12,25 +12,6 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
     private const int MaxSuggestions = 200;
     private const int MaxHistoryLength = 100;
 
-    /// <summary>The command names of earlier releases, mapped to the current names. Legacy names are never suggested.</summary>
-    private static readonly Dictionary<string, string> LegacyNames = new(StringComparer.Ordinal)
-    {
-        ["act"] = "action",
-        ["add-a-machine"] = "add-node",
-        ["all-of-the-message"] = "ack-group",
-        ["by"] = "rank",
-        ["copy"] = "duplicate",
-        ["down"] = "move-down",
-        ["filter-a-log"] = "filter-log",
-        ["new-alert"] = "new-rule",
-        ["node-then"] = "node-history",
-        ["silence"] = "mute",
-        ["unsilence"] = "unmute",
-        ["up"] = "move-up",
-        ["warn-me"] = "new-rule",
-        ["why-this-state"] = "state-details",
-    };
-
     private readonly Prompt _prompt = new(":", "node, check, application, rule, view or command; Tab to complete");
     private readonly List<string> _history = [];
     private readonly NameFinder _finder = new();
@@ -162,8 +143,7 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
         var (name, arguments) = Split(text);
         var available = getCommands(state);
         var first = _suggestions.FirstOrDefault();
-        var command = available.FirstOrDefault(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
-            ?? available.FirstOrDefault(c => c.Name == LegacyNames.GetValueOrDefault(name));
+        var command = available.FirstOrDefault(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
         if (command is null && !(first.Open is not null && first.Text.Equals(text, StringComparison.OrdinalIgnoreCase)))
         {
             command = available.Where(c => c.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only]

@@ -149,12 +149,6 @@ internal abstract class Form
         return invalid.Count > 0;
     }
 
-    /// <summary>Creates the request that adds a configuration entry, or returns null if the seed is too old to support it.</summary>
-    protected static IMessage? CreateAddRequest(AppState state, string kind, string name, string body) =>
-        state.LiveFleet.Seed.SupportsConfig
-            ? new PutConfig { Kind = kind, Name = name, Body = body, Precondition = new ConfigPrecondition { IfNoneMatch = { "*" } } }
-            : null;
-
     private static FormMessage DescribeErrors(List<FormField> invalid) => invalid.Count == 0
         ? new FormMessage("")
         : new FormMessage($"{FieldErrorsPrefix}{string.Join(", ", invalid.Select(field => field.Label.Trim()))}", false);

@@ -41,7 +41,7 @@ internal sealed class NameFinder
             yield return CreateRequest($"check names {page}", new ChecksPull { After = page }, r => LoadChecks(r as ChecksFrame, page));
         }
 
-        if (!_areRulesLoaded && state.LiveFleet.Seed.SupportsConfig)
+        if (!_areRulesLoaded)
         {
             yield return CreateRequest("rule names", new ListConfig { Kind = "rules" }, r => LoadRules(r as ConfigList));
         }

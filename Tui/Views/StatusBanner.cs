@@ -11,7 +11,7 @@ internal static class StatusBanner
             { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Error),
             { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warning),
             { LiveFleet.Seed.FramesShed: > 0 } =>
-                ($"{Quantity.Say(state.LiveFleet.Seed.FramesShed, "{sample}")} dropped in the last minute: "
+                ($"{Quantity.Format(state.LiveFleet.Seed.FramesShed, "{sample}")} dropped in the last minute: "
                     + $"an agent exceeded its rate limit", theme.Warning),
             { LiveFleet: { IsLoaded: true, Status: null }, View.Name: "nodes" } =>
                 ("upgrade the seed to see problems and the order of urgency", theme.Warning),

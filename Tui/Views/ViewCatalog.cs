@@ -26,7 +26,7 @@ internal sealed record ViewEntry(string Name, string Description, Func<IView> Cr
     /// <summary>Gets the text of the view's sub-tab.</summary>
     public string Label { get; init; } = Name;
 
-    /// <summary>Gets another name that commands accept, such as the name in an earlier release.</summary>
+    /// <summary>Gets another name that commands accept.</summary>
     public string? Alias { get; init; }
 
     /// <summary>Gets a predicate that hides the tab if it cannot be used. If opened by name, the view explains why.</summary>
@@ -84,10 +84,7 @@ internal static class ViewCatalog
         ]),
         new('5', "metrics",
         [
-            new("explorer", "chart any metric across nodes", static () => new ExplorerView(), 'v', IsKeyGlobal: false)
-            {
-                Alias = "compare",
-            },
+            new("explorer", "chart any metric across nodes", static () => new ExplorerView(), 'v', IsKeyGlobal: false),
             new("top", "nodes ranked by a metric", static () => new TopView()),
         ]),
         new('6', "boards", [new("boards", "saved pages of charts", static () => new BoardsView())]),

@@ -90,8 +90,8 @@ internal sealed class InProcessSeed
         foreach (var id in nodeIds)
         {
             var nodes = Nodes;
-            var agent = _system.ActorOf(Props.Create(() => new FakeAgent(nodes)));
-            await agent.Ask<string>(new NodeHello { NodeId = id, Name = id, Incarnation = 7, Schema = schema.ToProto() }, Timeout);
+            var agent = _system.ActorOf(Props.Create(() => new FakeAgent(nodes, schema)));
+            await agent.Ask<string>(new NodeHello { NodeId = id, Name = id, Incarnation = 7 }, Timeout);
             _agents.Add(agent);
 
             // Blocks are ignored until the journal has been recovered, and these agents do not resend them.
@@ -121,7 +121,7 @@ internal sealed class InProcessSeed
         private IActorRef _aggregate = ActorRefs.Nobody;
         private long _lastSequence;
 
-        public FakeAgent(ICanTell nodes)
+        public FakeAgent(ICanTell nodes, MetricSchema schema)
         {
             Receive<NodeHello>(hello =>
             {
@@ -131,6 +131,7 @@ internal sealed class InProcessSeed
             Receive<HelloAccepted>(_ =>
             {
                 _aggregate = Sender;
+                _aggregate.Tell(schema.ToProto(), Self);
                 _replyTo.Tell("joined", Self);
             });
             Receive<AgentBatch>(batch =>

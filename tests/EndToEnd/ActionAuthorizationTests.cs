@@ -35,7 +35,7 @@ public sealed class ActionAuthorizationTests : IAsyncLifetime
         await using var machine = await StartMachineAsync();
         Assert.Equal("hello\n", (await RunActionAsync()).GetOutputOrThrow());
 
-        await machine.RunAsync(@"printf '\nmonitor.agent.deeds.restart = [web' >/given/agent.conf");
+        await machine.RunAsync(@"printf '\nmonitor.agent.actions.restart = [web' >/given/agent.conf");
 
         var result = await RunActionAsync();
         Assert.True(result.Error.Contains("/given/agent.conf:2", StringComparison.Ordinal), result.Error);

@@ -55,7 +55,7 @@ public sealed class ActionTests : WebUiTestBase
 
         // With a longer wait, the manual restart above would count as the remediation attempt.
         await WriteConfigAsync(
-            "rules.conf", "rules { service-down { for = 0s, repair = restart web.service, repair-wait = 1s }, read.state = up }");
+            "rules.conf", "rules { service-down { for = 0s, remediate = restart web.service, remediate-wait = 1s }, read.state = up }");
         await Wait.ForAsync("the rules are reloaded", () => GetAlertsAsync(), all => all.Any(a => GetString(a, "rule") == "read"));
         await machine.RunAsync("systemctl kill --signal STOP web");
         await Wait.ForAsync(
@@ -125,7 +125,7 @@ public sealed class ActionTests : WebUiTestBase
     {
         await Fleet.StartHostedSeedAsync("--no-agent");
         await using var machine = await SystemdContainer.JoinAsync(Fleet, Node, """
-            start = [crashes], log = [talks], end = on
+            start = [crashes], log = [talks], kill = on
             run {
               daemon { command = "sleep 1000 & id -un; read nothing; printf '\\033[2Jdone'", user = nobody }
               endless { command = "sleep 1001 & sleep 1002", user = nobody, timeout = 1s }

@@ -100,12 +100,12 @@ public sealed class AlertsPageTests : WebUiTestBase
         await WaitForTextAsync("dialog .error", "must be a duration such as 30m or 2h");
         await FillAsync(("for", "3d"));
         await SaveAsync();
-        await WaitForTextAsync("#silences", "moving <b>the</b> rack (ann)");
+        await WaitForTextAsync("#muted", "moving <b>the</b> rack (ann)");
         await WaitForTextAsync("#alerts", "Muted until");
         await WaitForTextAsync("#alerts", "Not sent: muted by ann");
         await AssertNoOverflowAsync(360, 640, 800, 1100);
-        await ClickAsync("#silences [aria-label^='Edit mute'] + button");
-        await WaitForExpressionAsync("!document.querySelector('#silences').innerText.includes('rack')");
+        await ClickAsync("#muted [aria-label^='Edit mute'] + button");
+        await WaitForExpressionAsync("!document.querySelector('#muted').innerText.includes('rack')");
 
         await ClickButtonAsync("Mute matching alerts");
         await FillAsync(("node", "typo"));

@@ -32,7 +32,7 @@ public sealed class BackupTests
             }
             """,
             $$"""shop { tcp = "127.0.0.1:{{fleet.Port}}", every = 1s }""",
-            $$"""monitor.seed.web { port = {{webPort}}, public { enabled = on, groups { Shop { Orders { check = shop } } } } }""",
+            $$"""monitor.seed.web { port = {{webPort}}, status-page { enabled = on, groups { Shop { Orders { check = shop } } } } }""",
             "open sesame",
             "pem",
         ];

@@ -63,13 +63,13 @@ public sealed class BrowserTests : WebUiTestBase
         await WaitForLiveUpdateAsync();
         await VerifyPageAsync();
 
-        await NavigateAsync("node?name=b&range=300");
+        await NavigateAsync("node?name=b&range=5m");
         await WaitForTextAsync(".legend output", "%");
         await WaitForTextAsync("#facts", "Member state");
         await VerifyPageAsync();
 
         // The top nodes view and the explorer keep their state in the URL.
-        await NavigateAsync("top?range=300&metric=system.memory.utilization");
+        await NavigateAsync("top?range=5m&metric=system.memory.utilization");
         await WaitForExpressionAsync("document.querySelectorAll('tbody tr').length === 2");
         await WaitForTextAsync("h1", "Memory");
         await VerifyPageAsync();

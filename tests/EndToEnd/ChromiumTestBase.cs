@@ -40,7 +40,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
     {
         _configPath = Path.Combine(Fleet.Folder, "seed.conf");
         await File.WriteAllTextAsync(_configPath, $$"""
-            monitor.seed.web { {{webConfig}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }
+            monitor.seed.web { {{webConfig}}, status-page { enabled = on, groups { Shop { Website = "rack=a5" } } } }
             {{otherConfig}}
             """);
 

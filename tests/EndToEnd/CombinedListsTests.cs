@@ -17,11 +17,11 @@ public sealed class CombinedListsTests : WebUiTestBase
         await NavigateAsync("alerts");
         foreach (var text in new[] { "new tapes", "when resumed", "off for db-1", "the route has no receiver" })
         {
-            await WaitForTextAsync("#silences", text);
+            await WaitForTextAsync("#muted", text);
         }
 
         await ClickAsync("[aria-label='Unmute rule cpu-sustained']");
-        await WaitForExpressionAsync("!document.querySelector('#silences').innerText.includes('cpu-sustained')");
+        await WaitForExpressionAsync("!document.querySelector('#muted').innerText.includes('cpu-sustained')");
 
         // The alert shows that an agent is ready to run checks.
         await WaitForTextAsync("#alerts", "is down");
@@ -68,9 +68,9 @@ public sealed class CombinedListsTests : WebUiTestBase
         await SendAsync("POST", "nodes/db/maintenance", """{"for": "2h"}""");
         await NavigateAsync("alerts");
         await ClickAsync("[aria-label='Unmute check db']");
-        await WaitForExpressionAsync("!document.querySelector('#silences').innerText.includes('check db')");
+        await WaitForExpressionAsync("!document.querySelector('#muted').innerText.includes('check db')");
         await ClickAsync("[aria-label='Unmute node db']");
-        await WaitForTextAsync("#silences", "Nothing is muted");
+        await WaitForTextAsync("#muted", "Nothing is muted");
 
         await Page.EvaluateExpressionAsync("document.querySelector('#open-search').click()");
         await WaitForExpressionAsync("document.querySelector('dialog.search')");

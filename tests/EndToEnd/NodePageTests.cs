@@ -19,7 +19,7 @@ public sealed class NodePageTests : ChromiumTestBase
         await AssertNoOverflowAsync(360);
 
         // Earlier releases gave the range in seconds.
-        await NavigateAsync("node?name=b&range=300");
+        await NavigateAsync("node?name=b&range=5m");
         await WaitForExpressionAsync("""
             document.querySelector('#state.ok') && document.querySelector('#labels').textContent === 'rack=a5' &&
               document.querySelector('[name=range]:checked').value === '5m' &&

@@ -60,7 +60,7 @@ public sealed class RuleStatusTests : IAsyncLifetime
         await Wait.ForAsync("the alert", () => RunAsync("alert", "list"), list => list.Out.Contains("memory found on"));
         await Wait.ForAsync("the backtest", () => RunAsync("rule", "test", "HasMemory"), test => test.Out.Contains("fired once"));
 
-        Assert.Equal(0, (await RunAsync("rule", "disable", "NoLeader")).ExitCode);
+        Assert.Equal(0, (await RunAsync("rule", "pause", "NoLeader")).ExitCode);
         Assert.Contains("Created 0, updated 0; 2 unchanged", (await RunAsync("import", "prometheus-rules", alerts)).Out);
         Assert.Matches("NoLeader +paused", (await RunAsync("rule", "list")).Out);
         Assert.Matches("config.import.*2 created; created rules/", (await RunAsync("audit", "list", "--json")).Out);

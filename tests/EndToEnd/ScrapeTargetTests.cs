@@ -64,7 +64,7 @@ public sealed class ScrapeTargetTests : WebUiTestBase
 
         await RunAsync("application", "edit", "shop", "enabled=off");
         await NavigateAsync("alerts");
-        await WaitForTextAsync("#silences", "application shop");
+        await WaitForTextAsync("#muted", "application shop");
         await ClickButtonAsync("Unmute");
         await WaitForListAsync("shop +ok +1 of 1");
         await NavigateAsync("settings#targets");

@@ -51,7 +51,7 @@ internal sealed class SystemdContainer : IAsyncDisposable
 
     /// <summary>Overwrites <c>agent.conf</c> with the specified action policy.</summary>
     public Task WriteActionPolicyAsync(string actionsConfig, string helperTasks = "off") => File.WriteAllTextAsync(
-        Path.Combine(_folder, "agent.conf"), $"monitor.agent {{ helper = {helperTasks}, deeds {{\n{actionsConfig}\n}} }}");
+        Path.Combine(_folder, "agent.conf"), $"monitor.agent {{ helper = {helperTasks}, actions {{\n{actionsConfig}\n}} }}");
 
     /// <summary>Creates a systemd service unit and starts it.</summary>
     public Task StartServiceAsync(string name, string unitSettings) => RunAsync($"""

@@ -51,7 +51,8 @@ public sealed class MonitorSerializerTests
     public static TheoryData<string> FixtureManifests => [.. Directory
         .GetFiles(WireFixtureDirectory, "*.bin")
         .Select(f => Path.GetFileNameWithoutExtension(f))
-        .Where(n => n.All(char.IsAsciiLetterOrDigit))];
+        .Where(n => n.All(char.IsAsciiLetterOrDigit))
+        .Except(MonitorSerializer.Retired)];
 
     private static string WireFixtureDirectory => Path.Combine(AppContext.BaseDirectory, "Fixtures", "wire");
 

@@ -22,7 +22,7 @@ public sealed class QuantityTests
     [InlineData(0.42, "", "0.42")]
     [InlineData(double.NaN, "1", "?")]
     public void Formats_a_value_with_its_unit(double value, string unit, string expected) =>
-        Assert.Equal(expected, Quantity.Say(value, unit));
+        Assert.Equal(expected, Quantity.Format(value, unit));
 
     [Theory]
     [InlineData(0.912, "1", "91%")]

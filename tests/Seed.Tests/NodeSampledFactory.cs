@@ -15,10 +15,10 @@ internal static class NodeSampledFactory
 
     /// <summary>Creates a message with the fields that the alerts actor reads.</summary>
     public static NodeSampleReceived Create(
-        string nodeId, MetricSchema schema, Sample sample, IReadOnlyList<string> failedCollectors, long atMs) =>
+        string nodeId, MetricSchema schema, Sample sample, IReadOnlyList<CollectorError> errors, long atMs) =>
             new(nodeId, 1, schema, sample, new NodeSummary())
             {
                 ReceivedAtMs = atMs,
-                CollectorErrors = CollectorErrorReader.Read([], failedCollectors, schema),
+                CollectorErrors = errors,
             };
 }

@@ -321,14 +321,14 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         _configuredDevices = _engine.GetConfiguredDevices(names);
         _dependencies.Alerts.Tell(_configuredChecks, Self);
         _dependencies.Membership.Tell(_configuredDevices, Self);
-        ReportStoredCheckWarnings(_config.Warnings);
+        ReportWarnings(_config.Warnings);
         _dependencies.Problems.Replace(SeedPaths.Checks, SeedProblem.FromConfig(_config.Problems));
         _engine.IncrementVersion();
         _haveStatesChanged = true;
         OnTick();
     }
 
-    private void ReportStoredCheckWarnings(IReadOnlyList<string> warnings)
+    private void ReportWarnings(IReadOnlyList<string> warnings)
     {
         var text = warnings.Count <= 1 ? string.Concat(warnings)
             : $"{warnings[0]} (and {warnings.Count - 1} more; run `clustermonitor check list` for details)";

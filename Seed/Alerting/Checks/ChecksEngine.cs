@@ -375,7 +375,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         if (locationState.Status != LocationResult.NotRun)
         {
             locationResult.Result = LocationResult.NotRun;
-            locationResult.Last = new CheckResult { Reason = "no response from the agent; it may be running an older version" };
+            locationResult.Last = new CheckResult { Reason = "no response from the agent" };
         }
 
         check.LocationStates.Remove(locationState);

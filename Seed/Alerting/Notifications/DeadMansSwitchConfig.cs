@@ -21,8 +21,7 @@ internal sealed record DeadMansSwitchConfig(EndpointUrl Url, TimeSpan Interval, 
 
         if (block is not HoconObject keys)
         {
-            var key = block.Origin.OriginalPath ?? Key;
-            throw new HoconException(block.Origin, $"{key} must be an object, not {block.Kind}; use {key} {{ url = \"https://…\" }}");
+            throw new HoconException(block.Origin, $"{Key} must be an object, not {block.Kind}; use {Key} {{ url = \"https://…\" }}");
         }
 
         var fields = new ReceiverConfigReader(Key, keys, Key);

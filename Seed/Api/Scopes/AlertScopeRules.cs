@@ -4,9 +4,6 @@ using ClusterMonitor.Seed.Alerting.Alerts.State;
 namespace ClusterMonitor.Seed.Api.Scopes;
 
 /// <summary>The scope rules for requests about alerts and mutes.</summary>
-/// <remarks>
-/// Commands are validated before they are forwarded, because the leader may run an older version that does not support scopes.
-/// </remarks>
 internal static class AlertScopeRules
 {
     public static Task<IMessage> ApplyAsync(AlertsPull pull, ScopeContext context) =>

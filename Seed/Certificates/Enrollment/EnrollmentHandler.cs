@@ -58,17 +58,10 @@ internal sealed class EnrollmentHandler(
             return revokedResponse;
         }
 
-        // Releases before 0.3.0 would renew in a loop, because most of the lifetime of a backdated certificate has already passed.
         var now = time.GetUtcNow();
         var previous = peer.Role == PeerRoles.Seed
             ? store.Read().Certificates.GetValueOrDefault(request.Serial)
             : store.Read().FindOrRecover(peer, now);
-        var isBackdated = now - time.GetRetentionTime() > CertificateAuthority.LeafLifetime;
-        if (isBackdated && previous?.Expires - now > CertificateAuthority.LeafLifetime / 2)
-        {
-            return new CertificateIssued { Refusal = "the certificate is not due for renewal" };
-        }
-
         try
         {
             // A seed can request certificates on behalf of its local programs and of the peers connected to it.
@@ -168,6 +161,12 @@ internal sealed class EnrollmentHandler(
     /// <summary>Validates the request without checking the token. Returns an error message, or null if the request is valid.</summary>
     private string? ValidateRequest(EnrollmentRequest request)
     {
+        var name = NodeName.IsValid(request.Name) ? request.Name : "with an invalid name";
+        if (MinimumVersion.ForRole(request.Role).GetRefusal(name, request.Version) is { } refusal)
+        {
+            return $"{refusal} (the token was not used)";
+        }
+
         var now = time.GetUtcNow();
         var clientTime = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(request.ClockMs, 0, 4_000_000_000_000));
         if ((now - clientTime).Duration() > EnrollmentClient.MaxClockSkew)

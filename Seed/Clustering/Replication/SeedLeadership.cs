@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Clustering.Replication;
 
 /// <summary>
 /// Makes leadership depend on progress. The longest-running seed leads, so a seed that is not making progress reports a start time in the
-/// future, and counts as newly started once it has recovered. Earlier releases follow without knowing why. This type is thread-safe.
+/// future, and counts as newly started once it has recovered. This type is thread-safe.
 /// </summary>
 internal sealed class SeedLeadership(MonitoringHealth health, TimeProvider clock)
 {

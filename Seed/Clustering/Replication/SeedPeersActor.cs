@@ -12,6 +12,7 @@ namespace ClusterMonitor.Seed.Clustering.Replication;
 internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 {
     private const int DeliveriesPerMessage = 100;
+    private const string OutdatedSeedsKey = "outdated seeds";
 
     private readonly SeedIdentity _self;
     private readonly SeedRosterStore _seeds;
@@ -20,6 +21,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly Dictionary<string, Peer> _activePeers = new(StringComparer.Ordinal);
     private readonly Dictionary<Address, string> _peerNamesByAddress = [];
     private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (ulong Incarnation, string Version)> _peerVersions = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ConfigReplicator _replicator;
     private readonly AlertMessageChunker _chunker;
@@ -53,6 +55,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         Receive<SeedListQuery>(_ => SeedListBuilder
             .BuildAsync(GetSeedListRows(), dependencies.Config.Current, clock.GetUtcNow().ToUnixTimeMilliseconds()).PipeTo(Sender, Self));
         Receive<SeedStatusRequest>(_ => SendStatus());
+        ReceiveFromPeers<SeedStatusResponse>((peer, status) => _peerVersions[peer] = (_activePeers[peer].Incarnation, status.Version));
+        Receive<QueryRefused>(_ => { }); // The peer is busy. Its next hello repeats the status request.
         Receive<Tick>(_ => OnTick());
         Receive<SeedHello>(HandleHello);
         Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "connection lost"));
@@ -168,8 +172,10 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         RemovePeers(HasTimedOut, "heartbeat timed out");
         ElectLeader();
         CompareChecks();
-        ReportOlderPeers();
-        _unreachablePeers.Update(OtherSeeds.Select(seed => seed.Name).Where(name => name.Length > 0 && !_activePeers.ContainsKey(name)));
+        var absent = OtherSeeds.Select(seed => seed.Name).Where(name => name.Length > 0 && !_activePeers.ContainsKey(name));
+        _unreachablePeers.Update(absent.Where(name => GetVersionRefusal(name) is null));
+        var refusals = OtherSeeds.Select(seed => GetVersionRefusal(seed.Name)).OfType<string>();
+        _dependencies.Problems.SetAndLog(SeedProblemKind.General, OutdatedSeedsKey, SeedProblem.Summarize(refusals));
         var expired = _modeMismatchTimestamps.Where(p => _clock.GetElapsedTime(p.Value) > LeaderElection.LeaderTimeout).ToList();
         foreach (var (name, _) in expired)
         {
@@ -180,15 +186,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
     private bool HasTimedOut(Peer peer) => _clock.GetElapsedTime(peer.LastSeenTimestamp) > LeaderElection.PeerTimeout
         && !_dependencies.IsDelayedByBacklog(peer.Actor.Path.Address);
-
-    private void ReportOlderPeers()
-    {
-        var text = string.Join("; ", _activePeers.Values.Where(p => !p.HasConfigStore).Select(p => p.Name).Order(StringComparer.Ordinal)
-            .Select(name => $"seed {name} {(name == GetLeaderName() ? "sends notifications but " : "")}runs an older release that ignores "
-                + "stored settings, users and revocations; upgrade it"));
-        _dependencies.Config.PeerWarning = text;
-        _dependencies.Problems.SetAndLog(SeedProblemKind.Notice, "older seeds", text);
-    }
 
     /// <summary>
     /// Detects configuration drift between seeds. Each seed has its own checks file, which must be synchronized manually.
@@ -241,10 +238,9 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         {
             var peer = _activePeers.GetValueOrDefault(seed.Name);
             var state = peer is not null ? SeedState.Up
-                : _modeMismatchTimestamps.ContainsKey(seed.Name) ? SeedState.Incompatible
+                : _modeMismatchTimestamps.ContainsKey(seed.Name) || GetVersionRefusal(seed.Name) is not null ? SeedState.Incompatible
                 : SeedState.Unreachable;
-            var statusSource = peer is { HasConfigStore: true } ? peer.Actor : null;
-            rows.Add(new SeedListRow(seed.Name, seed.Addresses[^1].ToString(), seed.Name == leader, state, statusSource));
+            rows.Add(new SeedListRow(seed.Name, seed.Addresses[^1].ToString(), seed.Name == leader, state, peer?.Actor));
         }
 
         return rows;
@@ -309,9 +305,14 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             PublishSeedList();
         }
 
-        if (hello.HasSharesDatabase && hello.SharesDatabase != _dependencies.SharesDatabase)
+        if (hello.SharesDatabase != _dependencies.SharesDatabase)
         {
             HandleModeMismatch(hello);
+            return;
+        }
+
+        if (!CheckVersion(hello))
+        {
             return;
         }
 
@@ -320,7 +321,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _activePeers[hello.Name] = new Peer(hello.Name, Sender, hello.Incarnation, hello.StartedMs, _clock.GetTimestamp())
         {
             ChecksHash = hello.HasChecks ? hello.Checks : null,
-            HasConfigStore = hello.Config is not null,
         };
         if (isNew)
         {
@@ -336,17 +336,62 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         }
 
         PeerProblems.Read(hello, _dependencies.Problems);
-        if (hello.TimeMs != 0)
+        _dependencies.Config.Clock.RecordPeerTime(hello.Name, hello.TimeMs);
+        _replicator.OnHeartbeat(hello.Name, hello.Config);
+        _dependencies.Replicated?.Audit.Tell(new AuditPeerSeen(hello.Name), Self);
+    }
+
+    /// <summary>
+    /// Returns false if the peer is known to be too old. A hello has no version, so a new peer is accepted until it has sent its status.
+    /// Waiting for the status would leave a busy peer out of the election.
+    /// </summary>
+    private bool CheckVersion(SeedHello hello)
+    {
+        if (hello.Config is null)
         {
-            _dependencies.Config.Clock.RecordPeerTime(hello.Name, hello.TimeMs);
+            // Seeds without a configuration store do not know the status request.
+            _peerVersions[hello.Name] = (hello.Incarnation, "");
         }
 
-        if (hello.Config is { } config)
+        if (!_peerVersions.TryGetValue(hello.Name, out var known) || known.Incarnation != hello.Incarnation)
         {
-            _replicator.OnHeartbeat(hello.Name, config);
-            _dependencies.Replicated?.Audit.Tell(new AuditPeerSeen(hello.Name), Self);
+            Sender.Tell(new SeedStatusRequest(), Self);
+            return true;
+        }
+
+        if (GetVersionRefusal(hello.Name) is not { } refusal)
+        {
+            return true;
+        }
+
+        RemovePeers(peer => peer.Name == hello.Name, "unsupported version");
+        _peerNamesByAddress.Remove(Sender.Path.Address);
+        if (_dependencies.SharesDatabase)
+        {
+            SeparateClusterMembers(hello, refusal);
+        }
+
+        return false;
+    }
+
+    /// <summary>Seeds that share a database host each other's nodes, so the one that started later must leave the cluster.</summary>
+    private void SeparateClusterMembers(SeedHello hello, string refusal)
+    {
+        // The peer shows the problems in a hello, which these seeds otherwise omit.
+        Sender.Tell(new SeedHello(CreateHello()) { Problems = { [OutdatedSeedsKey] = refusal } }, Self);
+        if (hello.StartedMs < _self.StartedAtMs)
+        {
+            _ = CoordinatedShutdown.Get(Context.System).Run(new SeedRejectedShutdownReason($"{refusal}, or stop it first"));
+        }
+        else
+        {
+            Cluster.Get(Context.System).Leave(Sender.Path.Address);
         }
     }
+
+    /// <summary>Returns null unless the last known version of a seed is too old.</summary>
+    private string? GetVersionRefusal(string name) =>
+        _peerVersions.TryGetValue(name, out var known) ? MinimumVersion.Seed.GetRefusal(name, known.Version) : null;
 
     /// <summary>
     /// Handles a peer with a different database mode, which would cause duplicate notifications. The seed that holds the CA key takes
@@ -417,9 +462,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     {
         /// <summary>The hash of the peer's check configuration, or null if unknown.</summary>
         public ulong? ChecksHash { get; init; }
-
-        /// <summary>False if the peer runs an older release that cannot deserialize configuration store messages.</summary>
-        public bool HasConfigStore { get; init; }
     }
 
     private sealed class PeerLink(IActorRef peer, AlertMessageChunker chunker) : ICanTell

@@ -11,10 +11,7 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// </summary>
 internal sealed class AgentProxy : ReceiveActor
 {
-    /// <summary>
-    /// The number of sample blocks between redirect requests. Requests are repeated because the agent might run an older version or be
-    /// unable to reach the other seed.
-    /// </summary>
+    /// <summary>The number of blocks between redirect requests, which are repeated in case the other seed was unreachable.</summary>
     private const int RedirectIntervalBlocks = 30;
 
     private IActorRef? _agent;

@@ -72,10 +72,9 @@ internal static class NodeMessageMapper
             .Aggregate(context.Schemas, (log, schema) => log.Add(schema));
         var knownHashes = request.Schemas.ToHashSet();
         locations.Hashes.Add(schemas.Hashes.Reverse());
-        foreach (var schema in schemas.ToProto(request.SupportsSchemaDeltas, hash => !knownHashes.Contains(hash)))
+        foreach (var schema in schemas.ToProto(hash => !knownHashes.Contains(hash)))
         {
-            var shouldDeflate = request.SupportsSchemaDeltas && schema.Descriptors.Count >= MinDeflatedDescriptors;
-            locations.Schemas.Add(shouldDeflate ? CompressedSchema.Deflate(schema) : schema);
+            locations.Schemas.Add(schema.Descriptors.Count >= MinDeflatedDescriptors ? CompressedSchema.Deflate(schema) : schema);
         }
 
         if (context.LatestSchema is { } newest)

@@ -28,7 +28,6 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
 
     private readonly IActorRef _singleton;
     private readonly int _maxBatchBytes;
-    private readonly Func<bool> _supportsSchemaDeltas;
     private readonly Dictionary<string, NodeSampleReceived> _heldSamples = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CheckResults> _heldLatencies = new(StringComparer.Ordinal);
     private SampleStreamWriter _writer;
@@ -38,12 +37,10 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
     private bool _hasReportedShedding;
 
     /// <param name="maxBytes">The batch size in bytes above which a batch is sent immediately.</param>
-    /// <param name="supportsSchemaDeltas">Returns false while the singleton may run an earlier release.</param>
-    public SampleSender(IActorRef singleton, int maxBytes, Random random, Func<bool> supportsSchemaDeltas)
+    public SampleSender(IActorRef singleton, int maxBytes, Random random)
     {
         _singleton = singleton;
         _maxBatchBytes = Math.Min(maxBytes, MaxBatchBytes);
-        _supportsSchemaDeltas = supportsSchemaDeltas;
 
         // Lower IDs are reserved for probes.
         _writer = new SampleStreamWriter((ulong)random.NextInt64(1L << 62, long.MaxValue));
@@ -72,7 +69,7 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
 
     private void Send(NodeSampleReceived sampled)
     {
-        _writer.Add(sampled, _supportsSchemaDeltas());
+        _writer.Add(sampled);
         FlushOrSchedule();
     }
 
@@ -117,7 +114,7 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Sends the byte count as the ID of an unknown stream, which the receivers of all releases echo in <see cref="StreamLost"/>. The reply
+    /// Sends the byte count as the ID of an unknown stream, which the receiver echoes in <see cref="StreamLost"/>. The reply
     /// proves that earlier batches are no longer queued, whether they were processed or lost.
     /// </summary>
     private void SendProbe()

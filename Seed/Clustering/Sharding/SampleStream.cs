@@ -22,7 +22,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
     /// <summary>Gets an upper bound on the size of the current batch.</summary>
     public int EstimatedBytes { get; private set; }
 
-    public void Add(NodeSampleReceived sampled, bool useSchemaDeltas = true)
+    public void Add(NodeSampleReceived sampled)
     {
         var slot = _nodes.TryGetValue(sampled.NodeId, out var entry) ? entry.Slot : AllocateSlot();
         var previous = entry.Last?.Incarnation == sampled.Incarnation && entry.Last.Schema.Hash == sampled.Schema.Hash
@@ -38,7 +38,6 @@ internal sealed class SampleStreamWriter(ulong streamId)
             SkewMs = sampled.ClockSkewMs,
             Shed = sampled.DroppedSamples,
             Sequence = sampled.Sequence,
-            FailedCollectors = { sampled.CollectorErrors.Select(error => error.Text) },
             CollectorErrors = { sampled.CollectorErrors },
             Values = _deltaEncoder.Write(sampled.Sample.Values, previous is null ? [] : previous.Values),
         };
@@ -53,7 +52,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
             {
                 NodeId = sampled.NodeId,
                 Incarnation = sampled.Incarnation,
-                Schema = useSchemaDeltas && entry.Last is { } last
+                Schema = entry.Last is { } last
                     ? SchemaDelta.Create(last.Schema, sampled.Schema).ToProto()
                     : sampled.Schema.ToProto(),
                 Summary = sampled.SummaryMetrics,
@@ -130,7 +129,7 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
             ClockSkewMs = step.SkewMs,
             RoundTripMs = step.HasRoundTripMs ? step.RoundTripMs : null,
             StreamId = _streamId,
-            CollectorErrors = CollectorErrorReader.Read(step.CollectorErrors, step.FailedCollectors, schema),
+            CollectorErrors = step.CollectorErrors,
             DroppedSamples = step.Shed,
             Sequence = step.Sequence,
         };

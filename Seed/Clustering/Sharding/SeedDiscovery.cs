@@ -127,7 +127,6 @@ internal sealed class SeedDiscovery(
             _isRegistrationLost = false;
         }
 
-        table.UpgradeHistoryIfPossible();
         if (dependencies.Metadata.Get(DatabaseMetadataStore.IssuerKey) is { } firstSeed)
         {
             dependencies.Seeds.Update(known => known.WithSeedFirst(firstSeed));

@@ -219,9 +219,6 @@ internal sealed class SeedTable(HistoryDatabase database)
     public bool ReleaseLease(string leaseName, StoredSeed self) => RunInTransaction(
         connection => ExecuteNonQuery(connection, "DELETE FROM seed_lease WHERE name = @lease AND owner = @address", self, leaseName) > 0);
 
-    /// <summary>Upgrades the history format if the last seed of an earlier release has left.</summary>
-    public void UpgradeHistoryIfPossible() => database.UpgradeIfPossible();
-
     private static void AddColumn(DbConnection connection, string name, string definition)
     {
         // Check whether the column exists first. Even with IF NOT EXISTS, ALTER TABLE waits for a running pg_dump and blocks all other

@@ -73,7 +73,6 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
         Receive<NodeRemoved>(_ => SendOrBuffer(new NodeCommand { Removed = true }));
         Receive<StopNode>(_ =>
         {
-            // An older seed ignores the command, so the proxy cannot wait for the node actor to stop.
             Send(new NodeCommand { Stop = true });
             Context.Stop(Self);
         });

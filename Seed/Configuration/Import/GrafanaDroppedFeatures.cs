@@ -28,6 +28,6 @@ internal sealed class GrafanaDroppedFeatures
     public IEnumerable<string> GetNotes() =>
         _dropped.Select(item => $"dropped {item.Key}: {FormatLocations(item.Value)}; {GrafanaHints.Get(item.Key)}");
 
-    private static string FormatLocations(List<string> places) => string.Join(", ", places.Distinct().Take(MaxListedLocations))
-        + (places.Distinct().Count() - MaxListedLocations is > 0 and var rest ? $" and {rest} more" : "");
+    private static string FormatLocations(List<string> locations) => string.Join(", ", locations.Distinct().Take(MaxListedLocations))
+        + (locations.Distinct().Count() - MaxListedLocations is > 0 and var rest ? $" and {rest} more" : "");
 }

@@ -18,10 +18,8 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
         .. GetKeys(field => !field.IsSecret).Except(GetKeys(field => field.IsSecret)),
     ];
 
-    /// <summary>
-    /// Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>, and the Host header, which selects the site on a shared proxy.
-    /// </summary>
-    private static readonly string[] AllDestinationKeys = [.. GetKeys(field => field.IsDestination), "any-chain", "headers.Host"];
+    /// <summary>Includes the Host header, which selects the site on a shared proxy.</summary>
+    private static readonly string[] AllDestinationKeys = [.. GetKeys(field => field.IsDestination), "headers.Host"];
 
     public string Name => ChecksFile.Kind;
 
@@ -38,7 +36,7 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
         ["headers", "Accept"] => false,
         [var key] when CheckCatalog.Find(key)?.Syntax == TargetSyntax.Url =>
             body.Find(path) is HoconScalar url && CheckTarget.RedactUrl(url.Text) != url.Text,
-        _ => !PublicKeys.Contains(path[0]) && LegacyKeyMap.ChecksFile.Upgrade(body, [Name]).TryGet(path[0], out _),
+        _ => !PublicKeys.Contains(path[0]),
     };
 
     public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
@@ -48,7 +46,7 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
             return KindHelpers.CreateChange(Name, name, null);
         }
 
-        body = AddDefaultScheme(LegacyKeyMap.ChecksFile.Upgrade(body, [name]));
+        body = AddDefaultScheme(body);
         var check = CheckReader.Read(name, body) ?? CheckReader.Read(name, body.WithoutEnabledKey())!;
         if (check.Task.Kind == CheckKind.Command)
         {

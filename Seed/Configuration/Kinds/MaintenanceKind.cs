@@ -25,7 +25,6 @@ internal sealed class MaintenanceKind(AlertingConfigService files, SharedSetting
         MaintenanceSchedule? schedule = null;
         if (body is not null)
         {
-            body = LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]);
             schedule = RuleSetReader.ReadMaintenance(name, body);
             body = MaintenancePages.Assign(body, schedule, previous, settings.Resolve(snapshot).StatusPages);
         }
@@ -40,9 +39,7 @@ internal sealed class MaintenanceKind(AlertingConfigService files, SharedSetting
     {
         try
         {
-            return snapshot.Find(Name, name) is { } entry
-                ? RuleSetReader.ReadMaintenance(name, LegacyKeyMap.RulesFile.Upgrade(entry.ParseBody(), [Name, name]))
-                : null;
+            return snapshot.Find(Name, name) is { } entry ? RuleSetReader.ReadMaintenance(name, entry.ParseBody()) : null;
         }
         catch (HoconException)
         {

@@ -18,7 +18,7 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
     private static readonly FrozenSet<string> PublicKeys =
     [
         "type", "timeout", "restricted", "quiet", "report", "zone", "server", "tls", "tls-ca", "from", "to", "subject", "format", "topic",
-        "chat", "room", "account", "device", "emergency", "nick", "sasl-user", "lines", "idle-timeout", "stay", "max-length", "file",
+        "chat", "room", "account", "device", "emergency", "nick", "sasl-user", "lines", "idle-timeout", "max-length", "file",
         "title", "entries", "enabled", "tag", "content-type", "oauth-token-url", "oauth-client-id", "oauth-scope",
     ];
 
@@ -65,7 +65,7 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
                     $"receiver {name} is used by these routes: {string.Join(", ", users)}; remove it from the routes first");
         }
 
-        body = ApplyRestriction(name, LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]), snapshot, caller);
+        body = ApplyRestriction(name, body, snapshot, caller);
         var receiver = StoredRuleReader.ReadReceiver(name, body, channels);
         _ = RuleSetReader.ReadZone(new ConfigBlock(body, $"{Name}.{name}"), TimeZoneInfo.Utc); // The zone is validated only on edits.
         var activeRoutes = allRoutes.FindAll(route => route.Block.IsEnabled());

@@ -35,7 +35,6 @@ internal sealed class RulesKind(AlertingConfigService files) : IConfigKind
             return KindHelpers.CreateChange(Name, name, null);
         }
 
-        body = LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]);
         if (body.Find(["metric"]) is HoconScalar { IsNull: false } metric && body.IsEnabled()
             && RuleLinter.GetMetricNameError(metric.Text) is { } error)
         {

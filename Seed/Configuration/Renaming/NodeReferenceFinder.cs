@@ -29,7 +29,7 @@ internal sealed class NodeReferenceFinder(FleetRow before, FleetRow after, NodeR
     }
 
     public IEnumerable<string> FindIn(MuteInfo mute) => Describe(
-        $"silence {mute.Id}",
+        $"mute {mute.Id}",
         new[] { mute.Node, mute.Labels.GetValueOrDefault("node", "") }
             .Where(pattern => !pattern.Equals(before.Name, StringComparison.OrdinalIgnoreCase))
             .Select(pattern => (NamePattern.MatchesHost(pattern, before.Name), NamePattern.MatchesHost(pattern, after.Name))));

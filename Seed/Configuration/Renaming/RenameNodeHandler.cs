@@ -62,11 +62,6 @@ internal sealed class RenameNodeHandler(
             warnings.Add("the new name is stored, but the seed has not applied it yet");
         }
 
-        if (store.PeerWarning.Length > 0)
-        {
-            warnings.Add(store.PeerWarning);
-        }
-
         // The audit entry has the start time of the request, at which the node had its old name.
         return new CommandSucceeded { Text = $"Renamed {rename.From} to {rename.To}", Node = rename.From, Warnings = { warnings } };
     }

@@ -19,7 +19,10 @@ internal sealed record ConfigEntry(string Kind, string Name, long Revision, stri
 
     /// <summary>Parses the body without includes or substitutions from the environment.</summary>
     /// <exception cref="HoconException">The body is not valid HOCON.</exception>
-    public HoconObject ParseBody() => ImplicitDurations.AddUnits(ReadBody(), [Kind, Name]);
+    public HoconObject ParseBody() => ImplicitDurations.AddUnits(ParseRawBody(), [Kind, Name]);
+
+    /// <summary>Like <see cref="ParseBody"/>, but leaves durations without a unit as they are.</summary>
+    public HoconObject ParseRawBody() => FormerKeys.Rename(HoconReader.Read(Body ?? "", $"{Kind}/{Name}"), [Kind, Name]);
 
     /// <summary>Returns no values for a corrupt entry, which the component that uses it reports.</summary>
     public List<MisleadingValue> FindDurationsWithoutUnit()
@@ -27,7 +30,7 @@ internal sealed record ConfigEntry(string Kind, string Name, long Revision, stri
         try
         {
             List<MisleadingValue> found = [];
-            ImplicitDurations.AddUnits(ReadBody(), [Kind, Name], found);
+            ImplicitDurations.AddUnits(ParseRawBody(), [Kind, Name], found);
             return found;
         }
         catch (HoconException)
@@ -63,8 +66,6 @@ internal sealed record ConfigEntry(string Kind, string Name, long Revision, stri
 
         return order > 0;
     }
-
-    private HoconObject ReadBody() => HoconReader.Read(Body ?? "", $"{Kind}/{Name}");
 }
 
 /// <param name="Body">The new HOCON block, or null to delete the entry.</param>

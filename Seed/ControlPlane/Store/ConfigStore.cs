@@ -31,9 +31,6 @@ internal sealed class ConfigStore(ControlDatabase database, ClockMonitor time) :
     public string EncodingWarning =>
         database.EncodingWarning + (_unstorableCount > 0 ? $" (changes that will be lost at the next restart: {_unstorableCount})" : "");
 
-    /// <summary>Gets or sets a warning that a connected seed ignores stored entries. Empty if there is no such seed.</summary>
-    public string PeerWarning { get; set; } = "";
-
     public ClockMonitor Clock { get; } = time;
 
     /// <summary>Gets the number of times that entries have expired early because the wall clock was ahead.</summary>

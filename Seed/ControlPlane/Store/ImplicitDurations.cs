@@ -15,9 +15,9 @@ internal static class ImplicitDurations
     /// <summary>The duration keys of those releases. Each path starts with a kind or with a section of the rules file.</summary>
     private static readonly (string Parent, string[] Keys)[] DurationKeys =
     [
-        ("rules/*", ["for", "clear-for", "average", "within", "over", "remediate-wait", "repair-wait"]),
+        ("rules/*", ["for", "clear-for", "average", "within", "over", "remediate-wait"]),
         ("rules/*/overrides/*", ["for", "clear-for", "average"]),
-        ("receivers/*", ["timeout", "idle-timeout", "stay"]),
+        ("receivers/*", ["timeout", "idle-timeout"]),
         ("routes/*", ["repeat"]),
         ("routes/*/escalate/*", ["after"]),
         ("maintenance/*", ["for"]),
@@ -59,7 +59,7 @@ internal static class ImplicitDurations
             return change;
         }
 
-        var stored = HoconReader.Read(previous.Body!, previous.Name);
+        var stored = previous.ParseRawBody();
         var body = HoconReader.Read(change.Body, change.Name).ReplaceScalars(
             (path, value) => stored.FindAt(path) is HoconScalar original && value.Text == AppendUnit(original) ? original : value);
         return change with { Body = ConfigJson.Serialize(body) };
@@ -73,8 +73,7 @@ internal static class ImplicitDurations
         switch (value)
         {
             case HoconScalar scalar when node.Children.Count == 0 && HoconUnits.GetMissingUnitError(scalar.Text) is { } error:
-                var name = scalar.Origin.OriginalPath ?? path;
-                found?.Add(new MisleadingValue(scalar.Origin, $"{name} is {scalar.Text}, which is read as milliseconds; it {error}"));
+                found?.Add(new MisleadingValue(scalar.Origin, $"{path} is {scalar.Text}, which is read as milliseconds; it {error}"));
                 return new HoconScalar(AppendUnit(scalar), quoted: true, scalar.Origin);
             case HoconArray list when node.Find(AnyKey) is { } itemNode:
                 var items = list.Items.Select((item, index) => Visit(item, itemNode, $"{path}[{index}]", found)).ToList();

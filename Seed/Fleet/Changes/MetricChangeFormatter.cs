@@ -23,7 +23,7 @@ internal static class MetricChangeFormatter
     }
 
     public static string FormatCpuUsage(double cores) =>
-        cores > 1 ? string.Create(CultureInfo.InvariantCulture, $"{cores:0.0} cores") : Quantity.Say(cores, "1");
+        cores > 1 ? string.Create(CultureInfo.InvariantCulture, $"{cores:0.0} cores") : Quantity.Format(cores, "1");
 
     private static string FormatFlag(MetricDescriptor metric, bool isSet)
     {
@@ -59,6 +59,6 @@ internal static class MetricChangeFormatter
                 : string.Create(CultureInfo.InvariantCulture, $"{value:0.0} s per second");
         }
 
-        return value == 0 ? "0" : (value < 0 ? "-" : "") + Quantity.Say(Math.Abs(value), unit);
+        return value == 0 ? "0" : (value < 0 ? "-" : "") + Quantity.Format(Math.Abs(value), unit);
     }
 }

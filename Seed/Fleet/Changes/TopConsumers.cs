@@ -62,7 +62,7 @@ internal static class TopConsumers
     private static string FormatMemory(ProcessSample program)
     {
         var name = ProcessSample.FormatName(program.Name, program.Script, program.Count);
-        var size = Quantity.Say(program.ResidentBytes, "By");
+        var size = Quantity.Format(program.ResidentBytes, "By");
         return program.Count > 1 ? $"{name}, {size}" : $"{name} {size} (PID {program.Pid})";
     }
 
@@ -74,6 +74,6 @@ internal static class TopConsumers
 
     private sealed record Writer(string Name, string Disk, double Bytes)
     {
-        public string Text => $"{Name} {Quantity.Say(Bytes, "By")}";
+        public string Text => $"{Name} {Quantity.Format(Bytes, "By")}";
     }
 }

@@ -2,14 +2,10 @@ namespace ClusterMonitor.Seed.Fleet.Membership;
 
 internal static class HelloNormalizer
 {
-    /// <summary>
-    /// Normalizes a hello message for comparison by clearing the fields that change with every message. The schema is also removed, because
-    /// the node aggregate stores it.
-    /// </summary>
+    /// <summary>Normalizes a hello message for comparison by clearing the fields that change with every message.</summary>
     public static NodeHello Normalize(NodeHello hello, Address address)
     {
         var normalized = hello.Clone();
-        normalized.Schema = null;
         normalized.ClockMs = 0;
         normalized.Interruptions.Clear();
         normalized.OldestUnackedSequence = 0;

@@ -237,7 +237,6 @@ internal sealed class NodeRecord
             MemoryBytes = Hello.MemoryBytes,
             BootedMs = Hello.BootedMs,
             StartedMs = Hello.StartedMs,
-            PollsDevices = Hello.PollsDevices,
             CheckKinds = { Hello.CheckKinds },
             CheckTaskVersion = Hello.CheckTaskVersion,
             SeedAddressSource = Hello.SeedAddressSource,

@@ -28,7 +28,6 @@ internal sealed class AgentProtocolHandler(
     private readonly ILoggingAdapter _log = context.GetLogger();
     private AgentAdmitted? _admission;
     private bool _isAgentDisconnected;
-    private bool _isAwaitingUpgrade;
     private bool _wasStoreFull;
     private bool _hasExtendedBlocks;
     private (DecodedSample Sample, IActorRef From)? _delayedSample;
@@ -64,11 +63,6 @@ internal sealed class AgentProtocolHandler(
 
         _admission = admission;
         _isAgentDisconnected = false;
-        if (hello.Schema is not null)
-        {
-            store.AddSchema(hello.Schema);
-        }
-
         if (store.Journal.State == NodeStoreState.Recovering)
         {
             // Wait briefly for recovery to find the last stored block, but do not block live samples for longer than the timeout.
@@ -107,12 +101,11 @@ internal sealed class AgentProtocolHandler(
             ClockMs = NowMs,
             JoinAfterMs = (int)admission.JoinDelay.TotalMilliseconds,
             SupportsDeltas = true,
-            SupportsSchemaDeltas = settings.SupportsSchemaDeltas(),
+            SupportsSchemaDeltas = true,
             BlockSeconds = settings.IsSeedBehind() ? BlockLength.MaxSeconds : settings.BlockSeconds,
         };
         _hasExtendedBlocks = accepted.BlockSeconds != settings.BlockSeconds;
         _wasStoreFull = store.IsFull;
-        _isAwaitingUpgrade = !accepted.SupportsSchemaDeltas;
         accepted.Acked.Add(store.Watermarks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
         context.Parent.Tell(new AgentHandshakeCompleted(admission.Agent), context.Self);
         admission.Agent.Tell(accepted, context.Self);
@@ -140,9 +133,9 @@ internal sealed class AgentProtocolHandler(
             return;
         }
 
-        if (_isAgentDisconnected || (_isAwaitingUpgrade && settings.SupportsSchemaDeltas()))
+        if (_isAgentDisconnected)
         {
-            // The agent was only temporarily unreachable and may have missed a window update, or the last seed has been upgraded.
+            // The agent was only temporarily unreachable and may have missed a window update.
             _isAgentDisconnected = false;
             SendHelloAccepted();
         }
@@ -337,7 +330,7 @@ internal sealed class AgentProtocolHandler(
             ReceivedAtMs = now,
             ClockSkewMs = GetClockSkewMs(sample, now),
             RoundTripMs = GetRoundTripMs(sample, now),
-            CollectorErrors = CollectorErrorReader.Read(sample.CollectorErrors, sample.FailedCollectors, schema),
+            CollectorErrors = sample.CollectorErrors,
             DroppedSamples = DroppedCount,
             Sequence = ++_sampleSequence,
         };
@@ -357,7 +350,7 @@ internal sealed class AgentProtocolHandler(
         return sample.HasMaxSkewMs ? Math.Max(minSkewMs, Math.Min(0, sample.MaxSkewMs)) : minSkewMs;
     }
 
-    /// <summary>Without the upper bound, which earlier agents do not send, only a sample that is on time reveals its delay.</summary>
+    /// <summary>Without the upper bound, only a sample that is on time reveals its delay.</summary>
     private static long? GetRoundTripMs(LiveSample sample, long nowMs)
     {
         const long OnTimeMs = 1000;

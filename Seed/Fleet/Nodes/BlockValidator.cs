@@ -13,7 +13,7 @@ internal static class BlockValidator
     /// </summary>
     private const int MaxValuesPerBlock = 1 << 20;
 
-    // Agents up to version 0.1 report the start of the averaging interval instead of the timestamp of the average.
+    // A block in an outbox of version 0.1 has the start of the averaging interval instead of the timestamp of the average.
     private const long AveragingIntervalMs = 10_000;
 
     /// <summary>Returns an error message if the block is invalid; otherwise, null.</summary>

@@ -31,9 +31,6 @@ internal sealed class DeviceSampler(
 
     public string Coverage { get; private set; } = "";
 
-    /// <summary>Gets whether the last column is a read clock. An older seed on a shared database sends no times.</summary>
-    private bool HasClock => _intervalMs > 0;
-
     private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     public void Update(DeviceValues update)
@@ -48,7 +45,7 @@ internal sealed class DeviceSampler(
             _schema = RegisterSchema(reading.Schema);
         }
 
-        _values = HasClock ? [.. reading.Values, update.ReadMs] : [.. reading.Values];
+        _values = [.. reading.Values, update.ReadMs];
         if (_schema?.Count != _values.Length || update.ExpiresMs <= NowMs)
         {
             Stop();
@@ -58,9 +55,7 @@ internal sealed class DeviceSampler(
         Errors = DeviceNode.LimitMessages(reading.Errors);
         _collectorErrors = DeviceNode.LimitErrors(reading.CollectorErrors);
         Warnings = DeviceNode.LimitMessages(reading.Warnings);
-        Coverage = reading.Coverage.Length > 0
-            ? FreeTextTruncator.Truncate(reading.Coverage)
-            : "standard MIBs only; upgrade the polling agent to read vendor profiles and custom OIDs";
+        Coverage = FreeTextTruncator.Truncate(reading.Coverage);
         _expiresMs = update.ExpiresMs;
         TakeSample();
     }
@@ -83,7 +78,7 @@ internal sealed class DeviceSampler(
 
         // The device may still be up when its reading expires. A final sample without values keeps pending alerts from firing.
         var values = isExpired ? [.. _values.Select(_ => MetricValue.Missing)] : _values;
-        if (HasClock && _values[^1] != MetricValue.Missing)
+        if (_values[^1] != MetricValue.Missing)
         {
             _values = [.. _values.AsSpan(..^1), MetricValue.Missing];
         }
@@ -127,13 +122,8 @@ internal sealed class DeviceSampler(
     {
         try
         {
-            var announced = CompressedSchema.Decode(compressed);
-            if (HasClock)
-            {
-                var readClock = ReadClocks.ForDevice(TimeSpan.FromMilliseconds(_intervalMs));
-                announced = new MetricSchema(MetricSchema.FromProto(announced).Descriptors.Add(readClock)).ToProto();
-            }
-
+            var descriptors = MetricSchema.FromProto(CompressedSchema.Decode(compressed)).Descriptors;
+            var announced = new MetricSchema(descriptors.Add(ReadClocks.ForDevice(TimeSpan.FromMilliseconds(_intervalMs)))).ToProto();
             store.AddSchema(announced);
             return store.Schemas.Find(announced.Hash);
         }

@@ -51,17 +51,12 @@ internal static partial class HandshakeValidator
             return $"a handshake field is out of range or exceeds {MaxStringLength} characters; the agent version may be incompatible";
         }
 
-        return ValidateSchema(hello.Schema);
+        return null;
     }
 
-    /// <summary>Returns an error message if the schema is invalid; otherwise, null. The schema is optional in a handshake.</summary>
-    public static string? ValidateSchema(SchemaAnnounced? schema)
+    /// <summary>Returns an error message if the schema is invalid; otherwise, null.</summary>
+    public static string? ValidateSchema(SchemaAnnounced schema)
     {
-        if (schema is null)
-        {
-            return null;
-        }
-
         if (schema.Descriptors.Count > MetricSchema.MaxColumns)
         {
             return $"schema has {schema.Descriptors.Count} series, exceeding the limit of {MetricSchema.MaxColumns}; disable a collector";

@@ -35,9 +35,6 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// </summary>
     public int BlocksPerSnapshot { get; init; } = 60;
 
-    /// <summary>Returns false while a seed of an earlier release may read the journal.</summary>
-    public Func<bool> SupportsSchemaDeltas { get; init; } = () => true;
-
     /// <summary>Returns the memory limit for the schemas of one node's unarchived blocks.</summary>
     public Func<long> GetMaxSchemaBytes { get; init; } = () => SeedMemory.HeapBytes / 4;
 

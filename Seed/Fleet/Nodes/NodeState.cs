@@ -75,10 +75,10 @@ internal sealed class NodeState(int window, SchemaPool pool)
     }
 
     /// <summary>Creates a snapshot that allows recovery without replaying earlier blocks.</summary>
-    public NodeSnapshot ToSnapshot(bool useSchemaDeltas)
+    public NodeSnapshot ToSnapshot()
     {
         var snapshot = new NodeSnapshot { DeletedToSequenceNr = DeletedToSequenceNr };
-        snapshot.Schemas.Add(Schemas.Log.ToProto(useSchemaDeltas, _ => true));
+        snapshot.Schemas.Add(Schemas.Log.ToProto(_ => true));
         snapshot.Marks.Add(Watermarks.All);
         snapshot.HotIndex.Add(Index.Entries.Select(e => e.Clone()));
         return snapshot;

@@ -130,7 +130,7 @@ internal sealed class NodeStore(
         Schemas.Add(schema, LastSequenceNr + 1);
         if (isNew && Journal.IsOpen)
         {
-            var delta = _lastWrittenSchema is { } last && settings.SupportsSchemaDeltas() ? SchemaDelta.Create(last, schema) : null;
+            var delta = _lastWrittenSchema is { } last ? SchemaDelta.Create(last, schema) : null;
             Journal.Write(new SchemaStored { Schema = delta?.ToProto() ?? schema.ToProto(), TimeMs = NowMs });
             _lastWrittenSchema = Schemas.Find(schema.Hash);
         }
@@ -328,7 +328,7 @@ internal sealed class NodeStore(
 
         Schemas.RemoveUnused(_nodeState.DeletedToSequenceNr);
         _lastWrittenSchema = null;
-        Journal.SaveSnapshot(new SaveNodeSnapshot(_nodeState.ToSnapshot(settings.SupportsSchemaDeltas())));
+        Journal.SaveSnapshot(new SaveNodeSnapshot(_nodeState.ToSnapshot()));
     }
 
     private void SendCompactionLimit(long toSequenceNr)

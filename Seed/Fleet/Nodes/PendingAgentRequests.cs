@@ -15,9 +15,7 @@ internal sealed record AgentRequest(string NodeId, Func<ulong, IMessage> CreateM
 
     public static readonly Func<NodeHello, bool> SupportsActions = hello => hello.TakesActions;
 
-    /// <summary>
-    /// Determines from the handshake whether the agent supports the request. Unsupported requests are not sent to older agents.
-    /// </summary>
+    /// <summary>Determines from the handshake whether the agent supports the request.</summary>
     public Func<NodeHello, bool> IsSupported { get; init; } = _ => true;
 
     public static AgentRequest ForHostEvents(string nodeId, long fromMs, long toMs) =>

@@ -95,27 +95,16 @@ internal sealed class ArchiveSchemaWriter(HistoryDatabase database, DbConnection
     {
         var schema = references[0].Schema;
         var hash = unchecked((long)schema.Hash);
-        var isUpgraded = database.IsUpgraded;
         ArchiveWriter.ExecuteNonQuery(
             connection,
             "INSERT INTO history_schema(hash, data) VALUES (@a, @b) ON CONFLICT(hash) DO UPDATE SET data = excluded.data WHERE "
                 + "history_schema.data <> excluded.data",
             hash,
-            (isUpgraded ? CompressedSchema.Deflate(schema.ToProto()) : schema.ToProto()).ToByteArray());
+            CompressedSchema.Deflate(schema.ToProto()).ToByteArray());
         var namesHash = HashNames(schema);
         foreach (var (_, tier, fromMs, toMs) in references)
         {
             ArchiveWriter.ExecuteNonQuery(connection, AddReferenceSql, nodeId, (int)tier, hash, fromMs, toMs, namesHash);
-        }
-
-        if (!isUpgraded)
-        {
-            // Seeds of earlier releases delete every schema that is not in this table.
-            ArchiveWriter.ExecuteNonQuery(
-                connection,
-                "INSERT INTO history_node_schema(node_id, hash, last_ms) VALUES (@a, @b, @c) ON CONFLICT(node_id, hash) DO UPDATE SET "
-                    + "last_ms = excluded.last_ms WHERE history_node_schema.last_ms < excluded.last_ms",
-                nodeId, hash, references.Max(reference => reference.ToMs) - 1);
         }
 
         _releasedHashes.Remove(hash);

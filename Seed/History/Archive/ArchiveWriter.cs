@@ -81,11 +81,6 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
     public void MigrateSchemas(string nodeId, INodeJournal history)
     {
         const int SchemasPerTransaction = 8;
-        if (!database.IsUpgraded)
-        {
-            return;
-        }
-
         foreach (var batch in ReadLegacyReferences(nodeId).Chunk(SchemasPerTransaction))
         {
             var references = new List<SchemaReference>();

@@ -190,8 +190,8 @@ internal static class SelectorResolver
         return refusal;
     }
 
-    // When the type or unit of a custom metric changes, older agents keep the old column for an hour. The old column immediately precedes
-    // its replacement.
+    // When the type or unit of a custom metric changes, history from earlier releases has the old column for another hour. The old
+    // column immediately precedes its replacement.
     private static bool IsSupersededByNextColumn(MetricSchema schema, int column) => column + 1 < schema.Count
         && schema.Descriptors[column].Name == schema.Descriptors[column + 1].Name
         && schema.Descriptors[column].HasSameAttributes(schema.Descriptors[column + 1]);

@@ -107,7 +107,7 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
             if (GetSpace(schedule.Directory).Free < bytes + reserveBytes)
             {
                 throw new UserError(
-                    $"not enough space in {schedule.Directory} for a backup and a reserve of {Quantity.Say(reserveBytes, "By")}; "
+                    $"not enough space in {schedule.Directory} for a backup and a reserve of {Quantity.Format(reserveBytes, "By")}; "
                         + "free up space, or lower monitor.seed.backup.keep");
             }
         }

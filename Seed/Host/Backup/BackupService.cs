@@ -146,7 +146,7 @@ internal sealed class BackupService(
         {
             var file = new BackupDirectory(settings, source)
                 .Add(DateTimeOffset.FromUnixTimeMilliseconds(started.AttemptMs), cancellationToken);
-            logger.LogInformation("Created and verified backup {File} ({Size})", file.FullName, Quantity.Say(file.Length, "By"));
+            logger.LogInformation("Created and verified backup {File} ({Size})", file.FullName, Quantity.Format(file.Length, "By"));
             return started with
             {
                 Error = null,

@@ -35,7 +35,7 @@ internal static class IncidentCommand
     {
         var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), request.Text, GetUserName(run));
         var incident = OpenStore(run).Update(
-            update.Who, incidents => request.Resolve ? incidents.Resolve(request.Id, update) : incidents.AddUpdate(request.Id, update));
+            update.User, incidents => request.Resolve ? incidents.Resolve(request.Id, update) : incidents.AddUpdate(request.Id, update));
         run.Audit(CommandDescriptions.Describe(request));
         return Task.FromResult(incident.Title);
     }
@@ -71,7 +71,7 @@ internal static class IncidentCommand
         if (settings.Seeds.Length == 1 && OpenLegacyFile(run).Read().Page is { } saved)
         {
             return [new(
-                "", [new ComponentGroup("", [.. saved.Services.Select(name => new StatusComponent(name, new ComponentSource()))])])];
+                "", [new ComponentGroup("", [.. saved.Components.Select(name => new StatusComponent(name, new ComponentSource()))])])];
         }
 
         throw new UserError(

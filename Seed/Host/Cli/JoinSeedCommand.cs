@@ -142,9 +142,7 @@ internal static class JoinSeedCommand
             $"joined {firstName} at {firstSeed} as seed {name}; to start it later, run `clustermonitor seed run` with the same --data");
     }
 
-    /// <summary>
-    /// Returns the address of the shared database, or an empty string if the first seed uses a local database or is too old to respond.
-    /// </summary>
+    /// <summary>Returns the address of the shared database, or an empty string if the first seed uses a local database.</summary>
     private static async Task<string> GetSharedDatabaseAddressAsync(ActorSystem system, HostPort firstSeed)
     {
         try
@@ -156,7 +154,7 @@ internal static class JoinSeedCommand
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException)
         {
-            return "";
+            throw new UserError($"no response from seed {firstSeed}; check that it is running, and join again", e);
         }
     }
 

@@ -66,12 +66,12 @@ internal static class NotifyCommand
     }
 
     /// <summary>A receiver named <c>heartbeat</c> takes precedence, because the name is not reserved.</summary>
-    private static bool IsHeartbeat(CommandInvocation run, string name) => name == LegacyKeyMap.LegacyHeartbeatKey
-        || (name == DeadMansSwitchConfig.Key && ReadRulesFile(run).Find(["receivers", name]) is not HoconObject
-            && run.ReadStoredConfig().Current.Find(RulesDocument.ReceiversKey, name) is null);
+    private static bool IsHeartbeat(CommandInvocation run, string name) =>
+        name == DeadMansSwitchConfig.Key && ReadRulesFile(run).Find(["receivers", name]) is not HoconObject
+            && run.ReadStoredConfig().Current.Find(RulesDocument.ReceiversKey, name) is null;
 
     private static HoconObject ReadRulesFile(CommandInvocation run) => run.GetRulesFilePath() is var path && PathProbe.FileExists(path)
-        ? LegacyKeyMap.RulesFile.Upgrade(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault))
+        ? HoconFile.Read(path, run.Context.Environment.GetValueOrDefault)
         : HoconObject.Empty;
 
     private static ChannelDependencies CreateDependencies(CommandInvocation run) =>

@@ -75,9 +75,6 @@ internal static class ConfigServiceCollectionExtensions
             .AddSingleton(provider => ActivatorUtilities.CreateInstance<ImportHandler>(provider, options.Time))
             .AddRequestHandler<ImportConfig>(
                 (provider, request, caller) => provider.GetRequiredService<ImportHandler>().ImportAsync(request, caller))
-            .AddRequestHandler<KeepRule>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
-                .AddWarningsAsync(request, provider.GetRequiredService<ConfigCommandHandler>().Save(request, caller)))
-            .AddHandler<ConfigCommandHandler, KeepReceiver>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, SaveMaintenance>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, ListReceiverTypes>((_, _, _) => EntryTypes.ListReceivers())
             .AddRequestHandler<TestReceiver>((provider, request, caller) => provider.GetRequiredService<ConfigCommandHandler>().TestAsync(

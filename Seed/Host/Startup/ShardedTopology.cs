@@ -96,7 +96,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
                 ClusterSingletonManagerSettings.Create(system)),
             SingletonPath[6..]);
 
-        // An agent up to version 0.4 fails over to another seed if it receives nothing for 5 s, which would only add load.
+        // An agent fails over after 5 s without a response unless it has learned that the seed is behind, which would only add load.
         PeerLinkManager.Get(system).Backlog.HeartbeatInterval = TimeSpan.FromSeconds(2);
         var listenerProps = Props.Create(() => new ClusterListener(options.Time));
         var localName = options.Name;
@@ -218,8 +218,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         var localRegistry = system.ActorOf(Props.Create(() => new LocalNodeRegistry(archiveActor, nodeHistory)), LocalNodeRegistry.Name);
         var maxBytes = FleetFramePaginator.GetMaxPageBytes(system.Settings.Config);
         var random = options.Random;
-        var isUpgraded = () => database.Database.IsUpgraded;
-        var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random, isUpgraded)), "samples");
+        var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random)), "samples");
         system.ActorOf(
             Props.Create(() => new Compactor(archiveSettings, localRegistry, statusTarget, database, clock, Problems)), SeedPaths.Archive);
         var settings = new NodeRegistrySettings(options.Name, incarnation)
@@ -228,7 +227,6 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             MaxArchiveLag = TimeSpan.FromHours(6),
             BlockSeconds = options.BlockSeconds,
             IsSeedBehind = () => backlog.Load.IsBehind,
-            SupportsSchemaDeltas = isUpgraded,
             LateSamples = services.GetRequiredService<LateSampleSignal>(),
         };
         var nodeDependencies = new ShardedNodeDependencies(settings, localRegistry, samples, clock)

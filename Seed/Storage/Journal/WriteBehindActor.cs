@@ -285,9 +285,6 @@ internal abstract class WriteBehindActor<TState>(
         if (latestMs - nowMs > ClockMonitor.CorrectionThresholdMs)
         {
             OnClockCorrected(clock.CreateCorrection(latestMs, nowMs, isRecovered));
-
-            // Releases before 0.3.0 ignore the correction, and cannot replay the events that follow it.
-            _isSnapshotRequested = true;
         }
     }
 

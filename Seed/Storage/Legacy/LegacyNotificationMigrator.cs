@@ -23,7 +23,7 @@ internal sealed record LegacyNotificationsDeleted;
 
 /// <summary>
 /// Migrates the separate notification journal of version 0.1.0 (persistence ID <c>notifications</c>). The journal is read on the first
-/// start after an upgrade and then deleted. Remove this type when upgrades from 0.1.0 are no longer supported.
+/// start after an upgrade and then deleted.
 /// </summary>
 internal sealed class LegacyNotificationMigrator : ReceivePersistentActor
 {

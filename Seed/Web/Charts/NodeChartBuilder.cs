@@ -41,7 +41,7 @@ internal sealed class NodeChartBuilder(NodeDetail detail)
         var (cores, memory) = (node.Identity.Cores, node.Identity.MemoryBytes);
         var hasSwap = finder.Index.FindAll("system.paging.usage").Any(series => series.Value > 0);
         var cpu = finder.SplitBy(MetricStates.CpuMetric, "state", CpuModes.Select(mode => (mode, mode)));
-        var memorySize = Quantity.Say(memory, "By") + (hasSwap || !hasSeries ? "" : " · no swap");
+        var memorySize = Quantity.Format(memory, "By") + (hasSwap || !hasSeries ? "" : " · no swap");
         var memoryUsage = finder.SplitBy(
             "system.memory.usage", "state", [("used", "used"), ("huge_pages", "huge pages"), ("cached", "cache"), ("buffers", "buffers")]);
         var load =

@@ -9,7 +9,7 @@ internal static class AlertEndpoints
     {
         var node = ("node", "Filter by node or check");
         var filter = ("filter", "Space-separated words that each alert must contain");
-        routes.Get(Permission.Read, "/alerts", "List active alerts, alerts from the last hour, and silences", ListAsync, node, filter);
+        routes.Get(Permission.Read, "/alerts", "List active alerts, alerts from the last hour, and mutes", ListAsync, node, filter);
         routes.Get(
             Permission.Read,
             "/alerts/history",
@@ -38,7 +38,7 @@ internal static class AlertEndpoints
         routes.PostCommand<DurationRequest>(
             Permission.Operate,
             "/alerts/{name}/silence",
-            "Silence an alert for a duration, even if it resolves and fires again",
+            "Mute an alert for a duration, even if it resolves and fires again",
             (name, body, userName) => new SetMute
             {
                 AlertId = name,
@@ -49,7 +49,7 @@ internal static class AlertEndpoints
         routes.PostCommand<MuteRequest>(
             Permission.Operate,
             "/silences",
-            "Silence all alerts that match a rule, node and labels. The matchers accept * and ?",
+            "Mute all alerts that match a rule, node and labels. The matchers accept * and ?",
             (_, body, userName) => new SetMute
             {
                 Rule = body.Rule ?? "",
@@ -62,7 +62,7 @@ internal static class AlertEndpoints
         routes.PostCommand<EmptyRequest>(
             Permission.Operate,
             "/silences/{name}/end",
-            "Expire a silence",
+            "End a mute",
             (name, _, userName) => new EndMute { Id = name, User = userName });
     }
 

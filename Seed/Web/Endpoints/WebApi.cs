@@ -264,7 +264,6 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             _ => throw new BadHttpRequestException("\"include\" must be \"applications\""),
         };
 
-        // A leader that runs an older version reports no applications and does not support the query.
         var applications = includeApplications && fleet.Seed.Applications > 0
             ? await PrometheusApplicationSeries.ReadAsync(query => request.AskAsync<ApplicationSeriesPage>(query)).ConfigureAwait(false)
             : [];

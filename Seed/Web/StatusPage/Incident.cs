@@ -4,12 +4,12 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Web.StatusPage;
 
 /// <param name="Text">The public text of the update.</param>
-/// <param name="Who">The operator who posted the update. This value is never published.</param>
-internal sealed record IncidentUpdate(DateTimeOffset Time, string Text, string Who);
+/// <param name="User">The operator who posted the update. This value is never published.</param>
+internal sealed record IncidentUpdate(DateTimeOffset Time, string Text, [property: JsonPropertyName("who")] string User);
 
 /// <summary>A status page incident, or a maintenance window if it has a planned end time.</summary>
 /// <param name="Id">A short, human-readable ID.</param>
-/// <param name="Services">The names of the affected components. May be empty.</param>
+/// <param name="Components">The names of the affected components. May be empty.</param>
 /// <param name="Alert">The ID of the alert whose resolution also resolves the incident, or an empty string if there is none.</param>
 /// <param name="From">The start time, which may be in the future.</param>
 /// <param name="Until">The planned end of a maintenance window, or null for an incident.</param>
@@ -17,7 +17,7 @@ internal sealed record IncidentUpdate(DateTimeOffset Time, string Text, string W
 internal sealed record Incident(
     int Id,
     string Title,
-    ImmutableArray<string> Services,
+    [property: JsonPropertyName("services")] ImmutableArray<string> Components,
     string Alert,
     DateTimeOffset From,
     DateTimeOffset? Until,
@@ -35,9 +35,9 @@ internal sealed record Incident(
     [JsonIgnore]
     public IncidentPlacement? Placement { get; init; }
 
-    /// <summary>Gets the names in <see cref="Services"/> whose components were removed from the page that is being displayed.</summary>
+    /// <summary>Gets the names in <see cref="Components"/> whose components were removed from the page that is being displayed.</summary>
     [JsonIgnore]
-    public ImmutableArray<string> RemovedServices { get; init; } = [];
+    public ImmutableArray<string> RemovedComponents { get; init; } = [];
 
     /// <summary>Gets the time at which a window of recurring maintenance was published. Such a window has no updates.</summary>
     [JsonIgnore]
@@ -50,7 +50,7 @@ internal sealed record Incident(
     public IncidentPhase GetPhase(DateTimeOffset now) => IncidentTimes.GetPhase(From, EndTime, now);
 
     public Incident WithPlacement(IncidentPlacement? placement) =>
-        this with { Placement = placement, Services = placement?.ComponentNames ?? [] };
+        this with { Placement = placement, Components = placement?.ComponentNames ?? [] };
 }
 
 /// <summary>Uniquely identifies the Atom feed of this installation (RFC 4287, section 4.2.6).</summary>
@@ -67,7 +67,7 @@ internal sealed record FeedIdentity(string Id, int After)
 }
 
 /// <summary>The component names and time zone of the status page, as saved in <c>incidents.json</c>.</summary>
-internal sealed record StatusPageInfo(ImmutableArray<string> Services, string Zone);
+internal sealed record StatusPageInfo([property: JsonPropertyName("services")] ImmutableArray<string> Components, string Zone);
 
 /// <summary>An immutable list of all status page incidents. Also the format of the legacy file <c>incidents.json</c>.</summary>
 /// <param name="Incidents">The incidents, oldest first.</param>
@@ -120,8 +120,8 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
             let byName = (placement?.Components ?? []).Where(component => component.Page == page.Name).ToLookup(component => component.Name)
             select incident with
             {
-                Services = [.. byName.Select(named => named.Key)],
-                RemovedServices = [.. byName.Where(named => named.All(component => component.IsRemoved)).Select(named => named.Key)],
+                Components = [.. byName.Select(named => named.Key)],
+                RemovedComponents = [.. byName.Where(named => named.All(component => component.IsRemoved)).Select(named => named.Key)],
                 Placement = null,
             };
         return this with { Incidents = [.. visible] };

@@ -62,7 +62,7 @@ internal static class IncidentPlacer
             return Follow(placement, pages, previousPages: []);
         }
 
-        return incident.Services.IsEmpty ? null : PlaceByNames(incident.Services, pages);
+        return incident.Components.IsEmpty ? null : PlaceByNames(incident.Components, pages);
     }
 
     /// <summary>Returns the incidents whose stored placement must change for them to stay where they are when a page is changed.</summary>

@@ -61,7 +61,7 @@ internal static class IncidentSerializer
 
     public static ConfigChange ToChange(Incident incident) => new(Kind, GetName(incident.Id), CreateObject(
         ("title", CreateString(incident.Title)),
-        ("services", CreateArray(incident.Services.Select(CreateString))),
+        ("services", CreateArray(incident.Components.Select(CreateString))),
         ("pages", incident.Placement is { } placement ? CreateArray(placement.Pages.Select(CreateString)) : null),
         ("components", incident.Placement is { Components: [_, ..] components } ? CreateArray(components.Select(CreateComponent)) : null),
         ("alert", incident.Alert.Length > 0 ? CreateString(incident.Alert) : null),
@@ -69,7 +69,7 @@ internal static class IncidentSerializer
         ("until", CreateTime(incident.Until)),
         ("ended", CreateTime(incident.Ended)),
         ("updates", CreateArray(incident.Updates.Select(
-            u => CreateObject(("time", CreateTime(u.Time)), ("text", CreateString(u.Text)), ("who", CreateString(u.Who)))))),
+            u => CreateObject(("time", CreateTime(u.Time)), ("text", CreateString(u.Text)), ("who", CreateString(u.User)))))),
         ("feed-id", incident.FeedEntryId is { } feedId ? CreateString(feedId) : null)).ToHocon());
 
     private static IncidentPlacement? ParsePlacement(ConfigBlock block)

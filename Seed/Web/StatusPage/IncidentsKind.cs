@@ -49,7 +49,7 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
 
         // Attribute new and edited updates to the authenticated caller, ignoring any author in the request body.
         var updates = incident.Updates.Select(u =>
-            u with { Who = previous?.Updates.FirstOrDefault(p => p.Time == u.Time && p.Text == u.Text)?.Who ?? caller.Name });
+            u with { User = previous?.Updates.FirstOrDefault(p => p.Time == u.Time && p.Text == u.Text)?.User ?? caller.Name });
         try
         {
             var placed = Place(incident, previous, hasPages: body.Find("pages") is not null, snapshot);
@@ -68,7 +68,7 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
     /// </summary>
     private Incident Place(Incident incident, Incident? previous, bool hasPages, ConfigSnapshot snapshot)
     {
-        if (previous is not null && incident.Services.SequenceEqual(previous.Services)
+        if (previous is not null && incident.Components.SequenceEqual(previous.Components)
             && (incident.Placement is null || previous.Placement?.HasSameItems(incident.Placement) == true))
         {
             return incident with { Placement = previous.Placement };
@@ -82,9 +82,9 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
             : IncidentPlacer.GetCurrent(previous, allPages) ?? IncidentPlacement.ForPages(allPages);
         var requested = incident.Placement ?? current;
         var selected = new IncidentPlacement(
-            hasPages ? requested.Pages : current.Pages, requested.Components.RemoveAll(c => !incident.Services.Contains(c.Name)));
+            hasPages ? requested.Pages : current.Pages, requested.Components.RemoveAll(c => !incident.Components.Contains(c.Name)));
         return previous is null && !hasPages
-            ? IncidentPlacer.PlaceNew(incident, selected, incident.Services, published)
-            : IncidentPlacer.Place(incident, selected, incident.Services, published, current);
+            ? IncidentPlacer.PlaceNew(incident, selected, incident.Components, published)
+            : IncidentPlacer.Place(incident, selected, incident.Components, published, current);
     }
 }

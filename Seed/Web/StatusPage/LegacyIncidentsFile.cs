@@ -18,7 +18,7 @@ internal sealed class LegacyIncidentsFile(DataFolder folder)
             _path, IncidentsJsonContext.Default.IncidentsDocument, IncidentsDocument.Empty, RecoveryHint).Read();
 
         // The deserializer does not check the nullability of list items.
-        return document.Incidents.All(i => i is { Id: > 0 } && i.Updates.All(u => u is not null) && i.Services.All(s => s is not null))
+        return document.Incidents.All(i => i is { Id: > 0 } && i.Updates.All(u => u is not null) && i.Components.All(s => s is not null))
             ? document
             : throw new UserError($"{_path} is corrupt (invalid incident); {RecoveryHint}");
     }

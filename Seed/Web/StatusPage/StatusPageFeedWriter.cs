@@ -51,7 +51,7 @@ internal static class StatusPageFeedWriter
             (false, true) => "Canceled.",
             (false, false) => "Resolved.",
         };
-        return incident.Updates.Add(new IncidentUpdate(end, outcome, Who: ""));
+        return incident.Updates.Add(new IncidentUpdate(end, outcome, User: ""));
     }
 
     private static string Format(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm} UTC";

@@ -22,7 +22,7 @@ internal static class StatusPageMapper
         {
             Id = incident.Id,
             Title = incident.Title,
-            Components = { incident.Services },
+            Components = { incident.Components },
             FromMs = incident.From.ToUnixTimeMilliseconds(),
             Updates = { incident.Updates.Select(u => new IncidentUpdateInfo { TimeMs = u.Time.ToUnixTimeMilliseconds(), Text = u.Text }) },
         };

@@ -182,7 +182,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
     }
 
     /// <summary>Renders the affected components and the updates, newest first. Recurring maintenance has neither.</summary>
-    private string RenderDetails(Incident incident, string cssClass) => incident.Services.IsEmpty && incident.Updates.IsEmpty ? "" : $"""
+    private string RenderDetails(Incident incident, string cssClass) => incident.Components.IsEmpty && incident.Updates.IsEmpty ? "" : $"""
         <div class="{cssClass}">
           {RenderAffectedComponents(incident)}
           <ol class="events">
@@ -193,9 +193,9 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
 
     private static string RenderMessage(IncidentUpdate update) => $"""<p class="message" dir="auto">{Encode(update.Text)}</p>""";
 
-    private static string RenderAffectedComponents(Incident incident) => incident.Services.IsEmpty
+    private static string RenderAffectedComponents(Incident incident) => incident.Components.IsEmpty
         ? ""
-        : $"<p class=\"small quiet\">Affected: {string.Join(", ", incident.Services.Select(RenderName))}</p>";
+        : $"<p class=\"small quiet\">Affected: {string.Join(", ", incident.Components.Select(RenderName))}</p>";
 
     /// <summary>Wraps a name in a <c>bdi</c> element so that its text direction does not affect the surrounding text.</summary>
     public static string RenderName(string name) => $"<bdi>{Encode(name)}</bdi>";

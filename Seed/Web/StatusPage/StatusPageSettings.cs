@@ -83,7 +83,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         var groupsPath = $"{path}.groups";
         var groups = block.GetSection(GroupsKey) is null ? HoconObject.Empty : (HoconObject)entry.Body.Find(GroupsKey)!;
 
-        // For backward compatibility, unknown keys in a config file cause a warning instead of an error.
+        // In seed.conf, an unknown key is only a warning, because an error would keep the seed from starting.
         var warnings = new List<string>();
         Action<HoconException> onUnknownKey = entry.IsStored ? e => throw e : e => warnings.Add(e.Message);
         var page = new StatusPageSettings(
@@ -103,7 +103,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         {
             throw new HoconException(
                 groups.Origin,
-                $"duplicate component \"{duplicate.Key}\" in {groups.Origin.OriginalPath ?? groupsPath}; component names must be unique");
+                $"duplicate component \"{duplicate.Key}\" in {groupsPath}; component names must be unique");
         }
 
         if (isEnabled || includePaused)
@@ -175,8 +175,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 
     private static HoconException CreateConfigError(string path, HoconValue value, string name, string expected) => new(
         value.Origin,
-        $"invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for "
-            + $"{value.Origin.OriginalPath ?? $"\"{name}\" in {path}"}; expected {expected}");
+        $"invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for \"{name}\" in {path}; expected {expected}");
 }
 
 /// <summary>A named group of status page components.</summary>

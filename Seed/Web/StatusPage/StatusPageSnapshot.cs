@@ -38,7 +38,7 @@ internal sealed record StatusPageSnapshot(
     public ComponentState GetState(StatusComponent component)
     {
         var incidentStates = GetIncidents(IncidentPhase.Open)
-            .Where(i => i.Services.Contains(component.Name) && !i.RemovedServices.Contains(component.Name))
+            .Where(i => i.Components.Contains(component.Name) && !i.RemovedComponents.Contains(component.Name))
             .Select(i => i.Until is null ? ComponentState.Degraded : ComponentState.Maintenance);
         return incidentStates.Append(GetHistory(component).GetCurrentState()).Max();
     }

@@ -32,7 +32,7 @@ internal static class NodeRemovalCommands
                 await ConfirmAsync(run, name, request).ConfigureAwait(false);
             }
 
-            // ForgetNode also finds retired nodes, and older seeds support it.
+            // ForgetNode also finds retired nodes.
             var removesOneNode = !retire && !request.DryRun && !RolloutRunner.IsSelector(name);
             return await OperatorCommandRunner.RunAsync(
                 run, user => removesOneNode ? new ForgetNode { Node = name, User = user } : new RemoveNodes(request) { User = user })

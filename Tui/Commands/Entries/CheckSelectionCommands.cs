@@ -23,9 +23,9 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
         var filter = CheckFilter.Parse(session.Run.Arguments.GetValue(Filter) ?? "");
         var frame = await session.Link.GetChecksAsync().ConfigureAwait(false);
 
-        // The settings of all checks can exceed the frame size. Older seeds ignore the filter.
+        // The settings of all checks can exceed the frame size.
         var entries = await session.ListAsync(disabledOnly: true).ConfigureAwait(false);
-        var paused = entries.Where(entry => !entry.IsEnabled).Select(entry => entry.ToPausedCheck()).ToList();
+        var paused = entries.Select(entry => entry.ToPausedCheck()).ToList();
         if (filter.FindError([.. frame.Checks, .. paused]) is { } error)
         {
             throw new UsageError($"invalid --filter: {error}");

@@ -71,7 +71,7 @@ internal static class RuleBacktestRunner
         firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still firing",
         firing.Node,
         firing.Instance,
-        double.IsNaN(firing.Value) ? "" : Quantity.Say(firing.Value, firing.Unit),
+        double.IsNaN(firing.Value) ? "" : Quantity.Format(firing.Value, firing.Unit),
     ];
 
     private static string FormatTime(long unixMs) =>

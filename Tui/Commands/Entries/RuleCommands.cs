@@ -55,10 +55,6 @@ internal static class RuleCommands
         verbs.AddSwitch("pause", "Pause a rule", enable: false);
         verbs.AddSwitch("resume", "Resume a paused rule", enable: true);
 
-        // Hidden aliases for backward compatibility.
-        verbs.AddSwitch("disable", "Pause a rule", enable: false).Command.Hidden = true;
-        verbs.AddSwitch("enable", "Resume a paused rule", enable: true).Command.Hidden = true;
-
         var since = RuleBacktestRunner.CreateSinceOption();
         verbs.Add(
             "test",

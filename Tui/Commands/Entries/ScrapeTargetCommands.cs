@@ -57,7 +57,7 @@ internal sealed class ScrapeTargetCommands
         return ExitCodes.Success;
     }
 
-    /// <summary>Returns no targets if the caller has a scope or the seed is too old to have any.</summary>
+    /// <summary>Returns no targets if the caller has a scope.</summary>
     public static async Task<List<ScrapeTargetEntry>> ListVisibleAsync(SeedLink link)
     {
         var kinds = await link.AskAsync<ConfigKindList>(new ListConfigKinds()).ConfigureAwait(false);

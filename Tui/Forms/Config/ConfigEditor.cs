@@ -3,23 +3,9 @@ namespace ClusterMonitor.Tui.Forms.Config;
 /// <summary>Opens the edit forms for configuration entries. Loads the entry first so that the form shows the current revision.</summary>
 internal static class ConfigEditor
 {
-    public const string UnsupportedMessage = "this seed is too old to list or change its settings; upgrade the seed";
+    public static void Add(AppState state, ConfigKind kind) => state.Form = CreateForm(state, kind, item: null);
 
-    public static void Add(AppState state, ConfigKind kind)
-    {
-        if (EnsureSupported(state))
-        {
-            state.Form = CreateForm(state, kind, item: null);
-        }
-    }
-
-    public static void AddLogRule(AppState state)
-    {
-        if (EnsureSupported(state))
-        {
-            state.Form = RuleForm.CreateForType("log");
-        }
-    }
+    public static void AddLogRule(AppState state) => state.Form = RuleForm.CreateForType("log");
 
     public static void Edit(AppState state, ConfigKind kind, string name) =>
         Load(state, kind, name, item => CreateForm(state, kind, item));
@@ -34,11 +20,6 @@ internal static class ConfigEditor
     /// <summary>Loads an entry that can be changed, and shows the form that the callback returns, if any.</summary>
     public static void Load(AppState state, ConfigKind kind, string name, Func<ConfigItem, Form?> createForm)
     {
-        if (!EnsureSupported(state))
-        {
-            return;
-        }
-
         var view = state.View;
         state.Send(new GetConfig { Kind = kind.Name, Name = name }, response =>
         {
@@ -63,14 +44,4 @@ internal static class ConfigEditor
         : kind == ConfigKind.Receivers ? new ReceiverForm(state.LiveFleet.Seed.Name, item)
         : item is null ? RuleForm.CreateForType("metric")
         : new RuleForm(item);
-
-    private static bool EnsureSupported(AppState state)
-    {
-        if (!state.LiveFleet.Seed.SupportsConfig)
-        {
-            state.Notice = (UnsupportedMessage, false);
-        }
-
-        return state.LiveFleet.Seed.SupportsConfig;
-    }
 }

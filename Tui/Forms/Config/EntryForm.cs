@@ -112,7 +112,7 @@ internal abstract class EntryForm : ConfigChangeForm
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        if (!_isCatalogConfirmed && state.LiveFleet.Seed.SupportsConfig)
+        if (!_isCatalogConfirmed)
         {
             yield return new SeedRequest($"types of {Kind.Name}", new ListConfigKinds { TypesOf = Kind.Name }, response =>
             {
@@ -126,7 +126,7 @@ internal abstract class EntryForm : ConfigChangeForm
             { Interval = TimeSpan.FromSeconds(2) };
         }
 
-        if (IsNameGenerated && state.LiveFleet.Seed.SupportsConfig && Name is { Length: > 0 } name && !_isNameTaken.ContainsKey(name))
+        if (IsNameGenerated && Name is { Length: > 0 } name && !_isNameTaken.ContainsKey(name))
         {
             yield return new SeedRequest($"{Kind.Noun} named {name}", new GetConfig { Kind = Kind.Name, Name = name }, response =>
                 _isNameTaken.TryAdd(name, response is ConfigItem));
@@ -140,9 +140,6 @@ internal abstract class EntryForm : ConfigChangeForm
 
     /// <inheritdoc cref="FieldGroup.CreateBody"/>
     protected virtual HoconObject CreateBody(Func<FormField, bool> isOmitted) => Settings.CreateBody(isOmitted);
-
-    /// <summary>Creates the request that adds the entry on a seed without a configuration store.</summary>
-    protected virtual IMessage? CreateLegacyRequest(string body) => null;
 
     /// <summary>Returns the field that edits the value at a path, or a parent or child of that value.</summary>
     protected virtual FormField? FindField(IReadOnlyList<string> path) => Settings.Fields
@@ -233,7 +230,7 @@ internal abstract class EntryForm : ConfigChangeForm
     /// <summary>The seed reports one error per request, so each dry run omits the fields that are known to be invalid.</summary>
     private void FindMoreErrors(AppState state)
     {
-        if (!state.LiveFleet.Seed.SupportsConfig || Fields.Any(field => field is { IsRequired: true, Error.Length: > 0 }))
+        if (Fields.Any(field => field is { IsRequired: true, Error.Length: > 0 }))
         {
             return;
         }
@@ -270,16 +267,15 @@ internal abstract class EntryForm : ConfigChangeForm
             return;
         }
 
-        var request = Item is null
-            ? CreateAddRequest(state, Kind.Name, Name, body) ?? CreateLegacyRequest(body)!
-            : new PutConfig { Kind = Kind.Name, Name = Name, Body = body, Precondition = new() { IfMatch = { Item.Revision } } };
+        ConfigPrecondition precondition = Item is null ? new() { IfNoneMatch = { "*" } } : new() { IfMatch = { Item.Revision } };
+        var request = new PutConfig { Kind = Kind.Name, Name = Name, Body = body, Precondition = precondition };
         var conflictText = Item is null
             ? null
             : $"Someone else has changed or deleted {Item.Name}. Reload shows the current version and keeps your changes.";
         var successText = $"Saved {Kind.Noun} {Name}";
-        if (ConfirmsWarnings && request is PutConfig put && !put.Equals(_confirmedRequest))
+        if (ConfirmsWarnings && !request.Equals(_confirmedRequest))
         {
-            ConfirmWarnings(state, put, () => SendChange(state, put, successText, conflictText));
+            ConfirmWarnings(state, request, () => SendChange(state, request, successText, conflictText));
         }
         else
         {

@@ -28,8 +28,8 @@ internal class LoadedEntry(ConfigItem item)
         _ => ConfigItemDto.GetSourceName(item.Source),
     };
 
-    /// <summary>Gets where a receiver sends notifications. Seeds before 0.5.0 do not describe the destination.</summary>
-    public string Destination => item.Destination.Length > 0 ? item.Destination : ReceiverDestination.Describe(Settings, Settings);
+    /// <summary>Gets where a receiver sends notifications.</summary>
+    public string Destination => item.Destination;
 
     public string Format(string key) => ConfigValueText.Format(Settings.Find([key]));
 

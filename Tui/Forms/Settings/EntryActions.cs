@@ -52,7 +52,7 @@ internal static class EntryActions
             var passed = locations.Count(location => location.Result == LocationResult.Passed);
             var lines = locations.Select(location =>
                 $"{location.Node}: {CheckTableWriter.FormatResult(location.Result)}  {CheckTableWriter.FormatLocationReason(location)}");
-            var summary = $"{name} passed from {passed} of {Quantity.Say(locations.Count, "{location}")}";
+            var summary = $"{name} passed from {passed} of {Quantity.Format(locations.Count, "{location}")}";
             var isResult = response is CheckTestResult;
             ShowResult(state, isResult, summary, isResult ? string.Join('\n', lines) : GetError(response));
         });

@@ -189,7 +189,6 @@ internal sealed class MaintenanceForm : SettingsForm
             if (Entry is not null)
             {
                 // A draft cannot represent every stored value, such as text above its length limit.
-                body = LegacyKeyMap.RulesFile.Upgrade(body, ["maintenance", schedule.Name]);
                 body = _initialValues.Where(v => v.Field.Text == v.InitialText).Select(v => v.Key).Append(ConfigBody.EnabledKey)
                     .Aggregate(body, (current, key) => current.WithValue([key], Entry.Settings.Find([key])));
             }

@@ -13,7 +13,7 @@ internal sealed class CheckLatencyChart
     private static readonly (string Phase, string Title)[] Phases =
         [("all", "response time"), ("dns", "DNS lookup"), ("connect", "connect"), ("tls", "TLS handshake"), ("first_byte", "TTFB")];
 
-    private readonly Dictionary<(string Service, string Node, string Phase), LatencySeries> _series = [];
+    private readonly Dictionary<(string Check, string Node, string Phase), LatencySeries> _series = [];
     private CheckInfo _checkHistory = new();
     private int _phaseIndex;
 

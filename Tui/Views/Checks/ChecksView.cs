@@ -140,19 +140,17 @@ internal sealed class ChecksView : IView, IEntryList
             }
         })
         { Interval = PollInterval };
-        if (state.LiveFleet.Seed.SupportsConfig)
+
+        // A check that is paused elsewhere leaves the frames, which changes the key.
+        var key = $"paused checks {state.CompletedCommandCount} {_list.ActiveCount}";
+        yield return new SeedRequest(key, new ListConfig { Kind = ConfigKind.Checks.Name, DisabledOnly = true }, response =>
         {
-            // A check that is paused elsewhere leaves the frames, which changes the key.
-            var key = $"paused checks {state.CompletedCommandCount} {_list.ActiveCount}";
-            yield return new SeedRequest(key, new ListConfig { Kind = ConfigKind.Checks.Name, DisabledOnly = true }, response =>
+            if (response is ConfigList list)
             {
-                if (response is ConfigList list)
-                {
-                    _list.SetPaused(list);
-                }
-            })
-            { Interval = PausedPollInterval };
-        }
+                _list.SetPaused(list);
+            }
+        })
+        { Interval = PausedPollInterval };
 
         if (_list.CreateHistoryRequest() is { } historyRequest)
         {

@@ -6,7 +6,8 @@ internal sealed record HardwareLine(string Name, string Readings, string State, 
 {
     public static HardwareLine From(HardwareComponent component)
     {
-        var readings = component.Readings.Select(reading => $"{Quantity.Say(reading.Value, reading.Unit)} {reading.ShortLabel}".TrimEnd());
+        var readings = component.Readings
+            .Select(reading => $"{Quantity.Format(reading.Value, reading.Unit)} {reading.ShortLabel}".TrimEnd());
         return new HardwareLine(component.Name, string.Join("  ", readings), component.State, component.SeverityLevel);
     }
 }

@@ -49,7 +49,7 @@ internal static class NodeFacts
                 : "",
             state.Node.Metrics?.UpdateStatus ?? "",
             state.Node.Detail is { SeedShedSamples: > 0 } detail
-                ? $"{Quantity.Say(detail.SeedShedSamples, "{sample}")} dropped by the seed"
+                ? $"{Quantity.Format(detail.SeedShedSamples, "{sample}")} dropped by the seed"
                 : "",
             .. identity.Labels.OrderBy(label => label.Key, StringComparer.Ordinal).Select(label => $"{label.Key}={label.Value}"),
         ]);

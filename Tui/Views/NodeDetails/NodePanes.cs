@@ -141,7 +141,7 @@ internal sealed class NodePanes
         foreach (var chart in state.Node.Pools.Charts)
         {
             var value = metrics.Find(chart.Metric.Name, [.. chart.Metric.Attributes.Select(a => (a.Key, a.Value))]);
-            var note = double.IsNaN(value) ? "-" : Quantity.Say(value, "1");
+            var note = double.IsNaN(value) ? "-" : Quantity.Format(value, "1");
             panes.Add(new Pane(chart.Title, note, PoolChartHeight, (screen, inner, s, t) => DrawPoolChart(screen, inner, chart, s, t)));
         }
 

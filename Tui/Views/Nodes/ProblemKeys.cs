@@ -146,9 +146,8 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
         return _cache.Alerts;
     }
 
-    /// <summary>Seeds before version 0.3 send only the first alert of a problem.</summary>
     private IEnumerable<AlertInfo> FindAlerts(AppState state) => panel.MarkedOrSelected
-        .SelectMany(problem => problem.AlertIds.DefaultIfEmpty(problem.AlertId), (problem, id) => FindAlert(problem, id, state.Alerts))
+        .SelectMany(problem => problem.AlertIds, (problem, id) => FindAlert(problem, id, state.Alerts))
         .OfType<AlertInfo>();
 
     private bool IsSingleNode(AppState state) =>
@@ -210,7 +209,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
     private void ShowText(AppState state)
     {
         var problem = panel.Selected!;
-        var ids = state.TimeTravel.IsActive ? [] : problem.AlertIds.DefaultIfEmpty(problem.AlertId);
+        var ids = state.TimeTravel.IsActive ? [] : problem.AlertIds;
         List<AlertInfo> alerts = [.. ids.Select(state.Alerts.Find).OfType<AlertInfo>()];
 
         // The text of an outage has details that its alerts lack, such as a common label.

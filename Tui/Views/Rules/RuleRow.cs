@@ -11,7 +11,7 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
 
     public bool IsFold => FoldedNames.Count > 0;
 
-    /// <summary>Gets the sentence, or the expression if the rule is invalid or the seed is older than version 0.5.0.</summary>
+    /// <summary>Gets the sentence, or the expression if the rule is invalid.</summary>
     public string Sentence => Item.Sentence.Length > 0 ? Item.Sentence : Expression;
 
     public string Expression => new RuleExpression(Settings).ToString();

@@ -82,9 +82,9 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
         }
     }
 
-    public bool IsReady(AppState state) => _entries is not null || GetError(state).Length > 0;
+    public bool IsReady(AppState state) => _entries is not null || _error.Length > 0;
 
-    public IEnumerable<SeedRequest> GetRequests(AppState state) => !state.LiveFleet.Seed.SupportsConfig ? [] :
+    public IEnumerable<SeedRequest> GetRequests(AppState state) =>
     [
         Poll(state, kind.Name, new ListConfig { Kind = kind.Name }, response =>
         {
@@ -113,10 +113,9 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
         var (upper, lower) = area.SplitTop(area.Height - (details.Count > 0 ? DetailHeight : 0));
         var position = _list.Rows.Count > 0 ? $"{_list.SelectedIndex + 1}/{_list.Rows.Count}" : "";
         var inner = Panel.Draw(screen, upper, theme, _filter.Length > 0 ? $"{Name}: {_filter}" : Name, position);
-        var error = GetError(state);
         if (Selected is not { } selected)
         {
-            var text = error.Length > 0 ? error
+            var text = _error.Length > 0 ? _error
                 : _entries is null ? $"loading {theme.Ellipsis}"
                 : _filter.Length > 0 ? "nothing matches the filter"
                 : state.IsOperator ? $"{EmptyText}; press N to add one" : EmptyText;
@@ -125,7 +124,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
         }
 
         Table.Draw(screen, inner, _list, state, theme);
-        Panel.DrawFooter(screen, upper, error.Length > 0 ? error : GetWarning(state), theme.Warning, theme);
+        Panel.DrawFooter(screen, upper, _error.Length > 0 ? _error : GetWarning(state), theme.Warning, theme);
         if (details.Count > 0)
         {
             DrawDetails(screen, lower, selected, details, state, theme);
@@ -210,9 +209,6 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
         .. GetDetails(row, state).Prepend((Label: "Problem", Text: row.Item.Problem)).SelectMany(detail =>
             TextWrapper.Wrap(detail.Text, width - 4 - LabelWidth).Select((line, i) => (i == 0 ? detail.Label : "", line))),
     ];
-
-    private string GetError(AppState state) =>
-        state.LiveFleet is { IsLoaded: true, Seed.SupportsConfig: false } ? ConfigEditor.UnsupportedMessage : _error;
 
     private void SetFilter(AppState state, string text)
     {

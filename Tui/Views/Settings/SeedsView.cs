@@ -92,7 +92,7 @@ internal sealed class SeedsView : IView
     {
         var problems = seed.Backups.Select(backup => backup.Problem).OfType<string>().Select(problem => $"Problem: {problem}").ToList();
         var files = seed.Backups.Where(backup => backup.File is not null)
-            .Select(backup => $"Last good: {backup.File} ({Quantity.Say(backup.Bytes, "By")})");
+            .Select(backup => $"Last good: {backup.File} ({Quantity.Format(backup.Bytes, "By")})");
         return new Row(
             seed,
             seed.FormatBackups(timeMs => state.Clock.FormatLongTime(timeMs, stackalloc char[Quantity.BufferSize]).ToString()),

@@ -109,7 +109,7 @@ internal sealed class TopView : IView
         var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.TimeTravel.SelectedTimeMs) ? "" : "loading, ";
         var noDataSuffix = response.NodesWithout > 0 ? $", {response.NodesWithout} without data" : "";
         var failedSuffix = response.NodesFailed > 0 ? $", {response.NodesFailed} could not be read" : "";
-        return $"{loadingPrefix}{Quantity.Say(response.Nodes, "{node}")}{noDataSuffix}{failedSuffix}";
+        return $"{loadingPrefix}{Quantity.Format(response.Nodes, "{node}")}{noDataSuffix}{failedSuffix}";
     }
 
     private static double GetRankedValue(TopEntry entry, TopBy aggregation) => aggregation switch

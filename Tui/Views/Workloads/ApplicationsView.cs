@@ -63,7 +63,6 @@ internal sealed class ApplicationsView : WorkloadsView
         }
     }
 
-    /// <summary>An older seed has no boards.</summary>
     protected override void Open(AppState state)
     {
         if (Rows.Selected is { Board.Length: > 0 } line)

@@ -176,8 +176,6 @@ internal abstract class WorkloadsView : IView
         _loadedNodeName = node;
         (_list, _error) = response switch
         {
-            WorkloadList { Workloads: [{ Kubernetes: null }, ..] } when _kind == WorkloadKind.WorkloadKubernetes =>
-                (null, KubernetesObjects.UnsupportedMessage),
             WorkloadList list => (list, ""),
             QueryRefused refused => (null, refused.Text),
             _ => (null, "no response from the seed"),

@@ -69,7 +69,7 @@ public sealed class AlertTableWriterTests
     }
 
     [Fact]
-    public void An_alert_from_an_older_seed_lists_its_receivers()
+    public void An_alert_of_an_earlier_release_lists_its_receivers()
     {
         var alert = CreateAlert("a1");
         alert.Notified.Add("ops");

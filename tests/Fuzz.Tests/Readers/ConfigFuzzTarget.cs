@@ -25,10 +25,10 @@ internal sealed class ConfigFuzzTarget(string name, Action<string> parse, string
             "shop = \"https://shop.example/\"\ndb = \"db.example:5432\"\ngate = \"fe80::1\"\n",
             "api { http = \"https://api.example/\", every = 30s, timeout = 3s, slower-than = 800ms, status = [200, 301], json { path = "
                 + "a.0, value = ok }, headers { X = y } }\n",
-            "mail { tls = mail.example, days = 14, from { where = europe }, places = all, agree = 2, runs-on = web-1, labels { owner = ann "
-                + "} }\n",
-            "web { process = nginx, from = [\"web-*\", \"!web-test*\"] }\nnew { version = \"https://a.example/\", runs = \"1.2\" }\nmx { "
-                + "dns = a.example, type = MX, values = [b] }\n",
+            "mail { tls = mail.example, min-days-valid = 14, from { where = europe }, locations = all, quorum = 2, "
+                + "runs-on = web-1, labels { owner = ann } }\n",
+            "web { process = nginx, from = [\"web-*\", \"!web-test*\"] }\nnew { version = \"https://a.example/\", "
+                + "current-version = \"1.2\" }\nmx { dns = a.example, type = MX, values = [b] }\n",
         ]);
 
     public string Name => name;

@@ -33,7 +33,7 @@ internal sealed class StateRecoveryFuzzTarget : IFuzzTarget
             case NodeSnapshot snapshot:
                 var restored = CreateNodeState();
                 restored.Restore(snapshot, 0);
-                restored.ToSnapshot(useSchemaDeltas: true);
+                restored.ToSnapshot();
                 break;
             case MembershipSnapshot snapshot:
                 var membership = new MembershipState();

@@ -79,7 +79,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     [Fact]
     public async Task Rejects_the_previous_protocol_version_with_an_upgrade_hint() =>
         Assert.Contains(
-            "upgrade this node", await SendAndGetCloseReasonAsync([[2, 0, 0, 0, 1, 0]]), StringComparison.Ordinal);
+            "upgrade the connecting program", await SendAndGetCloseReasonAsync([[2, 0, 0, 0, 1, 0]]), StringComparison.Ordinal);
 
     [Fact]
     public async Task Rejects_a_hello_that_claims_the_address_of_the_seed_or_a_connected_peer()

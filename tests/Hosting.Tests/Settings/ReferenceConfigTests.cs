@@ -58,8 +58,6 @@ public sealed class ReferenceConfigTests
         ["monitor.agent.kubernetes-ignored-claims"] = "[]",
         ["monitor.agent.kubelet-port"] = "10250",
         ["monitor.agent.shared-series"] = "2000",
-        ["monitor.agent.host"] = "",
-        ["monitor.agent.port"] = "0",
         ["monitor.agent.root"] = "/",
         ["monitor.agent.labels"] = "",
         ["monitor.agent.checks"] = "on",

@@ -124,20 +124,6 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void Accepts_obsolete_settings_with_a_warning()
-    {
-        var file = WriteConfigFile("monitor.cluster {\n  overdue-after = 5s\n  down-after = 30s\n}");
-        var settings = Load(new() { ["MONITOR_CLUSTER_RETRY_AFTER"] = "1s" }, (SettingsLoader.ConfigKey, file));
-        Assert.Equal(
-            [
-                "environment variable MONITOR_CLUSTER_RETRY_AFTER is obsolete and has no effect; remove it",
-                $"{file}:2:19: monitor.cluster.overdue-after is obsolete and has no effect; remove it",
-            ],
-            settings.Warnings);
-        Assert.Equal(TimeSpan.FromSeconds(30), settings.GetDuration("monitor.cluster.down-after"));
-    }
-
-    [Fact]
     public void Every_duration_requires_a_unit()
     {
         var keys = SettingsLoader.GetKeys()

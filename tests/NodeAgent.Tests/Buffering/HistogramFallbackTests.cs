@@ -28,30 +28,14 @@ public sealed class HistogramFallbackTests
     }
 
     [Fact]
-    public void A_throttled_schema_switches_to_the_sums_and_stays_marked()
-    {
-        for (var count = 1; count < 20; count++)
-        {
-            _guard.Apply(CreateLabeled(count), hasLegacySeed: true);
-        }
-
-        foreach (var input in new[] { Summed, CreateLabeled(2) })
-        {
-            var output = _guard.Apply(input, hasLegacySeed: true);
-            Assert.Equal([Sum, Marker], output.Schema.Descriptors.ToArray());
-            Assert.Equal(Summed.Values, output.Values);
-        }
-    }
-
-    [Fact]
     public void A_histogram_stays_summed_if_the_churn_limit_admits_only_some_of_its_series()
     {
         for (var round = 0; round <= ChurnGuard.MaxNewSeries / 1000; round++)
         {
-            _guard.Apply(CreateLabeled(1000, $"other{round}_count"), hasLegacySeed: false);
+            _guard.Apply(CreateLabeled(1000, $"other{round}_count"));
         }
 
-        var output = _guard.Apply(CreateLabeled(200), hasLegacySeed: false);
+        var output = _guard.Apply(CreateLabeled(200));
 
         Assert.Equal([Sum, Marker], output.Schema.Descriptors.ToArray()[..^1]);
         Assert.Equal(Summed.Values, output.Values[..^1]);

@@ -122,5 +122,5 @@ public sealed class DomainProberTests : IAsyncLifetime
         """;
 
     private Task<CheckResult> ProbeAsync(string domain) => _prober.ProbeAsync(
-        ProbeHelpers.CreateTask(CheckKind.Domain, domain, t => (t.AllowWarnings, t.Domain) = (true, new() { MinDaysValid = 30 })));
+        ProbeHelpers.CreateTask(CheckKind.Domain, domain, t => t.Domain = new() { MinDaysValid = 30 }));
 }

@@ -165,7 +165,7 @@ public sealed class RealServerProbeTests : IDisposable
             var task = CreateServerTask(kind, port, mode);
             await ProbeAsync(task).AssertPassedAsync();
 
-            (task.AllowWarnings, task.Tls.MinDaysValid) = (true, 14);
+            task.Tls.MinDaysValid = 14;
             var result = await ProbeAsync(task);
             Assert.Equal((CheckOutcome.Passed, CheckWarningKind.Certificate), (result.Outcome, result.Warning?.Kind));
 

@@ -52,7 +52,6 @@ public sealed class TlsTests : IDisposable
     {
         await using var server = CreateServer(CreateCertificate(-2.5, "router.test"));
         var task = CreateTask(server, tls => tls.Insecure = true);
-        task.AllowWarnings = true;
         task.DefaultExpiryDays = 14;
         await ProbeHelpers.ProbeAsync(task).AssertPassedAsync();
 
@@ -64,7 +63,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Trusted_certificate_passes_only_with_enough_days_remaining()
+    public async Task Trusted_certificate_gets_a_warning_without_enough_days_remaining()
     {
         await using var server = CreateServer(CreateCertificate(30.5));
         var result = await ProbeAsync(server, t => t.MinDaysValid = 30).AssertPassedAsync();
@@ -73,8 +72,11 @@ public sealed class TlsTests : IDisposable
             DateTimeOffset.UtcNow.AddDays(30.5),
             DateTimeOffset.FromUnixTimeMilliseconds(result.CertificateUntilMs),
             TimeSpan.FromMinutes(5));
-        await ProbeAsync(server, t => t.MinDaysValid = 31)
-            .AssertFailedAsync($"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (threshold: 31 days)");
+        Assert.Null(result.Warning);
+
+        result = await ProbeAsync(server, t => t.MinDaysValid = 31).AssertPassedAsync();
+        Assert.Equal(
+            $"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (threshold: 31 days)", result.Warning.Text);
     }
 
     [Theory]
@@ -88,7 +90,7 @@ public sealed class TlsTests : IDisposable
             await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n"), cancellationToken);
         });
         var httpTask = ProbeHelpers.CreateHttpTask($"https://web.test:{server.Port}/");
-        (httpTask.Tls, httpTask.AllowWarnings) = (new TlsOptions { MinDaysValid = 14 }, true);
+        httpTask.Tls = new TlsOptions { MinDaysValid = 14 };
 
         var result = await ProbeHelpers.ProbeAsync(httpTask, caFiles: TrustedCaPath);
 
@@ -108,7 +110,7 @@ public sealed class TlsTests : IDisposable
     {
         await using var server = CreateServer(CreateCertificate(daysLeft, lifetimeDays: lifetimeDays));
         var task = CreateTask(server);
-        (task.DefaultExpiryDays, task.AllowWarnings) = (14, true);
+        task.DefaultExpiryDays = 14;
 
         var result = await ProbeHelpers.ProbeAsync(task, caFiles: TrustedCaPath);
 
@@ -183,11 +185,10 @@ public sealed class TlsTests : IDisposable
     public async Task Minimum_validity_also_applies_to_the_CA_certificate()
     {
         await using var server = CreateServer(CreateCertificate(150));
-        await ProbeAsync(server, t => t.MinDaysValid = 99).AssertPassedAsync();
-        await ProbeAsync(server, t => t.MinDaysValid = 120)
-            .AssertFailedAsync(
-                $"CA certificate \"test CA\" expires in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd} "
-                    + "(threshold: 120 days)");
+        Assert.Null((await ProbeAsync(server, t => t.MinDaysValid = 99).AssertPassedAsync()).Warning);
+        Assert.Equal(
+            $"CA certificate \"test CA\" expires in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd} (threshold: 120 days)",
+            (await ProbeAsync(server, t => t.MinDaysValid = 120).AssertPassedAsync()).Warning.Text);
     }
 
     [Fact]

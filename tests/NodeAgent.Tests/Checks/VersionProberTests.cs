@@ -4,15 +4,15 @@ public sealed class VersionProberTests
 {
     [Theory]
     [InlineData("2.4.1", "", "", CheckOutcome.Passed, "2.4.1 is the latest version")]
-    [InlineData("2.4", "", "", CheckOutcome.Failed, "version 2.4.1 is available; running 2.4")]
+    [InlineData("2.4", "", "", CheckOutcome.Passed, "version 2.4.1 is available; running 2.4")]
     [InlineData("v2.10", "", "", CheckOutcome.Passed, "2.10 is the latest version")]
-    [InlineData("2.4.1", "stable", "", CheckOutcome.Failed, "version 3.0 is available; running 2.4.1")]
-    [InlineData("2.4.1", "", "tag", CheckOutcome.Failed, "version 15 is available; running 2.4.1")]
+    [InlineData("2.4.1", "stable", "", CheckOutcome.Passed, "version 3.0 is available; running 2.4.1")]
+    [InlineData("2.4.1", "", "tag", CheckOutcome.Passed, "version 15 is available; running 2.4.1")]
     [InlineData("2.4.1", "", "none", CheckOutcome.NotRun, "JSON path none not found in the response body")]
     [InlineData("new", "", "", CheckOutcome.NotRun, "invalid current version \"new\": must contain a version number")]
     [InlineData("2.4.1", "", "next", CheckOutcome.Passed, "2.4.1 is the latest stable version; prerelease 3.1.0-rc.2 is available")]
-    [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Failed, "version 3.1.0-rc.2 is available; running 3.1.0-rc1")]
-    [InlineData("3.0-beta", "stable", "", CheckOutcome.Failed, "version 3.0 is available; running 3.0-beta")]
+    [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Passed, "version 3.1.0-rc.2 is available; running 3.1.0-rc1")]
+    [InlineData("3.0-beta", "stable", "", CheckOutcome.Passed, "version 3.0 is available; running 3.0-beta")]
     [InlineData("3.0", "tag", "", CheckOutcome.Passed, "3.0 is the latest version")]
     public async Task Compares_the_published_version_with_the_current_version(
         string currentVersion, string text, string path, CheckOutcome outcome, string reason)
@@ -21,18 +21,10 @@ public sealed class VersionProberTests
         await using var server = LoopbackServer.RespondWith(_ => $"HTTP/1.1 200 OK\r\nContent-Length: {Body.Length}\r\n\r\n{Body}");
         var task = ProbeHelpers.CreateHttpTask(server.Url, e => (e.Text, e.JsonPath) = (text, path));
         (task.Kind, task.Version) = (CheckKind.Version, currentVersion);
-        await ProbeHelpers.ProbeAsync(task).AssertOutcomeAsync(outcome, reason);
-    }
 
-    [Fact]
-    public async Task Newer_version_is_a_warning_when_warnings_are_allowed()
-    {
-        await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n2.5");
-        var task = ProbeHelpers.CreateTask(CheckKind.Version, server.Url, t => (t.Version, t.AllowWarnings) = ("2.4", true));
+        var result = await ProbeHelpers.ProbeAsync(task).AssertOutcomeAsync(outcome, reason);
 
-        var result = await ProbeHelpers.ProbeAsync(task).AssertPassedAsync("version 2.5 is available; running 2.4");
-
-        Assert.Equal(CheckWarningKind.Version, result.Warning.Kind);
+        Assert.Equal(reason.StartsWith("version ", StringComparison.Ordinal) ? CheckWarningKind.Version : null, result.Warning?.Kind);
     }
 
     [Theory]

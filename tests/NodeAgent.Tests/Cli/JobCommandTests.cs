@@ -42,7 +42,7 @@ public sealed class JobCommandTests : IDisposable
         Assert.Equal(await RunAsync(script.Replace("$JOB", "env")), await RunAsync(script));
 
     [Theory]
-    [InlineData("echo 'monitor { deeds = [' >bad.conf; MONITOR_CONFIG=bad.conf")]
+    [InlineData("echo 'monitor { actions = [' >bad.conf; MONITOR_CONFIG=bad.conf")]
     [InlineData("MONITOR_DATA='~nobody-at-all/x'")]
     public async Task Invalid_settings_produce_a_warning_and_the_command_still_runs(string prefix)
     {

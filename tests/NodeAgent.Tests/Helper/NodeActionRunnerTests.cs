@@ -69,7 +69,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     [Fact]
     public async Task Reports_a_failing_tool_and_still_lists_the_other_allowed_actions()
     {
-        AllowActions("restart = [web], end = on");
+        AllowActions("restart = [web], kill = on");
         InstallTool("systemctl", "exit 1");
         var allowed = await ListActionsAsync();
         Assert.Equal(
@@ -214,7 +214,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     public async Task Rejects_config_files_that_are_writable_by_other_users(string mainMode, string includedMode, string expectedError)
     {
         LoadFromFile("include \"actions.conf\"");
-        File.WriteAllText($"{_root}/actions.conf", "monitor.agent.deeds.end = on");
+        File.WriteAllText($"{_root}/actions.conf", "monitor.agent.actions.kill = on");
         File.SetUnixFileMode($"{_root}/agent.conf", (UnixFileMode)Convert.ToInt32(mainMode, 8));
         File.SetUnixFileMode($"{_root}/actions.conf", (UnixFileMode)Convert.ToInt32(includedMode, 8));
         var allowed = await ListActionsAsync();
@@ -225,7 +225,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     [Fact]
     public async Task Reports_a_config_syntax_error_with_its_file_and_line()
     {
-        LoadFromFile("\nmonitor.agent.deeds.restart = [web");
+        LoadFromFile("\nmonitor.agent.actions.restart = [web");
         Assert.Contains($"{_root}/agent.conf:2", (await ListActionsAsync()).Problem);
     }
 
@@ -264,7 +264,7 @@ public sealed class NodeActionRunnerTests : IDisposable
 
     private void AllowActions(string actions)
     {
-        File.WriteAllText($"{_root}/agent.conf", $"monitor.agent.deeds {{ {actions} }}");
+        File.WriteAllText($"{_root}/agent.conf", $"monitor.agent.actions {{ {actions} }}");
         var environment = new Dictionary<string, string> { ["MONITOR_CONFIG"] = $"{_root}/agent.conf" };
         _helper.Rights = ActionPermissions.FromSettings(SettingsLoader.Load(environment, Hocon.HoconObject.Empty));
     }

@@ -95,7 +95,9 @@ public sealed class AgentSupervisorTests() : AkkaTestKit("akka.scheduler.impleme
     }
 
     private void Accept(IActorRef uplink, ulong seedIncarnation = 1, int joinAfterMs = 0) =>
-        uplink.Tell(new HelloAccepted { SeedIncarnation = seedIncarnation, Window = 16, JoinAfterMs = joinAfterMs }, TestActor);
+        uplink.Tell(
+            new HelloAccepted { SeedIncarnation = seedIncarnation, Window = 16, JoinAfterMs = joinAfterMs, SupportsSchemaDeltas = true },
+            TestActor);
 
     /// <summary>Returns the new uplink.</summary>
     private IActorRef Crash(IActorRef uplink)

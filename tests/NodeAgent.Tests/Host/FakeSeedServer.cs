@@ -118,6 +118,7 @@ internal sealed class FakeSeedServer : IAsyncDisposable
             Receive<NodeHello>(hello =>
             {
                 var accepted = new HelloAccepted { SeedIncarnation = incarnation, SeedName = "stand-in", Window = 16 };
+                accepted.SupportsSchemaDeltas = true;
                 Sender.Tell(accepted, Self);
                 if (seed._helloCount < seed._hellos.Length)
                 {

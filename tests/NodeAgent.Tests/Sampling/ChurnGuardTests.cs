@@ -20,12 +20,12 @@ public sealed class ChurnGuardTests
     {
         for (var session = 0; session <= ChurnGuard.MaxNewSeries / RouteCount; session++)
         {
-            _guard.Apply(Collect([.. CreateRequests(session)]), hasLegacySeed: false);
+            _guard.Apply(Collect([.. CreateRequests(session)]));
         }
 
         var failures = Enumerable.Range(0, ChurnGuard.MaxNewSeriesPerFailureMetric + 1)
             .Select(i => MetricDescriptor.Of(metric, "1", MetricKind.Gauge, 0, ("workload", $"{i}")));
-        var output = _guard.Apply(Collect([.. CreateRequests(99), .. failures]), hasLegacySeed: false);
+        var output = _guard.Apply(Collect([.. CreateRequests(99), .. failures]));
 
         Assert.Equal(ChurnGuard.MaxNewSeriesPerFailureMetric, output.Schema.Descriptors.Count(series => series.Name == metric));
         Assert.Equal(RouteCount + 1, output.Values[^1]);
@@ -37,33 +37,20 @@ public sealed class ChurnGuardTests
         for (var session = 0; session <= ChurnGuard.MaxNewSeries / RouteCount; session++)
         {
             var input = Collect([.. CreateRequests(session), Steady]);
-            Assert.Equal(input, _guard.Apply(input, hasLegacySeed: false));
+            Assert.Equal(input, _guard.Apply(input));
         }
 
         var unrelated = Steady with { Name = "unrelated" };
         var excess = Collect([.. CreateRequests(99), Steady, unrelated]);
-        var output = _guard.Apply(excess, hasLegacySeed: false);
+        var output = _guard.Apply(excess);
         Assert.Equal([Steady, unrelated, ChurnGuard.DescribeGauge("requests", "session")], output.Schema.Descriptors.ToArray());
         Assert.Equal([RouteCount, RouteCount + 1, RouteCount], output.Values);
 
         var withEndedSeries = excess with { Values = [MetricValue.Missing, .. excess.Values[1..]] };
-        Assert.Equal(RouteCount - 1, _guard.Apply(withEndedSeries, hasLegacySeed: false).Values[^1]);
+        Assert.Equal(RouteCount - 1, _guard.Apply(withEndedSeries).Values[^1]);
 
-        Assert.Equal([.. excess.Values, 0], ApplyFor(3600, excess, hasLegacySeed: false).Values);
-        Assert.Equal(excess, ApplyFor(3600, excess, hasLegacySeed: false));
-    }
-
-    [Fact]
-    public void Throttles_changes_until_the_seed_is_upgraded()
-    {
-        var inputs = Enumerable.Range(0, 3000).Select(session => Collect([Steady, CreateRequests(session).First()])).ToList();
-        var outputs = inputs.ConvertAll(input => _guard.Apply(input, hasLegacySeed: true));
-        Assert.Equal(1 + 12 + 9, outputs.DistinctBy(output => output.Schema.Hash).Count());
-        Assert.Equal([0, MetricValue.Missing], outputs[^1].Values);
-        Assert.Single(_guard.Errors);
-
-        Assert.Equal(inputs[^1], _guard.Apply(inputs[^1], hasLegacySeed: false));
-        Assert.Empty(_guard.Errors);
+        Assert.Equal([.. excess.Values, 0], ApplyFor(3600, excess).Values);
+        Assert.Equal(excess, ApplyFor(3600, excess));
     }
 
     private static IEnumerable<MetricDescriptor> CreateRequests(int session) => Enumerable.Range(0, RouteCount)
@@ -73,13 +60,13 @@ public sealed class ChurnGuardTests
     private static CollectedValues Collect(MetricDescriptor[] columns) =>
         new(new MetricSchema(columns), [.. columns.Select((_, column) => (long)column)], []);
 
-    private CollectedValues ApplyFor(int seconds, CollectedValues input, bool hasLegacySeed)
+    private CollectedValues ApplyFor(int seconds, CollectedValues input)
     {
         for (var second = 1; second < seconds; second++)
         {
-            _guard.Apply(input, hasLegacySeed);
+            _guard.Apply(input);
         }
 
-        return _guard.Apply(input, hasLegacySeed);
+        return _guard.Apply(input);
     }
 }

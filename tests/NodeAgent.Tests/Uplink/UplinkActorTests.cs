@@ -48,7 +48,6 @@ public sealed class UplinkActorTests : AkkaTestKit
         Assert.Equal((5000, 42L), (live.TimeMs, live.Values[0]));
         Assert.Equal(["temperature"], live.FailedCollectors);
         Assert.Equal(state.Source.Failures, live.CollectorErrors);
-        Assert.Null(hello.Schema);
         AdvanceTime(TimeSpan.FromSeconds(10));
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         AwaitAssert(() => Assert.Equal([UplinkReport.Accepted], _reports));
@@ -83,14 +82,14 @@ public sealed class UplinkActorTests : AkkaTestKit
         var uplink = StartUplink(Samples.CreateAgentState(), s => s with { JoinCluster = () => joinCount++ });
         _registry.ExpectMsg<NodeHello>();
         AdvanceTime(TimeSpan.FromSeconds(5));
-        uplink.Tell(new HelloAccepted { SeedIncarnation = 1, JoinAfterMs = 700 }, _aggregate.Ref);
+        uplink.Tell(new HelloAccepted { SupportsSchemaDeltas = true, SeedIncarnation = 1, JoinAfterMs = 700 }, _aggregate.Ref);
         AdvanceTime(TimeSpan.FromMilliseconds(699));
         AdvanceTime(TimeSpan.Zero);
         Assert.Equal(0, joinCount);
         AdvanceTime(TimeSpan.FromMilliseconds(1));
         AdvanceTime(TimeSpan.Zero);
         Assert.Equal(1, joinCount);
-        uplink.Tell(new HelloAccepted { SeedIncarnation = 1, Window = 5 }, _aggregate.Ref);
+        uplink.Tell(new HelloAccepted { SupportsSchemaDeltas = true, SeedIncarnation = 1, Window = 5 }, _aggregate.Ref);
         AdvanceTime(TimeSpan.FromSeconds(5));
         AdvanceTime(TimeSpan.Zero);
         Assert.Equal(1, joinCount);
@@ -105,7 +104,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         var uplink = StartUplink(state, s => s with { SeedKey = seedKey });
         _registry.ExpectMsg<NodeHello>();
 
-        uplink.Tell(new HelloAccepted { SeedIncarnation = 1, Window = 5, BlockSeconds = 60 }, _aggregate.Ref);
+        uplink.Tell(new HelloAccepted { SupportsSchemaDeltas = true, SeedIncarnation = 1, Window = 5, BlockSeconds = 60 }, _aggregate.Ref);
 
         ExpectFirstLiveSample();
         Assert.Equal((blockSeconds, sealedBlocks), (state.Outbox.GetOrCreateCursor(seedKey).BlockSeconds, state.Outbox.Counters.Blocks));
@@ -180,11 +179,13 @@ public sealed class UplinkActorTests : AkkaTestKit
         ExpectFirstLiveSample();
         Assert.Equal([1L, 2, 3], ExpectBlocks(3));
         Accept(uplink, window: 0);
+        Assert.False(_aggregate.ExpectMsg<LiveSample>().HasDelta);
         uplink.Tell(state.LatestSample!, _aggregate.Ref);
         _aggregate.ExpectMsg<LiveSample>();
         AdvanceTime(TimeSpan.FromSeconds(20));
         _aggregate.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         Accept(uplink, acked: 1);
+        _aggregate.ExpectMsg<LiveSample>();
         Assert.Equal([2L, 3], ExpectBlocks(2));
         AwaitAssert(() => Assert.Equal([UplinkReport.Accepted], _reports));
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
@@ -212,6 +213,19 @@ public sealed class UplinkActorTests : AkkaTestKit
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         AdvanceTime(TimeSpan.FromSeconds(2));
         _registry.ExpectMsg<NodeHello>();
+    }
+
+    [Fact]
+    public void Refuses_a_seed_without_schema_deltas()
+    {
+        var uplink = StartUplink(CreateStateWithSamples(1));
+        _registry.ExpectMsg<NodeHello>();
+
+        EventFilter.Warning(contains: "seed old is too old for this agent; upgrade ClusterMonitor on that seed")
+            .ExpectOne(() => uplink.Tell(new HelloAccepted { SeedIncarnation = 1, SeedName = "old", Window = 16 }, _aggregate.Ref));
+
+        AwaitAssert(() => Assert.Equal([UplinkReport.Refused], _reports));
+        Assert.False(_aggregate.HasMessages);
     }
 
     [Fact]
@@ -457,17 +471,16 @@ public sealed class UplinkActorTests : AkkaTestKit
     }
 
     [Fact]
-    public void Sends_deltas_only_while_the_seed_supports_them()
+    public void Sends_deltas_after_a_full_sample()
     {
         var uplink = StartUplink(CreateStateWithSamples(1));
-        Accept(uplink, deltas: true);
+        Accept(uplink);
         ExpectFirstLiveSample();
         Assert.True(Publish(2).HasDelta);
 
-        // Simulate the node actor moving to a seed without delta support.
         Accept(uplink);
         Assert.Equal([2, 20], _aggregate.ExpectMsg<LiveSample>().Values);
-        Assert.Equal([3, 30], Publish(3).Values);
+        Assert.True(Publish(3).HasDelta);
 
         LiveSample Publish(int second)
         {
@@ -536,9 +549,10 @@ public sealed class UplinkActorTests : AkkaTestKit
         return _uplink = Sys.ActorOf(Props.Create(() => new UplinkActor(state, new UplinkSession(), settings, clock, random, report)));
     }
 
-    private void Accept(IActorRef uplink, long acked = 0, int window = 16, ulong seedIncarnation = 1, bool deltas = false)
+    private void Accept(IActorRef uplink, long acked = 0, int window = 16, ulong seedIncarnation = 1)
     {
-        var accepted = new HelloAccepted { SeedIncarnation = seedIncarnation, SeedName = "seed", Window = window, SupportsDeltas = deltas };
+        var accepted = new HelloAccepted { SeedIncarnation = seedIncarnation, SeedName = "seed", Window = window };
+        accepted.SupportsSchemaDeltas = true;
         accepted.Acked.Add(new AckedUpTo { Incarnation = 7, Sequence = acked });
         uplink.Tell(accepted, _aggregate.Ref);
     }

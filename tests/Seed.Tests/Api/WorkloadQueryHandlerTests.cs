@@ -21,9 +21,8 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
             Workloads = { Enumerable.Range(0, 5000).Select(_ => new WorkloadLine { CpuPermyriad = 5 }) },
         });
 
-        // Older agents do not send a total.
         nodes.ExpectMsg<AgentRequest>();
-        nodes.Reply(new WorkloadList { Workloads = { new WorkloadLine { Name = "failed", HasProblem = true } } });
+        nodes.Reply(new WorkloadList { Total = 1, Workloads = { new WorkloadLine { Name = "failed", HasProblem = true } } });
 
         var list = ExpectMsg<WorkloadList>();
         Assert.Equal((7001, 5000, "failed"), (list.Total, list.Workloads.Count, list.Workloads[^1].Name));
@@ -90,9 +89,9 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
                 new WorkloadLine { Name = "prod", Kubernetes = new() { Kind = "Cluster" } },
             },
         };
-        var olderAgent = new WorkloadList { Total = 1, Workloads = { new WorkloadLine { Name = "container" } } };
+        var invalid = new WorkloadList { Total = 1, Workloads = { new WorkloadLine { Name = "container" } } };
 
-        var list = KubernetesListMerger.Merge([reader, olderAgent], filter, maxCount: 3, nowMs: 0);
+        var list = KubernetesListMerger.Merge([reader, invalid], filter, maxCount: 3, nowMs: 0);
 
         Assert.Equal((total, names), (list.Total, string.Join(' ', list.Workloads.Select(line => line.Name))));
         Assert.Equal(["news", "shop"], list.Namespaces);

@@ -45,29 +45,6 @@ public sealed class ClockCorrectionJoinTests
         Assert.Contains("jumped back", clock.GetWarning(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    [LinuxOnly]
-    public async Task A_backdated_certificate_is_not_renewed_until_it_is_due()
-    {
-        _system.Offset = -Jump;
-        var clock = new ClockMonitor(_system);
-        _system.Offset = TimeSpan.Zero;
-        await using var seed = await TlsTestSeed.StartAsync(clock);
-        using var joined = await seed.JoinAsync(await seed.CreateTokenAsync());
-        using var authority = CertificateAuthorityStore.LoadOrCreate(seed.Folder, clock, _ => { });
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var rejections = new JoinRejectionTracker(seed.Store, clock);
-        var handler = new EnrollmentHandler(
-            authority, seed.Store, new(ActorRefs.Nobody), new(clock, _ => { }), rejections, clock, () => true, _ => { }, (_, _, _) => { });
-        var peer = PeerIdentity.FromCertificate(joined.Certificate, null);
-        var request =
-            new CertificateRenewalRequest { CertificateRequest = ByteString.CopyFrom(CertificateNames.CreateSigningRequest(key, "a")) };
-
-        Assert.Contains("not due", (await handler.RenewAsync(peer, request)).Refusal, StringComparison.Ordinal);
-        _system.Offset = TimeSpan.FromDays(250);
-        Assert.Empty((await handler.RenewAsync(peer, request)).Refusal);
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -85,7 +85,7 @@ public sealed class RoleTests : TrustTestBase
     {
         var dashboard = await Seed.JoinAndStartPeerAsync("ada", "", PeerRoles.Dashboard);
         var endpoint = dashboard.ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards));
-        Assert.Equal("ada", (await endpoint.Ask<DashboardWelcome>(new DashboardHello { User = "ada" }, Timeout)).Seed.Name);
+        Assert.Equal("ada", (await endpoint.Ask<DashboardWelcome>(TlsTestSeed.CreateClientHello("ada"), Timeout)).Seed.Name);
         var response = await endpoint.Ask<QueryRefused>(new SetMaintenance { Node = "web-1" }, Timeout);
         Assert.Equal(QueryRefusal.NotAuthorized, response.Reason);
         Assert.Contains("--role operator", response.Text, StringComparison.Ordinal);

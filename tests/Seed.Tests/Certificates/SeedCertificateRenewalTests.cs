@@ -15,7 +15,7 @@ public sealed class SeedCertificateRenewalTests
         var before = await GetServerCertificateAsync(seed);
         var dashboard = seed.StartPeer(seed.Folder.DashboardCertificate, PeerRoles.Dashboard);
         var router = dashboard.ActorSelection(seed.GetActorPath(SeedPaths.Dashboards));
-        await router.Ask<DashboardWelcome>(new DashboardHello { User = "ada" }, TimeSpan.FromSeconds(30));
+        await router.Ask<DashboardWelcome>(TlsTestSeed.CreateClientHello("ada"), TimeSpan.FromSeconds(30));
 
         clock.ResetOffset();
         await seed.WaitForLogAsync("Renewed and reloaded the local certificates");
@@ -34,12 +34,12 @@ public sealed class SeedCertificateRenewalTests
         Assert.True(seed.Store.Read().Certificates.ContainsKey(after.SerialNumber));
 
         // Both the existing link and a new link must work after the renewal.
-        await router.Ask<DashboardWelcome>(new DashboardHello { User = "ada" }, TimeSpan.FromSeconds(30));
+        await router.Ask<DashboardWelcome>(TlsTestSeed.CreateClientHello("ada"), TimeSpan.FromSeconds(30));
         Assert.DoesNotContain(seed.Logs, n => n.Contains("Failed to renew", StringComparison.Ordinal));
         var agent = await seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);
         await agent
             .ActorSelection(seed.GetActorPath("nodes"))
-            .Ask<HelloAccepted>(new NodeHello { Name = "web-1", NodeId = "id-1" }, TimeSpan.FromSeconds(30));
+            .Ask<HelloAccepted>(TlsTestSeed.CreateAgentHello("web-1", "id-1"), TimeSpan.FromSeconds(30));
     }
 
     private static async Task<X509Certificate2> GetServerCertificateAsync(TlsTestSeed seed)

@@ -123,7 +123,12 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     public string GetActorPath(string actor) => $"{Cluster.Get(System).SelfAddress}/user/{actor}";
 
     public Task SendHelloAsync(ActorSystem agent, string name, string id) =>
-        agent.ActorSelection(GetActorPath("nodes")).Ask<HelloAccepted>(new NodeHello { Name = name, NodeId = id }, Timeout);
+        agent.ActorSelection(GetActorPath("nodes")).Ask<HelloAccepted>(CreateAgentHello(name, id), Timeout);
+
+    public static NodeHello CreateAgentHello(string name, string id) =>
+        new() { Name = name, NodeId = id, AgentVersion = ProgramContext.Version };
+
+    public static DashboardHello CreateClientHello(string user) => new() { User = user, Version = ProgramContext.Version };
 
     /// <summary>Opens a TLS connection without validating the server certificate.</summary>
     public async Task<SslStream> ConnectTlsAsync(params X509Certificate2[] clientCertificates)

@@ -11,7 +11,7 @@ public sealed class SampleSenderTests : AkkaTestKit
         var (fleet, checks) = (CreateTestProbe(), CreateTestProbe());
         var (readers, schemas) = (new SampleConsumers(fleet.Ref, ActorRefs.Nobody, ActorRefs.Nobody, checks.Ref), new SchemaPool());
         var (receiver, random) = (Sys.ActorOf(Props.Create(() => new SampleReceiver(readers, schemas))), new Random(1));
-        var sender = Sys.ActorOf(Props.Create(() => new SampleSender(receiver, 1 << 20, random, () => true)));
+        var sender = Sys.ActorOf(Props.Create(() => new SampleSender(receiver, 1 << 20, random)));
         sender.Tell(new CheckResults { NodeId = "a", RoundTripUs = 250 });
         Assert.Equal(250, checks.ExpectMsg<CheckResults>().RoundTripUs);
         sender.Tell(NodeSampledFactory.FromSummary("b", new NodeSummary { TimeMs = 1_000 }));
@@ -27,7 +27,7 @@ public sealed class SampleSenderTests : AkkaTestKit
         var (singleton, fleet, random) = (CreateTestProbe(), CreateTestProbe(), new Random(1));
         var (readers, schemas) = (new SampleConsumers(fleet.Ref, ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody), new SchemaPool());
         var receiver = Sys.ActorOf(Props.Create(() => new SampleReceiver(readers, schemas)));
-        var sender = Sys.ActorOf(Props.Create(() => new SampleSender(singleton.Ref, 0, random, () => true)));
+        var sender = Sys.ActorOf(Props.Create(() => new SampleSender(singleton.Ref, 0, random)));
         var schema = new MetricSchema(Enumerable.Range(0, 1000).Select(i => MetricDescriptor.Of($"m{i}", "", MetricKind.Gauge, 0)));
         var values = new Random(2);
         Sys.EventStream.Subscribe(TestActor, typeof(SamplesShed));

@@ -12,6 +12,7 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly MonitoringHealth _health = new(() => Timeout);
+    private readonly SeedProblemRegistry _problems = TestProblems.Create();
     private readonly ConcurrentQueue<NotificationCompleted> _deliveries = new();
 
     [Fact]
@@ -81,6 +82,30 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         Assert.Equal(_deliveries, Assert.IsType<AlertsUpdate>(first).Events.Select(step => step.Delivered));
     }
 
+    [Fact]
+    public async Task A_seed_that_is_too_old_is_refused_until_it_is_upgraded()
+    {
+        using var system = await StartSystemAsync();
+        var peer = new TestProbe(system, new Akka.TestKit.Xunit2.XunitAssertions());
+        var peers = StartPeers(system, peer, new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_797_900_000)));
+        await peer.FishForMessageAsync(message => message is SeedStatusRequest, Timeout);
+
+        peers.Tell(new SeedStatusResponse { Version = "0.5.0" }, peer);
+        peers.Tell(CreateHello(system), peer);
+
+        await peer.FishForMessageAsync(message => message is PeerDisconnected, Timeout);
+        await peer.AwaitAssertAsync(
+            () => Assert.Contains("seed b runs version 0.5.0, but 0.6.0 or later", _problems.GetWarning(), StringComparison.Ordinal),
+            Timeout);
+        Assert.Equal(SeedState.Incompatible, (await peers.Ask<SeedList>(new SeedListQuery(), Timeout)).Seeds[1].State);
+
+        peers.Tell(new SeedHello(CreateHello(system)) { Incarnation = 2 }, peer);
+        peers.Tell(new SeedStatusResponse { Version = "0.6.0" }, peer);
+
+        await peer.FishForMessageAsync(message => message is PeerConnected, Timeout);
+        await peer.AwaitAssertAsync(() => Assert.DoesNotContain("version", _problems.GetWarning(), StringComparison.Ordinal), Timeout);
+    }
+
     private async Task<ActorSystem> StartSystemAsync()
     {
         Folder.CreateSubdirectory(Folder.SeedDirectory);
@@ -97,15 +122,23 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         var replicated = new ReplicatedActors(nobody, nobody, nobody, alerts, nobody, nobody);
         var dependencies = new SeedPeersDependencies(nobody, nobody, replicated, HasCaKey: true, store)
         {
-            Problems = TestProblems.Create(),
+            Problems = _problems,
             Leadership = new SeedLeadership(_health, time),
             RecentDeliveries = _deliveries,
         };
-        var address = $"127.0.0.1:{Cluster.Get(system).SelfAddress.Port}";
         var identity = new SeedIdentity("a", "", "", 2, 1);
         var seeds = new SeedRosterStore(SeedRosterStore.Read(Folder.SeedListFile));
         var peers = system.ActorOf(Props.Create(() => new SeedPeersActor(identity, seeds, dependencies, time)));
-        peers.Tell(new SeedHello { Name = "b", Address = address, StartedMs = peerStartedMs }, alerts);
+        peers.Tell(CreateHello(system, peerStartedMs), alerts);
         return peers;
     }
+
+    private static SeedHello CreateHello(ActorSystem system, long startedMs = 1) => new()
+    {
+        Name = "b",
+        Address = $"127.0.0.1:{Cluster.Get(system).SelfAddress.Port}",
+        StartedMs = startedMs,
+        TimeMs = 1_797_900_000_000,
+        Config = new ConfigStoreState(),
+    };
 }

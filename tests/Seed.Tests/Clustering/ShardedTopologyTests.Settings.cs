@@ -108,29 +108,6 @@ public sealed partial class ShardedTopologyTests
         await a.StopAsync();
     }
 
-    [Fact]
-    public async Task Change_is_answered_with_a_warning_while_the_leader_runs_an_older_release()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        var a = await StartAsync("a");
-        var hello = new SeedHello { Name = "y", Address = $"{listener.LocalEndpoint}", StartedMs = 1 };
-        var request = new CallerRequest(
-            new Caller("ann", Role.Admin, "token"), new PutConfig { Kind = "rules", Name = "r", Body = "state = down", DryRun = true });
-
-        await WaitForWarningAsync(isExpected: true);
-        hello = new SeedHello(hello) { Config = new ConfigStoreState() };
-        await WaitForWarningAsync(isExpected: false);
-        await a.StopAsync();
-
-        Task WaitForWarningAsync(bool isExpected) => WaitUntilAsync($"the warning is {isExpected}", async () =>
-        {
-            a.System.ActorSelection($"/user/{SeedPaths.Peers}").Tell(hello, a.System.DeadLetters);
-            var warnings = (await a.RequestRouter.Ask<ConfigResult>(request, TimeSpan.FromSeconds(60))).Warnings;
-            return isExpected == warnings.Any(w => w.StartsWith("seed y sends notifications but runs an older", StringComparison.Ordinal));
-        });
-    }
-
     private ConfigStore OpenLocalStore(string name) =>
         new(ControlDatabase.CreateSqlite(GetDataFolder(name).ConfigDatabaseFile), new ClockMonitor(TimeProvider.System));
 

@@ -14,16 +14,13 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     private static readonly Caller ApiAdmin = new("ann", Role.Admin, "token");
 
     [Fact]
-    public void Stores_a_rule_and_rejects_a_duplicate()
+    public void Stores_a_maintenance_schedule_and_rejects_a_duplicate()
     {
-        var request = new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = \"90%\", repair = restart web" };
+        var request = new SaveMaintenance { Name = "weekly", Maintenance = "days = sunday" };
 
-        Assert.Equal(
-            "Added rule cpu-high; the rule is now active. Add a receiver to get notifications", Handler.Save(request, Operator).Text);
-        Assert.Equal("web", CreateRulesFile().ReadOrDefault().Find("cpu-high")!.Remediation!.Target);
-        Assert.Equal("otto", Service.Get("rules", "cpu-high").Author);
-        Assert.Contains(
-            "already exists", Assert.Throws<ConfigError>(() => Handler.Save(request, Operator)).Message, StringComparison.Ordinal);
+        Assert.StartsWith("Added maintenance weekly; the ", Handler.Save(request, Operator).Text, StringComparison.Ordinal);
+        Assert.Equal("otto", Service.Get("maintenance", "weekly").Author);
+        Assert.Equal(QueryRefusal.Conflict, Assert.Throws<ConfigError>(() => Handler.Save(request, Operator)).Reason);
         Assert.False(File.Exists(Folder.RulesFile));
     }
 
@@ -34,7 +31,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     [InlineData("{", "")]
     public void Rejects_an_invalid_rule(string rule, string expectedError)
     {
-        var error = Assert.Throws<ConfigError>(() => Handler.Save(new KeepRule { Name = "odd", Rule = rule }, Operator));
+        var error = PutInvalid("rules", "odd", rule, Operator);
         Assert.Contains(expectedError, error.Message, StringComparison.Ordinal);
         Assert.Empty(Store.Current.GetAll("rules"));
     }
@@ -43,7 +40,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     public void Removes_a_maintenance_schedule_from_the_store_or_the_file()
     {
         File.WriteAllText(Folder.RulesFile, "maintenance.weekly.days = sunday\n");
-        Handler.Save(new SaveMaintenance { Name = "monthly", Maintenance = "days = 15, why = updates" }, Operator);
+        Handler.Save(new SaveMaintenance { Name = "monthly", Maintenance = "days = 15, reason = updates" }, Operator);
         Assert.Equal(["updates", ""], CreateRulesFile().Read().MaintenanceSchedules.Select(schedule => schedule.Reason));
 
         Handler.Save(new SaveMaintenance { Name = "monthly" }, Operator);
@@ -51,7 +48,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
         Assert.Empty(CreateRulesFile().Read().MaintenanceSchedules);
         Assert.EndsWith("removed by otto\nmaintenance.weekly = null\n", File.ReadAllText(Folder.RulesFile), StringComparison.Ordinal);
         Assert.Equal(
-            QueryRefusal.Unspecified,
+            QueryRefusal.NotFound,
             Assert.Throws<ConfigError>(() => Handler.Save(new SaveMaintenance { Name = "weekly" }, Operator)).Reason);
 
         Handler.Save(new SaveMaintenance { Name = "weekly", Maintenance = "days = monday" }, Operator);
@@ -89,7 +86,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
         Assert.Equal($"Test notification accepted: SMS to +4930111 via {server.Url}", done.Text);
         Assert.Empty(_tests);
 
-        Handler.Save(new KeepReceiver { Name = "sms", Receiver = $"{sms}, to = [\"+4930111\", \"+4930222\"]" }, Operator);
+        Put("receivers", "sms", $"{sms}, to = [\"+4930111\", \"+4930222\"]", Operator);
         await GetTestErrorAsync("sms");
         Assert.Equal([new ReceiverTested { Receiver = "sms", Recipients = { "+4930111" } }], _tests);
     }
@@ -105,7 +102,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
         Assert.Equal(2, server.Requests.Count);
 
         // A saved receiver must also omit the response body, because delivery errors are displayed with alerts.
-        Handler.Save(new KeepReceiver { Name = "chat", Receiver = webhook }, Operator);
+        Put("receivers", "chat", webhook, Operator);
         var delivery = await CreateRulesFile().Read().Channels.ByName["chat"].TrySendAsync(
             TestNotificationFactory.Create("chat", "mon-1", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
         Assert.Equal("server returned HTTP 403", delivery.Reason);
@@ -141,7 +138,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
 
         await TestAsync("ops", webhook, Admin);
         Assert.Empty(Store.Current.GetAll("receivers"));
-        Handler.Save(new KeepReceiver { Name = "ops", Receiver = webhook }, Admin);
+        Put("receivers", "ops", webhook, Admin);
         await TestAsync("ops", "", Operator);
         await TestAsync("ops", Service.Get("receivers", "ops").Body, Admin);
 
@@ -157,7 +154,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     [InlineData("type = email, to = \"a@example.org\", from = \"b@example.org\", server = \"x.example\", tls-ca = \"/missing/ca.pem\"")]
     public async Task Rejects_remote_receivers_that_run_commands_or_access_files_or_secrets(string receiver)
     {
-        Assert.Throws<ConfigError>(() => Handler.Save(new KeepReceiver { Name = "ops", Receiver = receiver }, Admin));
+        Assert.Throws<ConfigError>(() => Put("receivers", "ops", receiver, Admin));
         await Assert.ThrowsAsync<ConfigError>(() => TestAsync("ops", receiver, Admin));
         Assert.Empty(Store.Current.GetAll("receivers"));
     }

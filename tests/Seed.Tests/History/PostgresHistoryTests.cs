@@ -46,15 +46,14 @@ public sealed class PostgresHistoryTests
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
-    public void Keeps_the_previous_format_until_the_last_seed_is_upgraded()
+    public void Migrates_the_previous_format_only_after_its_last_seed_has_stopped()
     {
         using var postgres = new PostgresSchema();
         using var harness = new NodeRegistryHarness(postgres);
         harness.Ingest(harness.ConnectAgent(), last: 1);
         harness.OpenHistory(Assert.Fail).Open().Dispose();
         var database = HistoryDatabase.CreatePostgres(postgres.ConnectionString);
-        var seeds = new SeedTable(database);
-        seeds.Register(new StoredSeed("a", "a:1", 1));
+        new SeedTable(database).Register(new StoredSeed("a", "a:1", 1));
         harness.Execute(
             """
             DROP TABLE history_schema_ref;
@@ -62,24 +61,15 @@ public sealed class PostgresHistoryTests
             INSERT INTO seed_member(address, name, uid, heard) VALUES ('b:1', 'b', 2, clock_timestamp());
             """);
 
-        Assert.Equal((1, NodeTestData.Schema.ToProto().CalculateSize(), 1), Archive("n1"));
+        var error = Assert.Throws<InvalidDataException>(() => database.ValidateAndInitialize(Assert.Fail));
+        Assert.Contains("stop all seeds", error.Message, StringComparison.Ordinal);
 
-        seeds.Register(new StoredSeed("b", "b:1", 3));
-        Assert.Equal((2, CompressedSchema.Deflate(NodeTestData.Schema.ToProto()).CalculateSize(), 0), Archive("n2"));
-
-        new ArchiveWriter(database).DeleteNode("n1");
-        Assert.Equal(1, harness.QueryScalar("SELECT COUNT(*) FROM history_schema"));
-
-        (long Version, long SchemaBytes, long LegacyReferences) Archive(string nodeId)
-        {
-            database.UpgradeIfPossible();
-            var reference = new SchemaReference(NodeTestData.Schema, ArchiveTier.Hours, 0, 1);
-            new ArchiveWriter(database).Write(new ArchiveChange(nodeId, 0) { Schemas = { reference } });
-            return (
-                harness.QueryScalar("SELECT value::bigint FROM history_meta"),
-                harness.QueryScalar("SELECT length(data)::bigint FROM history_schema"),
-                harness.QueryScalar($"SELECT COUNT(*) FROM history_node_schema WHERE node_id = '{nodeId}'"));
-        }
+        harness.Execute("DELETE FROM seed_member WHERE name = 'b'");
+        database.ValidateAndInitialize(Assert.Fail);
+        var reference = new SchemaReference(NodeTestData.Schema, ArchiveTier.Hours, 0, 1);
+        new ArchiveWriter(database).Write(new ArchiveChange("n1", 0) { Schemas = { reference } });
+        Assert.Equal(HistoryDatabase.SchemaVersion, harness.QueryScalar("SELECT value::bigint FROM history_meta"));
+        Assert.Equal(1, harness.QueryScalar("SELECT COUNT(*) FROM history_schema_ref"));
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName + " pgbouncer root")]

@@ -44,11 +44,11 @@ public sealed class SchemaLogTests
             var removed = log.Hashes.Where(_ => random.Next(40) == 0).ToHashSet();
             log = log.Retain(hash => !removed.Contains(hash)).Add(schema);
             var context = new HistoryContext("n1", "web", log, schema, [], []) { OldestTimestampMs = 0, NewestTimestampMs = 0, NowMs = 0 };
-            var request = new HistoryIndexRequest { Schemas = { remote.Hashes }, SupportsSchemaDeltas = round % 5 > 0 };
+            var request = new HistoryIndexRequest { Schemas = { remote.Hashes } };
             var response = NodeMessageMapper.ToProto(request, context);
             remote = NodeMessageMapper.FromProto("n1", response, remote).Schemas;
 
-            Assert.Equal(request.SupportsSchemaDeltas, Assert.Single(response.Schemas).Descriptors.Count < schema.Count);
+            Assert.InRange(Assert.Single(response.Schemas).Descriptors.Count, 0, schema.Count - 1);
             Assert.Equal(log.Hashes, remote.Hashes.Select(hash => remote.Find(hash)!.Hash));
             Assert.InRange(remote.Unions.First().Count, schema.Count, 2 * schema.Count);
         }
@@ -67,7 +67,7 @@ public sealed class SchemaLogTests
 
         Assert.Equal(schemas.Select(s => s.Hash), state.Schemas.Log.Hashes);
         Assert.Equal(5, state.DeletedToSequenceNr);
-        Assert.InRange(state.ToSnapshot(useSchemaDeltas: true).CalculateSize(), 1, stored.Length / 20);
+        Assert.InRange(state.ToSnapshot().CalculateSize(), 1, stored.Length / 20);
     }
 
     [Theory]

@@ -17,25 +17,23 @@ public sealed class SeriesChurnTests : ArchiveTestBase
     // Blocks do not start at whole minutes, so a series and its replacement share a bucket.
     private static readonly long StartMs = ArchiveIntervals.Floor(NodeTestData.T0, HourMs) + 20_000;
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task History_is_the_same_in_the_journal_after_recovery_and_in_the_archive(bool useDeltas)
+    [Fact]
+    public async Task History_is_the_same_in_the_journal_after_recovery_and_in_the_archive()
     {
-        Harness.Settings = Harness.Settings with { BlocksPerSnapshot = 7, SupportsSchemaDeltas = () => useDeltas };
+        Harness.Settings = Harness.Settings with { BlocksPerSnapshot = 7 };
         await Harness.RestartAsync();
         var aggregate = Harness.ConnectAgent();
-        Assert.Equal(useDeltas, Harness.LastHelloResponse.SupportsSchemaDeltas);
-        Send(aggregate, 0, 30, useDeltas);
+        Assert.True(Harness.LastHelloResponse.SupportsSchemaDeltas);
+        Send(aggregate, 0, 30);
         await AssertHistoryAsync(30);
-        Assert.Equal(useDeltas, Harness.QueryScalar("SELECT MIN(LENGTH(message)) FROM journal WHERE manifest = 'j9'") < 400);
+        Assert.True(Harness.QueryScalar("SELECT MIN(LENGTH(message)) FROM journal WHERE manifest = 'j9'") < 400);
 
         await Harness.RestartAsync();
         aggregate = Harness.ConnectAgent();
         await AssertHistoryAsync(30);
         for (var end = 36; end <= 60; end += 6)
         {
-            Send(aggregate, end - 6, end, useDeltas);
+            Send(aggregate, end - 6, end);
             await CompactAsync(end);
             await AssertHistoryAsync(end);
         }
@@ -171,9 +169,9 @@ public sealed class SeriesChurnTests : ArchiveTestBase
             int.TryParse(column.Attribute("container"), out var id) ? id * timeMs / 1000 : block;
     }
 
-    private void Send(IActorRef aggregate, int fromBlock, int toBlock, bool useDeltas = true)
+    private void Send(IActorRef aggregate, int fromBlock, int toBlock)
     {
-        var announcer = new SchemaAnnouncer(message => aggregate.Tell(message, Harness.Agent.Ref)) { UseDeltas = useDeltas };
+        var announcer = new SchemaAnnouncer(message => aggregate.Tell(message, Harness.Agent.Ref));
         for (var block = fromBlock; block < toBlock; block++)
         {
             announcer.AnnounceBlock(new CompactSchema(CreateSchema(block)));

@@ -29,8 +29,8 @@ public sealed class BrowserParityTests
 
         Assert.Equal(expected, new Mute(mute, default).Matches(alert));
         Assert.Equal(expected, bool.Parse(EmbeddedModuleLoader.Evaluate($$"""
-            import { matchesSilence } from './js/alerts/model.js';
-            export const result = String(matchesSilence({{mute}}, {{alert}}));
+            import { matchesMute } from './js/alerts/model.js';
+            export const result = String(matchesMute({{mute}}, {{alert}}));
             """)));
     }
 

@@ -202,6 +202,6 @@ public sealed class IncidentPlacementTests : ConfigTestBase
             from page in pages
             from incident in _incidents.Current.ForPage(page, pages).Incidents
             where incident.Id == id
-            select string.Join(' ', incident.Services.Prepend(page.Name)));
+            select string.Join(' ', incident.Components.Prepend(page.Name)));
     }
 }

@@ -76,7 +76,7 @@ public sealed class NodeSelectionApiTests : SeedApiTestBase
     });
 
     private static void Register(SeedHost seed, string name) => seed.System.ActorSelection("/user/nodes").Tell(
-        new NodeHello { NodeId = $"id-{name}", Name = name, Incarnation = 1, StartedMs = 1_000, Schema = new SchemaAnnounced() },
+        new NodeHello { NodeId = $"id-{name}", Name = name, Incarnation = 1, StartedMs = 1_000 },
         Inbox.Create(seed.System).Receiver);
 
     private Task RunWithNodesAsync(Func<Task> test) => RunAsync(async seed =>

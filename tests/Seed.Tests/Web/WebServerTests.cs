@@ -170,7 +170,6 @@ public sealed class WebServerTests : WebTestKit
     [InlineData("/")]
     [InlineData("/look.css")]
     [InlineData("/checks")]
-    [InlineData("/services")]
     [InlineData("/metrics")]
     [InlineData("/api/v1/nodes")]
     [InlineData("/api/v1/openapi.json")]

@@ -58,7 +58,8 @@ internal sealed class SeedProgram : ILinkEndpoint
         Cluster = new SimulatedCluster(this);
         var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
-        var identity = new SeedIdentity(Name, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
+        var identity = new SeedIdentity(
+            Name, Address.ToString(), Hosting.ProgramContext.Version, Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
         var services = CreateServices(incarnation, random);
         RemoteContacts = services.GetRequiredService<SeedOptions>().RemoteContacts;
         _monitoring = StartActor(

@@ -28,10 +28,21 @@ public sealed class SeedPollerTests : AkkaTestKit
     {
         SetActiveRequests(0, CreateFleetRequest(), CreateSingleRequest("a", 1));
         Assert.Equal("ann@desk", _router.ExpectMsg<DashboardHello>(Timeout).User);
-        _router.Reply(new DashboardWelcome());
+        _router.Reply(CreateWelcome());
         _router.ExpectMsg<FleetPull>(Timeout);
         _router.Reply(SampleFleet.CreateFrame(3));
         Assert.Equal(1, _router.ExpectMsg<FleetAtQuery>(Timeout).TimeMs);
+    }
+
+    [Fact]
+    public void Refuses_a_seed_that_is_too_old()
+    {
+        SetActiveRequests(0, CreateFleetRequest());
+        _router.ExpectMsg<DashboardHello>(Timeout);
+        _router.Reply(CreateWelcome("0.5.0"));
+
+        _router.ExpectMsg<DashboardHello>(Timeout);
+        Assert.StartsWith("seed north runs version 0.5.0, but 0.6.0 or later", _state.ConnectionError.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -136,7 +147,7 @@ public sealed class SeedPollerTests : AkkaTestKit
         AwaitAssert(() => Assert.IsType<QueryRefused>(Assert.Single(_responses).Response), Timeout);
 
         SetActiveRequests(1, CreateFleetRequest());
-        _router.Reply(new DashboardWelcome());
+        _router.Reply(CreateWelcome());
         _router.ExpectMsg<FleetPull>(Timeout);
         _poller.Tell(CreateSingleRequest("sent", 2));
         Assert.Equal(2, _router.ExpectMsg<FleetAtQuery>(Timeout).TimeMs);
@@ -160,9 +171,12 @@ public sealed class SeedPollerTests : AkkaTestKit
     {
         SetActiveRequests(0, CreateFleetRequest());
         _router.ExpectMsg<DashboardHello>(Timeout);
-        _router.Reply(new DashboardWelcome());
+        _router.Reply(CreateWelcome());
         _router.ExpectMsg<FleetPull>(Timeout);
         _router.Reply(SampleFleet.CreateFrame(3));
         AwaitAssert(() => Assert.Single(_responses), Timeout);
     }
+
+    private static DashboardWelcome CreateWelcome(string version = "0.6.0") =>
+        new() { Seed = new SeedInfo { Name = "north", Version = version } };
 }

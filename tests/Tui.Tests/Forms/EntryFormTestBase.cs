@@ -7,8 +7,6 @@ namespace ClusterMonitor.Tui.Tests.Forms;
 
 public abstract class EntryFormTestBase : ViewTestBase
 {
-    private protected EntryFormTestBase() => _state.LiveFleet.Seed.SupportsConfig = true;
-
     private protected IEnumerable<string> VisibleLabels => _state.Form!.Fields.Where(f => f.IsVisible).Select(f => f.Label);
 
     private protected static void AssertBody(string expected, PutConfig put) =>

@@ -44,10 +44,12 @@ public sealed class FormTests : WindowTestBase
         Assert.Contains("─ db-1 ─", ScreenText);
 
         Type(CtrlS);
-        var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
-        Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, Hocon.HoconReader.Read(save.Rule, "rule").ToHocon()));
-        Respond(save, new CommandSucceeded { Text = "rule cpu-above-75 saved" });
-        Assert.Contains("cpu-above-75 saved", ScreenText);
+        var dryRun = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single();
+        Respond(dryRun, new ConfigResult());
+        var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single(put => !put.DryRun);
+        Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, Hocon.HoconReader.Read(save.Body, "rule").ToHocon()));
+        Respond(save, new ConfigResult());
+        Assert.Contains("Saved rule cpu-above-75", ScreenText);
         Assert.Null(_state.Form);
     }
 
@@ -114,9 +116,9 @@ public sealed class FormTests : WindowTestBase
         Assert.Contains("Would have fired once in the last 24 hours for the fleet", ScreenText);
 
         Type(CtrlS);
-        var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
+        var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single();
         Assert.Equal("nodes-up", save.Name);
-        Assert.Matches(@"sum\(clustermonitor_node_up\).*""below"":""3"".*role=web", save.Rule);
+        Assert.Matches(@"sum\(clustermonitor_node_up\).*""below"":""3"".*role=web", save.Body);
     }
 
     [Fact]
@@ -135,7 +137,6 @@ public sealed class FormTests : WindowTestBase
     [Fact]
     public void A_type_is_selected_by_its_first_letter_and_secrets_are_masked()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type(":receiver\rp\thunter2");
         Assert.Contains("[PagerDuty]", ScreenText);
         Assert.DoesNotContain("hunter2", ScreenText);
@@ -263,7 +264,7 @@ public sealed class FormTests : WindowTestBase
     [Fact]
     public void The_token_form_allows_remote_agents_before_it_creates_the_token()
     {
-        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        _state.LiveFleet.Seed.Address = "127.0.0.1:4053";
         Type("Nseed.example" + CtrlS);
         var put = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single();
         Assert.Equal(("listeners", "remote-agents", """{"address":"seed.example"}"""), (put.Kind, put.Name, put.Body));
@@ -280,7 +281,7 @@ public sealed class FormTests : WindowTestBase
     [InlineData(ConfigItemSource.File, """{"enabled":false}""", "restart the seed with --host 0.0.0.0.")]
     public void The_token_form_explains_how_to_allow_remote_agents(ConfigItemSource source, string body, string expected)
     {
-        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        _state.LiveFleet.Seed.Address = "127.0.0.1:4053";
         var form = new TokenForm(_state);
         form.GetRequests(_state).Single().OnResponse(new ConfigItem { Source = source, Body = body, DefaultBody = "enabled = false" });
 
@@ -290,7 +291,7 @@ public sealed class FormTests : WindowTestBase
     [Fact]
     public void The_token_form_creates_a_command_if_the_seed_address_is_not_needed()
     {
-        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        _state.LiveFleet.Seed.Address = "127.0.0.1:4053";
         Type("N");
         Assert.Contains("Seed address", ScreenText);
         Respond(GetActiveRequest<GetConfig>(), new ConfigItem { Source = ConfigItemSource.Store, Body = """{"address":"seed.example"}""" });
@@ -307,7 +308,7 @@ public sealed class FormTests : WindowTestBase
     [Fact]
     public void The_join_command_of_a_local_seed_has_the_address_that_it_listens_on()
     {
-        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        _state.LiveFleet.Seed.Address = "127.0.0.1:4053";
         Type("N" + CtrlS);
         Respond(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last(), new CommandSucceeded
         {

@@ -22,7 +22,6 @@ public sealed class GuidedFormTests : EntryFormTestBase
     [Fact]
     public void New_checks_and_nodes_start_with_the_focus_on_the_address()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         _state.LiveFleet.Seed.Address = "127.0.0.1:4053";
 
         Assert.Equal("URL", new CheckForm(item: null).FieldToFocus?.Label);

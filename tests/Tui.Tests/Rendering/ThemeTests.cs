@@ -87,7 +87,7 @@ public sealed class ThemeTests
     [Theory]
     [InlineData("mine { goood = \"#010203\" }", "did you mean good?")]
     [InlineData("mine { good = green }", "expected a quoted color such as")]
-    [InlineData("mine { like = plaid }", "expected one of")]
+    [InlineData("mine { extends = plaid }", "expected one of")]
     [InlineData("mine = 3", "expected an object")]
     [InlineData("mine { heat = [\"#010203\"] }", "2 to 32 colors")]
     public void An_invalid_theme_fails_with_the_error_and_the_file_name(string theme, string expectedError)
@@ -98,16 +98,15 @@ public sealed class ThemeTests
     }
 
     [Fact]
-    public void Legacy_theme_names_are_accepted_but_not_listed()
+    public void A_former_theme_name_is_accepted_only_in_saved_preferences()
     {
-        var themes = ThemeCatalog.Read(LoadSettings("mine { like = colour-blind }"));
-        Assert.Equal(ThemeColors.ColorBlind, Find(themes, "mine"));
-        Assert.Equal(ThemeColors.ColorBlind, Find(themes, "colour-blind"));
-        Assert.DoesNotContain("colour-blind", themes.Names);
+        Assert.Equal("color-blind", ThemeCatalog.Default.ResolveSavedName("colour-blind"));
+        Assert.Equal("colour-blind", ThemeCatalog.Read(LoadSettings("colour-blind {}")).ResolveSavedName("colour-blind"));
 
         var settings = SettingsLoader.Load(
             new Dictionary<string, string> { ["MONITOR_DASHBOARD_THEME"] = "colour-blind" }, HoconObject.Empty);
-        Assert.Equal("color-blind", themes.GetConfiguredName(settings));
+        var error = Assert.Throws<UserError>(() => ThemeCatalog.Default.GetConfiguredName(settings));
+        Assert.Contains("color-blind", error.Message, StringComparison.Ordinal);
     }
 
     private static ThemeColors Find(ThemeCatalog themes, string name) => themes.Find(name, TerminalBackground.Dark, ColorDepth.TrueColor)!;

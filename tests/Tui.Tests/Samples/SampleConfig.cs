@@ -41,7 +41,6 @@ internal static class SampleConfig
 
     public static void LoadRules(AppState state)
     {
-        state.LiveFleet.Seed.SupportsConfig = true;
         var disabled = new ConfigItem
         {
             Name = "node-left",

@@ -7,7 +7,6 @@ internal static class SampleSettings
     /// <summary>Answers the requests of the current view and form as a seed would.</summary>
     public static void Load(AppState state)
     {
-        state.LiveFleet.Seed.SupportsConfig = true;
         foreach (var request in state.View.GetRequests(state).Concat(state.Form?.GetRequests(state) ?? []).ToList())
         {
             request.OnResponse(Answer(request.Request));
@@ -110,8 +109,8 @@ internal static class SampleSettings
     {
         "receivers" =>
         [
-            Create("chat", """{"type":"slack","url":"<secret>"}"""),
-            Create("ops", """{"type":"email","to":["ops@example.org"],"password":"<secret>","enabled":false}"""),
+            CreateReceiver("chat", """{"type":"slack","url":"<secret>"}"""),
+            CreateReceiver("ops", """{"type":"email","to":["ops@example.org"],"password":"<secret>","enabled":false}"""),
         ],
         "applications" =>
         [
@@ -145,6 +144,12 @@ internal static class SampleSettings
         "checks" => [Create("legacy", """{"http":"https://legacy.example/","enabled":false}""")],
         _ => [],
     };
+
+    private static ConfigItem CreateReceiver(string name, string body)
+    {
+        var settings = Client.Configuration.ConfigValueText.ParseBody(body);
+        return new ConfigItem(Create(name, body)) { Destination = Client.Configuration.ReceiverDestination.Describe(settings, settings) };
+    }
 
     private static ConfigItem Create(string name, string body) =>
         new() { Name = name, Source = ConfigItemSource.Store, Revision = "5", Body = body, Author = "ann", UpdatedMs = NowMs - 3_600_000 };

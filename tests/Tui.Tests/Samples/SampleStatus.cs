@@ -78,6 +78,7 @@ internal static class SampleStatus
             SinceMs = NowMs - (minutes * 60_000L),
             Text = text,
             AlertId = alertId,
+            AlertIds = { alertId.Length > 0 ? [alertId] : Array.Empty<string>() },
         };
         if (node is { } index)
         {

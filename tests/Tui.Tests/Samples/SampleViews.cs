@@ -196,7 +196,7 @@ internal static class SampleViews
         // Load the outage and the per-location latency history of the check that is down.
         var outage = new OutageSpan { FromMs = frame.TimeMs - 45_000, ToMs = frame.TimeMs, Reason = down.Status.Reason };
         var history = new ChecksFrame { Checks = { new CheckInfo { Name = down.Name, Outages = { outage } } } };
-        foreach (var (i, request) in state.View.GetRequests(state).Skip(1).Index().ToList())
+        foreach (var (i, request) in state.View.GetRequests(state).Where(q => q.Request is not ListConfig).Skip(1).Index().ToList())
         {
             var series = SampleFleet.CreateSeries(8 + i, state.Node.Range);
             for (var index = 0; index < series.Avg.Count; index++)

@@ -26,27 +26,6 @@ public sealed class CommandLineInputTests : ViewTestBase
     }
 
     [Theory]
-    [InlineData("nodes", "warn-me", "new-rule")]
-    [InlineData("nodes", "new-alert", "new-rule")]
-    [InlineData("checks", "copy", "duplicate")]
-    [InlineData("routes", "up", "move-up")]
-    [InlineData("routes", "down", "move-down")]
-    [InlineData("alerts", "all-of-the-message", "ack-group")]
-    [InlineData("alerts", "node-then", "node-history")]
-    [InlineData("alerts", "act", "action")]
-    [InlineData("top", "by", "rank")]
-    public void A_legacy_command_name_is_accepted_but_not_listed(string view, string legacy, string current)
-    {
-        RunCommand(view);
-        var names = PaletteCommands.GetAll(_state).Select(c => c.Name).ToList();
-        Assert.Contains(current, names);
-        Assert.DoesNotContain(legacy, names);
-
-        RunCommand(legacy);
-        Assert.Null(_state.Prompt);
-    }
-
-    [Theory]
     [InlineData("a002", "node", "gpu-a002.hall1")]
     [InlineData("SHOP", "checks", "checks")]
     [InlineData("edis", "applications", "applications on all nodes: redis")]
@@ -55,7 +34,6 @@ public sealed class CommandLineInputTests : ViewTestBase
     [InlineData("settings", "rules", "rules")]
     public void Enter_opens_the_best_match_even_before_the_names_have_loaded(string text, string view, string expected)
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type($":{text}\n");
         LoadNames();
 
@@ -85,7 +63,7 @@ public sealed class CommandLineInputTests : ViewTestBase
         Type(":s");
         Assert.Empty(GetNameRequests());
         Type("h");
-        Assert.Equal(["check names ", "application names"], GetNameRequests().Select(r => r.Key));
+        Assert.Equal(["check names ", "rule names", "application names"], GetNameRequests().Select(r => r.Key));
         GetNameRequests()[0].OnResponse(new ChecksFrame { Next = "m" });
         Assert.Equal("m", ((ChecksPull)GetNameRequests()[0].Request).After);
         LoadNames();
@@ -96,18 +74,18 @@ public sealed class CommandLineInputTests : ViewTestBase
     public void The_mute_command_parses_target_duration_and_reason()
     {
         var name = _state.Nodes.Rows[0].Name;
-        RunCommand($"silence {name} 2h moving the rack");
+        RunCommand($"mute {name} 2h moving the rack");
         var mute = Assert.IsType<SetMute>(Assert.Single(_state.PendingCommands).Request);
         Assert.Equal((name, 7_200_000, "moving the rack"), (mute.Node, mute.ForMs, mute.Reason));
 
-        RunCommand("silence rack=a1 30m");
+        RunCommand("mute rack=a1 30m");
         Assert.Equal("a1", Assert.IsType<SetMute>(_state.PendingCommands.Last().Request).Labels["rack"]);
     }
 
     [Theory]
-    [InlineData("silence nobody 2h", "no node, rule or alert")]
-    [InlineData("silence rack=a1 soon", "invalid duration \"soon\"")]
-    [InlineData("silence rack=a1 2", "duration 2 must include a unit")]
+    [InlineData("mute nobody 2h", "no node, rule or alert")]
+    [InlineData("mute rack=a1 soon", "invalid duration \"soon\"")]
+    [InlineData("mute rack=a1 2", "duration 2 must include a unit")]
     [InlineData("node db-nowhere", "unknown node \"db-nowhere\"")]
     [InlineData("at teatime", "invalid time")]
     [InlineData("zoom 2y", "range must be one of")]
@@ -145,7 +123,7 @@ public sealed class CommandLineInputTests : ViewTestBase
         Assert.False(_state.Nodes.Descending);
         RunCommand("reverse");
         Assert.True(_state.Nodes.Descending);
-        RunCommand("new-alert");
+        RunCommand("new-rule");
         Assert.IsType<RuleForm>(_state.Form);
     }
 

@@ -8,7 +8,6 @@ public sealed class BoardViewTests : ViewTestBase
 {
     public BoardViewTests()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("6");
         SampleBoard.Load(_state);
         Type("\n");

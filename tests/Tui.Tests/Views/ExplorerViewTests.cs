@@ -2,14 +2,12 @@ namespace ClusterMonitor.Tui.Tests.Views;
 
 public sealed class ExplorerViewTests : ViewTestBase
 {
-    public ExplorerViewTests() => _state.LiveFleet.Seed.SupportsConfig = true;
-
     private ExplorerQuery Choices => ((BoardQuery)_state.View.GetRequests(_state).First().Request).Explorer;
 
     [Fact]
     public void Any_number_of_marked_nodes_is_compared()
     {
-        Type("          v:compare system.linux.psi.time{resource=memory}\n");
+        Type("          v:explorer system.linux.psi.time{resource=memory}\n");
         Assert.Equal((10, "system.linux.psi.time{resource=memory}"), (Choices.Nodes.Split(' ').Length, Choices.Metric));
 
         Type(":unmark-all\n5");
@@ -79,7 +77,7 @@ public sealed class ExplorerViewTests : ViewTestBase
     [Fact]
     public void A_refusal_replaces_the_chart()
     {
-        Type(":compare shop_qeue\n");
+        Type(":explorer shop_qeue\n");
         _state.View.GetRequests(_state).Single().OnResponse(new QueryRefused { Text = "did you mean shop_queue?" });
 
         Assert.Contains("did you mean shop_queue?", ScreenText, StringComparison.Ordinal);

@@ -87,7 +87,7 @@ public sealed class GoldenTests
         ("help-search", [Type("?mute")]),
         ("command", [Type(":mut")]),
         ("nodes-columns", [Type(":columns\n")]),
-        ("explorer", [Type("   v:compare nginx.requests\noo"), SampleBoard.LoadExplorer]),
+        ("explorer", [Type("   v:explorer nginx.requests\noo"), SampleBoard.LoadExplorer]),
         ("applications", [Type("P"), SampleViews.LoadApplications]),
         ("containers", [Type("d"), SampleViews.LoadContainers]),
         ("units", [Type("U"), SampleViews.LoadContainers]),

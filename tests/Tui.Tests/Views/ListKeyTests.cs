@@ -66,7 +66,6 @@ public sealed partial class ListKeyTests
     {
         var state = GoldenTests.CreateState(scene, Theme);
         state.IsAdmin = true;
-        state.LiveFleet.Seed.SupportsConfig = true;
         if (scene == ProblemsScene)
         {
             state.Nodes.MarkedIds.Add("id-1");
@@ -126,11 +125,6 @@ public sealed partial class ListKeyTests
         List<object?> effects = [];
         AnswerCommands();
         Assert.DoesNotContain(effects, effect => !mayChangeConfig && effect is PutConfig or DeleteConfig or SetMute or SetMaintenance);
-        if (state.Prompt?.Label.StartsWith("silence", StringComparison.Ordinal) is true)
-        {
-            SampleViews.Type(state, "2h\n");
-        }
-
         if (state.Form is { } form)
         {
             effects.AddRange([form.Title, form.Message.Text, .. form.Fields.Where(f => f.Options.Count == 0).Select(f => f.Text)]);

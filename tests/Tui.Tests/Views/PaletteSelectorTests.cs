@@ -22,7 +22,7 @@ public sealed class PaletteSelectorTests : ViewTestBase
     [Fact]
     public void A_mute_combines_a_node_a_rule_and_labels()
     {
-        Type(":silence gpu-*,rule=disk-*,rack=a7 2h\n");
+        Type(":mute gpu-*,rule=disk-*,rack=a7 2h\n");
         var mute = Assert.IsType<SetMute>(_state.PendingCommands.Dequeue().Request);
         Assert.Equal(("gpu-*", "disk-*", "a7"), (mute.Node, mute.Rule, Assert.Single(mute.Labels).Value));
     }

@@ -9,7 +9,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void Unused_rules_are_folded_into_a_row_that_cannot_be_edited()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("9");
         var apache = new ConfigItem { Name = "apache-busy", Source = ConfigItemSource.Default, RuleStatus = new() { Unused = true } };
         _state.View.GetRequests(_state).Single()
@@ -30,7 +29,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void Rules_are_listed_as_sentences_by_topic_and_one_key_shows_the_expressions()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("9");
         var cpu = new ConfigItem(SampleConfig.FileRule) { Topic = "CPU", Sentence = "CPU usage is more than 90% for 15 min" };
         var node = new ConfigItem(SampleConfig.FileRule) { Name = "down", Topic = "Availability", Sentence = "A node is down" };
@@ -44,7 +42,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void A_failing_rule_shows_its_error_and_last_evaluation()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("9");
         var timeMs = SampleFleet.Now.AddMinutes(-4).ToUnixTimeMilliseconds();
         var status = new RuleStatus { State = "no-data", Error = "overflow", Warning = "cannot be evaluated", EvaluatedMs = timeMs };
@@ -58,7 +55,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void A_new_filter_selects_its_first_match_and_lists_unused_rules_last()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("9");
         var items = new[] { "disk-a", "disk-b", "disk-c", "other" }.Select(name =>
             new ConfigItem(SampleConfig.FileRule) { Name = name, RuleStatus = new RuleStatus { Unused = name == "disk-a" } });
@@ -72,7 +68,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void One_key_shows_the_full_error_in_the_rules_file()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         _state.Alerts.Apply(new AlertsFrame { Full = true, RulesProblem = $"rules.conf:1:63: {new string('x', 200)} did you mean above?" });
 
         Type("9i");
@@ -83,7 +78,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void Firing_rules_are_listed_first()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("9");
         var quiet = new ConfigItem(SampleConfig.FileRule) { Name = "a-quiet-rule" };
         _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { quiet, SampleConfig.FileRule } });
@@ -96,7 +90,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void A_rule_that_was_found_by_name_is_listed_before_other_matches()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("9");
         _state.View.ShowItem(_state, "cpu-busy");
         var other = new ConfigItem(SampleConfig.FileRule) { Name = "a-cpu-busy-rule" };
@@ -109,7 +102,6 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void A_search_for_disk_finds_the_file_system_rules()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         var rules = new ConfigList { Items = { new ConfigItem(SampleConfig.FileRule) { Name = "filesystem-full" } } };
         Type(":disk");
         Assert.DoesNotContain("filesystem-full", ScreenText);

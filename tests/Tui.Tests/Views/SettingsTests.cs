@@ -199,7 +199,7 @@ public sealed class SettingsTests : ViewTestBase
 
         Assert.Equal(
             ConfigJson.Serialize(HoconReader.Read(SampleSettings.Find("maintenance", "updates").Body, "")),
-            ConfigJson.Serialize(LegacyKeyMap.RulesFile.Upgrade(saved, ["maintenance", "updates"])));
+            ConfigJson.Serialize(saved));
     }
 
     [Fact]
@@ -416,7 +416,6 @@ public sealed class SettingsTests : ViewTestBase
     public void An_operator_sees_neither_users_nor_labels()
     {
         _state.IsAdmin = null;
-        _state.LiveFleet.Seed.SupportsConfig = true;
         _state.GetRequests().Single(request => request.Request is ListConfigKinds)
             .OnResponse(new ConfigKindList { Kinds = { new ConfigKindInfo { Name = "checks", Writable = true } } });
 

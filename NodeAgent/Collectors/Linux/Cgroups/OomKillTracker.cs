@@ -104,11 +104,11 @@ internal sealed class OomKillTracker(string root, SystemdWatcher? systemd = null
 
         return kill.Path.Contains(cgroup.Name.Id, StringComparison.Ordinal)
             ? DescribeLimit(kill.LimitBytes)
-            : $"{GetName(kill.Path)} reached its memory limit of {Quantity.Say(kill.LimitBytes, "By")}";
+            : $"{GetName(kill.Path)} reached its memory limit of {Quantity.Format(kill.LimitBytes, "By")}";
     }
 
     private static string DescribeLimit(long bytes) =>
-        bytes > 0 ? $"it reached its memory limit of {Quantity.Say(bytes, "By")}" : "a memory limit was reached";
+        bytes > 0 ? $"it reached its memory limit of {Quantity.Format(bytes, "By")}" : "a memory limit was reached";
 
     private static string GetName(string path) => NameSanitizer.Sanitize(path[(path.LastIndexOf('/') + 1)..]);
 

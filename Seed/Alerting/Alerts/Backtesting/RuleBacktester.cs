@@ -15,6 +15,7 @@ internal sealed class RuleBacktester(INodeHistory history)
         try
         {
             var block = HoconReader.Read(query.Rule, query.Name);
+            FormerKeys.Reject(block, [RulesDocument.RulesKey, query.Name]);
             var rule = (query.IsConfigEntry ? ReadConfigEntry(query.Name, block) : RuleReader.Read(query.Name, block))
                 ?? throw CreateRejection($"rule {query.Name} is disabled");
             if (rule.Metric.StartsWith("monitor.", StringComparison.Ordinal))
@@ -103,7 +104,7 @@ internal sealed class RuleBacktester(INodeHistory history)
     private static Rule? ReadConfigEntry(string name, HoconObject body)
     {
         var enabledBody = new HoconObject([.. body.Fields.Where(field => field.Key != "enabled")], body.Origin);
-        var (rule, warnings) = StoredRuleReader.ReadRule(name, LegacyKeyMap.RulesFile.Upgrade(enabledBody, [RulesDocument.RulesKey, name]));
+        var (rule, warnings) = StoredRuleReader.ReadRule(name, enabledBody);
         return warnings.FirstOrDefault(warning => warning.IsError) is { } error ? throw CreateRejection(error.Text) : rule;
     }
 

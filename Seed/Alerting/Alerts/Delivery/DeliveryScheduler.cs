@@ -225,7 +225,7 @@ internal sealed class DeliveryScheduler(AlertsState state, AlertEventLog events,
                 {
                     Receiver = receiver,
                     Recipient = address,
-                    Error = ReceiverStatusReader.GetLegacyError(alert),
+                    Error = alert.Text.Split(": ", 2)[^1],
                     SinceMs = alert.SinceMs,
                     TimeMs = now.WallMs,
                     MayHaveArrived = true,

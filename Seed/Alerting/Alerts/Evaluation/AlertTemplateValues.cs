@@ -68,9 +68,9 @@ internal static class AlertTemplateValues
             string.Join(", ", node.CollectorErrorSeries.Filter(node.FailedCollectors, instance?.Target)
                 .Take(MaxListedCollectors)
                 .Select(error => error.Text)),
-        "value" => Quantity.Say(state.Value, instance?.Target.FormatUnit ?? ""),
-        "percent" when state.Rule.Condition is QueryCondition => Quantity.Say(state.Value, "1"),
-        "limit" => state.Rule.Condition.ThresholdValue is { } limit ? Quantity.Say(limit, instance?.Target.FormatUnit ?? "") : null,
+        "value" => Quantity.Format(state.Value, instance?.Target.FormatUnit ?? ""),
+        "percent" when state.Rule.Condition is QueryCondition => Quantity.Format(state.Value, "1"),
+        "limit" => state.Rule.Condition.ThresholdValue is { } limit ? Quantity.Format(limit, instance?.Target.FormatUnit ?? "") : null,
         "trend" => instance?.Trend?.Format(state.Value, state.Rule.Condition.TrendTarget, instance.Target.FormatUnit),
         _ => FindAttribute(instance, name)
             ?? state.Rule.Labels.GetValueOrDefault(name) ?? node.Subject.Labels.GetValueOrDefault(name)

@@ -17,12 +17,12 @@ internal static class FaultReason
         _ => null,
     };
 
-    /// <summary>Agents before version 0.5.0 report only the chip.</summary>
     private static string DescribeOverheating(RuleTarget target, NodeSampleEvaluator evaluator)
     {
         const string Text = "has reached its critical temperature";
         return evaluator.FindSeries("hw.temperature.overheated", "device", GetAttribute(target, "device")).FirstOrDefault() is { } sensor
-            ? $"{Text}: {sensor.Attribute("sensor")} is at {Quantity.Say(evaluator.GetLatestValue(sensor.Name, sensor.Attributes), "Cel")}"
+            ? $"{Text}: {sensor.Attribute("sensor")} is at "
+                + Quantity.Format(evaluator.GetLatestValue(sensor.Name, sensor.Attributes), "Cel")
             : Text;
     }
 

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 
-/// <summary>Determines which log rules a node cannot evaluate. This runs on the seed because older agents ignore log rules.</summary>
+/// <summary>Determines which log rules a node cannot evaluate, including those that its agent has not started.</summary>
 internal sealed class LogRuleHealth
 {
     public const string FailingMetric = "monitor.log_rule.failing";
@@ -67,7 +67,7 @@ internal sealed class LogRuleHealth
             _errors[i] = _columns[i] switch
             {
                 < 0 when _isAtLimit => $"the node has more than {LogRuleMetrics.MaxRulesPerNode} log rules",
-                < 0 => "the agent has not started the rule; upgrade the agent if this persists",
+                < 0 => "the agent has not started the rule",
                 var column => FindReportedError(sampled.CollectorErrors, _conditions[i].Watch.Rule)
                     ?? (sampled.Sample.Values[column] == MetricValue.Missing ? "the agent is still reading the log" : null),
             };

@@ -120,10 +120,10 @@ internal sealed class TrendEstimator(long windowMs)
         {
             if (seconds == 0)
             {
-                return target == 1 ? "no capacity left" : $"reached {Quantity.Say(target, unit)}";
+                return target == 1 ? "no capacity left" : $"reached {Quantity.Format(target, unit)}";
             }
 
-            var outcome = target == 1 ? "full" : $"{(Slope > 0 ? "rising" : "falling")} to {Quantity.Say(target, unit)}";
+            var outcome = target == 1 ? "full" : $"{(Slope > 0 ? "rising" : "falling")} to {Quantity.Format(target, unit)}";
             return $"{outcome} in {Durations.Format((long)(seconds * 1000))}";
         }
 

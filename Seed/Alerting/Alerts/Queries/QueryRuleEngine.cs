@@ -326,8 +326,8 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
         while (_inputs.Sum(input => input.SizeBytes) > maxBytes)
         {
             _inputs.MaxBy(input => input.SizeBytes)!.Disable(
-                $"query rules need more than {Quantity.Say(maxBytes, "By")} of memory; add label matchers to this rule, shorten its range, "
-                    + "or give the seed more memory");
+                $"query rules need more than {Quantity.Format(maxBytes, "By")} of memory; add label matchers to this rule, "
+                    + "shorten its range, or give the seed more memory");
         }
     }
 }

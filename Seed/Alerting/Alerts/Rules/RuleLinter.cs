@@ -200,13 +200,13 @@ internal static class RuleLinter
         var suggestion = percentHint ?? $", so the rule {(key == "below" ? "always" : "never")} fires";
         return key switch
         {
-            "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, unit)}{suggestion}",
-            "reaches" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, unit)}{suggestion}",
+            "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Format(maxValue, unit)}{suggestion}",
+            "reaches" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Format(maxValue, unit)}{suggestion}",
             "below" when threshold > maxValue =>
-                $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, unit)}){suggestion}",
+                $"but {metric.Name} is always below this threshold (max {Quantity.Format(maxValue, unit)}){suggestion}",
             "below" when threshold <= metric.MinValue =>
-                $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, unit)}",
-            "clear" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, unit)}{percentHint}",
+                $"but {metric.Name} is never less than {Quantity.Format(metric.MinValue, unit)}",
+            "clear" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Format(maxValue, unit)}{percentHint}",
             _ => null,
         };
     }

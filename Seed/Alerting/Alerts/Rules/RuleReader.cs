@@ -15,8 +15,6 @@ internal static class RuleReader
     /// <exception cref="HoconException">The rule is invalid.</exception>
     public static Rule? Read(string name, HoconObject block, IEnumerable<string>? ruleNames = null)
     {
-        block = LegacyKeyMap.RulesFile.Upgrade(block, ["rules", name]);
-
         // Null removes an inherited key, which may not be valid for the rule's new condition.
         block = new HoconObject([.. block.Fields.Where(field => field.Value is not HoconScalar { IsNull: true })], block.Origin);
         var fields = new ConfigBlock(block, $"rules.{HoconPath.Render([name])}");
@@ -48,8 +46,7 @@ internal static class RuleReader
         condition = (condition as LogCondition)?.WithRuleName(name) ?? condition;
         var rule = new Rule(name, condition, block.Origin)
         {
-            // Use the legacy keys because the definition is sent to the running seed for replay, and that seed may run an earlier release.
-            Definition = LegacyKeyMap.RulesFile.Downgrade(block, ["rules", name]).ToHocon(),
+            Definition = block.ToHocon(),
             ForMs = fields.ReadDurationMs("for", 0),
             ClearForMs = fields.ReadDurationMs("clear-for", 0),
             Recurrence = Recurrence.Read(fields, condition),

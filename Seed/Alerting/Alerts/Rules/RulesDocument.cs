@@ -27,11 +27,14 @@ internal sealed class RulesDocument(HoconObject root)
 
     public ImmutableArray<HoconObject> Routes { get; } = [.. (root.Find([RoutesKey]) as HoconArray)?.Items.OfType<HoconObject>() ?? []];
 
+    /// <param name="warnings">Receives a warning for each former key.</param>
     /// <exception cref="HoconException">The file is not valid HOCON.</exception>
-    public static RulesDocument Read(string path, Func<string, string?> environment, Func<string, string?>? getOverride = null) =>
-        new(LegacyKeyMap.RulesFile.Upgrade(
-            HoconFile.ReadWithOverrides(path, environment, LegacyKeyMap.RulesFile.AddLegacyNames(DefaultRules.Document), getOverride),
-            DefaultRules.Document));
+    public static RulesDocument Read(
+        string path, Func<string, string?> environment, Func<string, string?>? getOverride = null, ICollection<string>? warnings = null)
+    {
+        var root = HoconFile.ReadWithOverrides(path, environment, DefaultRules.Document, getOverride);
+        return new RulesDocument(FormerKeys.Rename(root, [], warnings, DefaultRules.Document));
+    }
 
     /// <inheritdoc cref="ImplicitDurations.AddUnits"/>
     public RulesDocument AddUnits(ICollection<MisleadingValue>? found) =>

@@ -125,11 +125,13 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     {
         var storedReceivers = store.GetAll(RulesDocument.ReceiversKey).Keys;
         List<MisleadingValue> misleading = [];
+        List<string> warnings = [];
         var document = filter is null
-            ? RulesDocument.Read(path, environment, getOverride).AddUnits(misleading)
+            ? RulesDocument.Read(path, environment, getOverride, warnings).AddUnits(misleading)
             : new RulesDocumentFilter(filter, ValidateEntry)
                 .Apply(InvalidEntryFilter.Parse(environment, variables => RulesDocument.Read(path, variables, getOverride)));
-        return new RulesFileContent(ReadRules(document.Root, storedReceivers, misleading.Add), document) { MisleadingValues = misleading };
+        var rules = ReadRules(document.Root, storedReceivers, misleading.Add);
+        return new RulesFileContent(rules with { Warnings = [.. warnings, .. rules.Warnings] }, document) { MisleadingValues = misleading };
 
         void ValidateEntry(HoconObject entry, IEnumerable<string> receivers) =>
             ReadRules(entry, storedReceivers.Union(receivers), value => throw value.ToException());

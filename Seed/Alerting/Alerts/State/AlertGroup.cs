@@ -186,7 +186,7 @@ internal sealed class AlertGroup
         record is { Recipient.Address: "", Accepted.Count: > 0, Owed.Count: 0, Pending.Count: 0, IsAcknowledged: false }
         && !_records.Keys.Any(other => other.Receiver == record.Recipient.Receiver && other.Address.Length > 0);
 
-    /// <summary>Creates a mark that treats pending notifications as sent, as seeds before 0.6.0 expect.</summary>
+    /// <summary>Creates a mark that treats pending notifications as sent, which is what a mark means in a stored snapshot.</summary>
     private RecipientState ToLegacyMark(string receiver, int lastNumber)
     {
         var recipientState = new RecipientState { Receiver = receiver, Count = lastNumber };

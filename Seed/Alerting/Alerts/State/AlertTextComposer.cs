@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.State;
 
-/// <summary>Composes the text of an open alert. The result is stored too, because older seeds and all clients read only the text.</summary>
+/// <summary>Composes the text of an open alert. The result is stored too, because clients read only the text.</summary>
 internal static class AlertTextComposer
 {
     public static string Compose(AlertTextParts parts)
@@ -17,7 +17,7 @@ internal static class AlertTextComposer
         return parts.Summary + string.Concat(notes.Where(note => note.Length > 0).Select(note => $" ({note})"));
     }
 
-    /// <summary>Returns null if an older seed wrote the text. Such a seed preserves the parts without updating them.</summary>
+    /// <summary>Returns null if release 0.3.0 or earlier wrote the stored text, because it did not update the parts.</summary>
     public static AlertTextParts? GetParts(AlertInfo alert) => alert.TextParts is { } parts && Compose(parts) == alert.Text ? parts : null;
 
     /// <summary>Returns the parts for a current value, with the notes of the alert.</summary>

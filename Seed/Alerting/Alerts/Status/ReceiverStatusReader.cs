@@ -27,11 +27,6 @@ internal static class ReceiverStatusReader
                 status.Error = receiverError.Error;
                 status.FailingSinceMs = receiverError.SinceMs;
             }
-            else if (state.Find(ReceiverFailureAlerts.GetKey(name)) is { } alert)
-            {
-                status.Error = GetLegacyError(alert);
-                status.FailingSinceMs = alert.SinceMs;
-            }
 
             if (failures[name].Count() < rules.GetRecipients(name).Length)
             {
@@ -53,9 +48,6 @@ internal static class ReceiverStatusReader
             .OrderBy(receiver => receiver.Key, StringComparer.Ordinal)
             .Select(ToReceiverError),
     ];
-
-    /// <summary>A leader before 0.6.0 records the failure of a receiver only in the text of its alert.</summary>
-    public static string GetLegacyError(AlertInfo failureAlert) => failureAlert.Text.Split(": ", 2)[^1];
 
     /// <summary>Counts the missed alerts of each recipient as one message, because they are merged into a summary.</summary>
     private static int CountMessages(IEnumerable<NotificationPlanned> pending) =>

@@ -19,7 +19,7 @@ internal static class CheckReader
     /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
     public static IReadOnlyList<Check> Read(HoconObject file)
     {
-        var checks = LegacyKeyMap.ChecksFile.Upgrade(file).Fields
+        var checks = file.Fields
             .Where(f => f.Value is not HoconScalar { IsNull: true })
             .Select(f => Read(f.Key, f.Value))
             .OfType<Check>()

@@ -10,10 +10,12 @@ internal sealed record ChecksFileContent(
     public static ChecksFileContent Empty { get; } = new([], [], ImmutableDictionary<string, HoconObject>.Empty);
 
     public IReadOnlyList<MisleadingValue> MisleadingValues { get; init; } = [];
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 }
 
 /// <summary>The checks defined in the file, merged with the stored checks.</summary>
-/// <param name="Warnings">A warning for each stored check that is skipped.</param>
+/// <param name="Warnings">The warnings about the file, and one for each stored check that is skipped.</param>
 /// <param name="Problems">The errors that prevent configured checks from running.</param>
 internal sealed record LoadedChecks(
     IReadOnlyList<Check> Enabled,
@@ -56,7 +58,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         && ReferenceEquals(first.GetAll(AssignedNames.Kind), second.GetAll(AssignedNames.Kind));
 
     /// <summary>Returns the entries of a file as blocks, including disabled checks. An address is expanded to a block.</summary>
-    public static Dictionary<string, HoconObject> GetEntries(HoconObject file) => LegacyKeyMap.ChecksFile.Upgrade(file).Fields
+    public static Dictionary<string, HoconObject> GetEntries(HoconObject file) => file.Fields
         .Where(field => field.Value is HoconObject or HoconScalar { IsNull: false })
         .ToDictionary(field => field.Key, field => field.Value as HoconObject ?? ExpandAddress((HoconScalar)field.Value));
 
@@ -114,7 +116,9 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     /// <exception cref="HoconException">The file is invalid. Viewers can see the message, so tokens in URLs are masked.</exception>
     public ChecksFileContent ReadContent(ConfigSnapshot store, Func<string, string?>? getOverride, InvalidEntryFilter? filter)
     {
-        HoconObject Parse(Func<string, string?> variables) => HoconFile.ReadWithOverrides(path, variables, fallback: null, getOverride);
+        List<string> warnings = [];
+        HoconObject Parse(Func<string, string?> variables) =>
+            FormerKeys.Rename(HoconFile.ReadWithOverrides(path, variables, fallback: null, getOverride), [Kind], warnings);
 
         try
         {
@@ -126,7 +130,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             var entries = GetEntries(file);
             var paused = entries.Keys.Except(checks.Select(check => check.Name))
                 .Select(name => CheckReader.ReadPaused(name, entries[name]));
-            return new ChecksFileContent(checks, [.. paused], entries) { MisleadingValues = misleading };
+            return new ChecksFileContent(checks, [.. paused], entries) { MisleadingValues = misleading, Warnings = warnings };
         }
         catch (HoconException e)
         {
@@ -154,7 +158,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public LoadedChecks Merge(FileState<ChecksFileContent> state, ConfigSnapshot store)
     {
         var file = state.Content ?? ChecksFileContent.Empty;
-        var warnings = new List<string>();
+        var warnings = file.Warnings.ToList();
         var entries = _storedChecks.GetAll(store, file.Entries, warnings);
         var stored = entries.Select(entry => entry.Value.Check).OfType<Check>().ToList();
         var capacity = CheckReader.MaxChecks - file.Checks.Count;

@@ -134,7 +134,7 @@ internal static partial class ExpectationReader
         var expect = Unescape(ReadText(fields, "expect"));
         var exchange = CreateExchange(Encoding.UTF8.GetString(send), Encoding.UTF8.GetString(expect));
 
-        // Valid UTF-8 is sent only as text, which older agents support.
+        // Valid UTF-8 is sent only as text.
         exchange?.SendBytes = Utf8.IsValid(send) ? ByteString.Empty : ByteString.CopyFrom(send);
         exchange?.ExpectBytes = Utf8.IsValid(expect) ? ByteString.Empty : ByteString.CopyFrom(expect);
         return exchange;

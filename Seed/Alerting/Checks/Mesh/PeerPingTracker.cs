@@ -78,5 +78,5 @@ internal sealed class PeerPingTracker(ClockReading createdAt)
         Latency.RoundTripUs > 0 ? ""
         : _lastResult is not null ? _lastResult.Reason
         : now.MonotonicMs - LastReportMonotonicMs < ReportTimeoutMs ? "not measured yet"
-        : "no response from the agent; it may be running an older version";
+        : "no response from the agent";
 }

@@ -43,9 +43,7 @@ internal sealed class ProbeLocationRegistry
                 Labels = identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal),
                 Incarnation = identity.Incarnation,
                 Host = ParseHost(identity.Address),
-                PollsDevices = identity.PollsDevices,
                 CheckKinds = [.. identity.CheckKinds],
-                TaskVersion = identity.CheckTaskVersion,
             };
         }
 
@@ -162,7 +160,7 @@ internal sealed class ProbeLocationRegistry
         .OrderBy(p => p.NodeId, StringComparer.Ordinal);
 
     public bool CanRun(Check check, ProbeLocation location, ClockReading now) =>
-        location.Supports(check.Task)
+        location.Supports(check.Task.Kind)
             && (FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs);
 
     public IEnumerable<LocationStatus> GetRejectedResults(Check check) =>
@@ -173,11 +171,9 @@ internal sealed class ProbeLocationRegistry
         : GetRejectedResults(check).FirstOrDefault() is { } rejected
             ? CheckReason.Concat(
                 "no agent can run this check: ", CheckReason.FromNodes("", [rejected.Node], ": "), rejected.Last?.Reason ?? "")
-        : All.Any(p => p.CanProbe && p.Supports(check.Task) && check.LocationSelector.Matches(p.Name, p.Labels))
+        : All.Any(p => p.CanProbe && p.Supports(check.Task.Kind) && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents have reached the limit of {CheckAssignmentPlanner.MaxChecksPerAgent} checks or "
                 + $"{CheckAssignmentPlanner.MaxBytesPerAgent >> 20} MiB of check settings; add agents or reduce \"locations\""
-        : All.Any(p => p.CanProbe && p.Supports(check.Task.Kind) && check.LocationSelector.Matches(p.Name, p.Labels))
-            ? "the selected agents do not support all options of this check; upgrade them"
         : All.Any(p => p.CanProbe && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents do not support {CheckCatalog.Get(check.Task.Kind).Label} checks; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? AgentsOfflineReason

@@ -184,8 +184,8 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     }
 
     private static string FormatSlowResponse(CheckResult result, int thresholdMs) =>
-        $"response time {Quantity.Say(GetDurationMs(result) / 1000.0, "s")} exceeds the threshold of "
-            + Quantity.Say(thresholdMs / 1000.0, "s");
+        $"response time {Quantity.Format(GetDurationMs(result) / 1000.0, "s")} exceeds the threshold of "
+            + Quantity.Format(thresholdMs / 1000.0, "s");
 
     private static long GetDurationMs(CheckResult result) => (result.Phases?.TotalUs ?? 0) / 1_000;
 }

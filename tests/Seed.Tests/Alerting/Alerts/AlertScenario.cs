@@ -37,9 +37,9 @@ internal sealed class AlertScenario
     private readonly Dictionary<string, long[]> _values = [];
     private readonly Dictionary<string, (AvailabilityState State, long SinceMs, long MaintenanceMs)> _statuses = [];
     private readonly Dictionary<string, Dictionary<string, string>> _labels = [];
-    private readonly Dictionary<string, IReadOnlyList<string>> _failingCollectorsByNode = [];
+    private readonly Dictionary<string, IReadOnlyList<CollectorError>> _failingCollectorsByNode = [];
     private readonly FailureLog _failureLog;
-    private IReadOnlyList<string> _failingCollectors = [];
+    private IReadOnlyList<CollectorError> _failingCollectors = [];
     private AlertEngine _engine;
 
     public AlertScenario(string rules)
@@ -190,13 +190,13 @@ internal sealed class AlertScenario
         return this;
     }
 
-    public AlertScenario SetFailingCollectors(params string[] collectors)
+    public AlertScenario SetFailingCollectors(params CollectorError[] collectors)
     {
         _failingCollectors = collectors;
         return this;
     }
 
-    public AlertScenario SetNodeFailingCollectors(string name, params string[] collectors)
+    public AlertScenario SetNodeFailingCollectors(string name, params CollectorError[] collectors)
     {
         _failingCollectorsByNode[name] = collectors;
         return this;

@@ -4,8 +4,8 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 public sealed class CollectorFailingRuleTests
 {
-    private const string Script = "queue.sh (exit code 1)";
-    private const string Pool = "ZFS pool tank (zpool status does not respond)";
+    private static readonly CollectorError Script = new("queue.sh", "exit code 1");
+    private static readonly CollectorError Pool = new("ZFS pool tank", "zpool status does not respond");
 
     [Fact]
     public void Each_source_notifies_when_it_fails_and_when_it_recovers()
@@ -17,8 +17,8 @@ public sealed class CollectorFailingRuleTests
 
         Assert.Collection(
             scenario.Notifications.Select(n => n.Title),
-            title => Assert.Equal($"warning: a: collector errors in {Script}", title),
-            title => Assert.Equal($"warning: a: collector errors in {Pool}", title),
+            title => Assert.Equal($"warning: a: collector errors in {Script.Text}", title),
+            title => Assert.Equal($"warning: a: collector errors in {Pool.Text}", title),
             title => Assert.StartsWith("resolved: a: no more collector errors in queue.sh", title, StringComparison.Ordinal),
             title => Assert.StartsWith("resolved: a: no more collector errors in ZFS pool tank", title, StringComparison.Ordinal));
     }
@@ -28,7 +28,7 @@ public sealed class CollectorFailingRuleTests
     {
         var scenario = CreateScenario().SetFailingCollectors(Script).Advance(120);
 
-        scenario.SetFailingCollectors("queue.sh (exit code 2)").Advance(120);
+        scenario.SetFailingCollectors(new CollectorError("queue.sh", "exit code 2")).Advance(120);
 
         Assert.Single(scenario.Notifications);
     }
@@ -57,7 +57,8 @@ public sealed class CollectorFailingRuleTests
     [Fact]
     public void Sources_beyond_the_limit_share_one_alert()
     {
-        var scenario = CreateScenario().SetFailingCollectors([.. Enumerable.Range(1, 52).Select(n => $"s{n} (failed)")]).Advance(60);
+        var errors = Enumerable.Range(1, 52).Select(n => new CollectorError($"s{n}", "failed"));
+        var scenario = CreateScenario().SetFailingCollectors([.. errors]).Advance(60);
 
         var alerts = scenario.EngineState.OpenAlerts.Values.ToList();
         Assert.Equal(51, alerts.Count);
@@ -75,7 +76,7 @@ public sealed class CollectorFailingRuleTests
         scenario.SetOnlyMetric("a", stalled, 0).SetFailingCollectors(Script).Advance(300);
 
         var firing = scenario.Notifications.Where(n => (NotificationKind)n.Kind == NotificationKind.Firing).Skip(1);
-        Assert.Equal($"warning: a: collector errors in {Script}", Assert.Single(firing).Title);
+        Assert.Equal($"warning: a: collector errors in {Script.Text}", Assert.Single(firing).Title);
     }
 
     [Theory]

@@ -53,8 +53,8 @@ public sealed class EvaluationTests
             rules.blind { metric = monitor.collectors.failed, above = 0, for = 2s, text = "{node}: {collectors}" }
             """).AddNodes("x").Advance(5);
         Assert.Empty(scenario.EngineState.OpenAlerts);
-        scenario.SetFailingCollectors("disk", "psi").Advance(4);
-        Assert.Equal("x: disk, psi", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
+        scenario.SetFailingCollectors(new("disk", "denied"), new("psi", "missing")).Advance(4);
+        Assert.Equal("x: disk (denied), psi (missing)", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
         scenario.SetFailingCollectors().Advance(4);
         Assert.Empty(scenario.EngineState.OpenAlerts);
     }

@@ -24,7 +24,8 @@ public sealed class ExtremeValueTests
     [InlineData(1e300, "s", "1.00e300 s")]
     [InlineData(-600, "s", "-10m")]
     [InlineData(-2048, "By", "-2.00 KiB")]
-    public void Text_keeps_the_sign_and_magnitude(double value, string unit, string text) => Assert.Equal(text, Quantity.Say(value, unit));
+    public void Text_keeps_the_sign_and_magnitude(double value, string unit, string text) =>
+        Assert.Equal(text, Quantity.Format(value, unit));
 
     [Fact]
     public void Every_unit_formats_every_value() => Assert.All(ExtremeValues.All, value => Assert.All(Units, unit =>
@@ -32,7 +33,7 @@ public sealed class ExtremeValueTests
         var buffer = new char[Quantity.BufferSize];
         string[] texts =
         [
-            Quantity.Say(value, unit),
+            Quantity.Format(value, unit),
             PanelUnits.Format(value, unit),
             Durations.Format((long)value),
             PrometheusJsonWriter.FormatValue(value),

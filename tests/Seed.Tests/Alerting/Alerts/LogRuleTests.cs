@@ -5,7 +5,8 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 public sealed class LogRuleTests
 {
     private const string Upstream = "\nrules.upstream { log = \"!timed out\", in = nginx.service, more-than = 10 }\n";
-    private const string NoHelper = "log rule upstream (log rules require the helper, which is included in the Linux agent package)";
+    private static readonly CollectorError NoHelper = CreateError(LogRuleMetrics.NoHelperReason);
+    private static readonly CollectorError NotAllowed = CreateError("not allowed");
 
     private static readonly string DefaultRules = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"));
     private static readonly MetricDescriptor Uptime = MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0);
@@ -44,12 +45,12 @@ public sealed class LogRuleTests
 
     [Theory]
     [InlineData(true, "not allowed")]
-    [InlineData(false, "the agent has not started the rule; upgrade the agent if this persists")]
+    [InlineData(false, "the agent has not started the rule")]
     public void A_rule_that_cannot_be_evaluated_raises_one_alert_with_the_reason(bool isSupported, string reason)
     {
         var scenario = new AlertScenario(DefaultRules + Upstream).AddNodes("a");
         scenario.SetOnlyMetric("a", isSupported ? Matches : Uptime, MetricValue.Missing)
-            .SetFailingCollectors(isSupported ? ["log rule upstream (not allowed)"] : []).Advance(40);
+            .SetFailingCollectors(isSupported ? [NotAllowed] : []).Advance(40);
         Assert.Equal($"a: log rule upstream cannot be evaluated: {reason}", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
 
         scenario.SetOnlyMetric("a", Matches, 0).SetFailingCollectors().Advance(20);
@@ -78,7 +79,7 @@ public sealed class LogRuleTests
         scenario.SetNodeFailingCollectors("web-1", NoHelper).SetOnlyMetric("web-1", Matches, MetricValue.Missing).Advance(60);
         Assert.Equal(["seed-1", "web-1"], scenario.EngineState.OpenAlerts.Values.Select(alert => alert.Node).Order());
 
-        scenario.SetNodeFailingCollectors("web-1", "log rule upstream (not allowed)").Advance(60);
+        scenario.SetNodeFailingCollectors("web-1", NotAllowed).Advance(60);
         Assert.Equal("web-1", Assert.Single(scenario.EngineState.OpenAlerts.Values).Node);
     }
 
@@ -105,4 +106,7 @@ public sealed class LogRuleTests
             .AddNodes("seed-1", "web-1")
             .SetOnlyMetric("seed-1", Matches, MetricValue.Missing)
             .SetNodeFailingCollectors("seed-1", NoHelper);
+
+    private static CollectorError CreateError(string reason) =>
+        new("log rule upstream", reason) { Collector = CollectorNames.LogRules, Subject = "upstream", Reason = reason };
 }

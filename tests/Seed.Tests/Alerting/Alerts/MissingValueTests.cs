@@ -21,15 +21,16 @@ public sealed class MissingValueTests
     }
 
     [Theory]
-    [InlineData("container.memory.working_set", "container", "containers (permission denied)")]
-    [InlineData("container.unhealthy", "container", "container engine (connection refused)")]
-    [InlineData("queue_bytes", "queue", "queues.sh (exit code 1)")]
+    [InlineData("container.memory.working_set", "container", "containers")]
+    [InlineData("container.unhealthy", "container", "container engine")]
+    [InlineData("queue_bytes", "queue", "queues.sh")]
     [InlineData("hw.status", "device", "")]
-    public void The_alert_of_an_unreadable_value_is_unknown_until_the_value_returns(string name, string attribute, string error)
+    public void The_alert_of_an_unreadable_value_is_unknown_until_the_value_returns(string name, string attribute, string collector)
     {
         var (scenario, metric) = Fire(name, attribute, "");
 
-        scenario.SetFailingCollectors(error.Length > 0 ? [error] : []).SetOnlyMetric("a", metric, MetricValue.Missing).Advance(300).Sweep();
+        scenario.SetFailingCollectors(collector.Length > 0 ? [new(collector, "failed") { Collector = collector }] : []);
+        scenario.SetOnlyMetric("a", metric, MetricValue.Missing).Advance(300).Sweep();
         Assert.Equal(AlertState.Unknown, scenario.GetAlert("a1").State);
 
         Assert.Equal(AlertState.Firing, scenario.SetOnlyMetric("a", metric, 5).Advance(2).GetAlert("a1").State);
@@ -39,14 +40,15 @@ public sealed class MissingValueTests
     [Theory]
     [InlineData("prometheus", 1, "", AlertState.Resolved)]
     [InlineData("prometheus", 0, "", AlertState.Unknown)]
-    [InlineData("prometheus", 1, "hog (login refused: HTTP 401)", AlertState.Unknown)]
+    [InlineData("prometheus", 1, "login refused: HTTP 401", AlertState.Unknown)]
     [InlineData("mysql", 1, "", AlertState.Unknown)]
     public void An_alert_resolves_only_if_a_successful_scrape_lacks_its_series(string type, int up, string error, AlertState expected)
     {
         var (scenario, metric) = Fire("queue_bytes", "application", "");
         var upMetric = MetricDescriptor.Of("application.up", "1", MetricKind.Gauge, 0, ("application", "hog"), ("type", type));
 
-        scenario.SetFailingCollectors(error.Length > 0 ? [error] : []).SetMetrics("a", (metric, MetricValue.Missing), (upMetric, up));
+        var failure = new CollectorError("hog", error) { Collector = CollectorNames.Applications, Subject = "hog" };
+        scenario.SetFailingCollectors(error.Length > 0 ? [failure] : []).SetMetrics("a", (metric, MetricValue.Missing), (upMetric, up));
 
         Assert.Equal(expected, scenario.Advance(65).GetAlert("a1").State);
     }

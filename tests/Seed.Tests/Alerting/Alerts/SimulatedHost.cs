@@ -289,7 +289,7 @@ internal sealed class SimulatedHost : IDisposable
             _collectors ??= CreateCollectors();
             var sample = _collectors.Collect();
             Assert.True(_enginePoller?.PendingPoll.Wait(TimeSpan.FromSeconds(30)) ?? true);
-            _scenario.SetSample(Name, sample.Schema, sample.Values).SetFailingCollectors([.. CollectorErrors]).Sweep();
+            _scenario.SetSample(Name, sample.Schema, sample.Values).SetFailingCollectors([.. _collectors.Failures]).Sweep();
         }
 
         return this;

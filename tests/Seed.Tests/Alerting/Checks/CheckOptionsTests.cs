@@ -1,8 +1,6 @@
-using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
-using ClusterMonitor.Seed.Alerting.Checks.Placement;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Tests.Configuration;
 using Google.Protobuf;
@@ -12,8 +10,6 @@ namespace ClusterMonitor.Seed.Tests.Alerting.Checks;
 public sealed class CheckOptionsTests : ConfigTestBase
 {
     private const string Http = "http = \"https://shop.example/\"\n";
-
-    private static readonly ProbeLocation OldAgent = new("id", "old", ImmutableSortedDictionary<string, string>.Empty, 1, "");
 
     [Theory]
     [InlineData("status = \"200-299\"", """{ "statusRanges": [{ "min": 200, "max": 299 }] }""")]
@@ -39,11 +35,10 @@ public sealed class CheckOptionsTests : ConfigTestBase
         """
         { "jsonComparisons": [{ "path": "a['x = y']", "operator": ">=", "value": "5" }, { "path": "b", "operator": "!=", "value": " c" }] }
         """)]
-    public void Http_option_is_read_and_requires_a_current_agent(string option, string expected)
+    public void Http_option_is_read(string option, string expected)
     {
         var task = Read(Http + option);
         Assert.Equal(JsonParser.Default.Parse<HttpOptions>(expected), task.Http);
-        Assert.Equal((false, true), (OldAgent.Supports(task), (OldAgent with { TaskVersion = 1 }).Supports(task)));
     }
 
     [Theory]
@@ -51,24 +46,10 @@ public sealed class CheckOptionsTests : ConfigTestBase
     [InlineData("json { path = \"$.status\", value = ok }")]
     [InlineData("json = [{ path = status, op = \"=\", value = ok }]")]
     [InlineData("json = \"status == ok\", follow-redirects = on, status = [200, 301], tls-skip-verify = on")]
-    public void Single_json_equality_runs_on_old_agents(string option)
+    public void Single_json_equality_is_sent_as_a_path_and_a_value(string option)
     {
         var task = Read(Http + option);
-        Assert.Equal(("status", "ok", true), (task.Http.JsonPath, task.Http.JsonValue, OldAgent.Supports(task)));
-    }
-
-    [Theory]
-    [InlineData("ping = a.example, ip-family = ipv6")]
-    [InlineData("tcp = \"a.example:1\", expect = OK")]
-    public void Check_stays_unassigned_until_an_agent_supports_its_options(string body)
-    {
-        var scenario = new ChecksScenario($"shop {{ {body} }}").SetNodeState("old", AvailabilityState.AvailabilityUp);
-        Assert.Equal("the selected agents do not support all options of this check; upgrade them", scenario.Shop.Reason);
-
-        var identity = new NodeIdentity { Name = "new", Incarnation = 1, CheckTaskVersion = 1 };
-        scenario.Engine.Apply(new NodeStatusChanged("id-new", identity, new NodeStatus { State = AvailabilityState.AvailabilityUp }));
-        var assignments = scenario.SetNodeState("other", AvailabilityState.AvailabilityUp).Engine.Assigner.GetAssignments([]);
-        Assert.Equal(["id-new"], assignments.Where(a => a.Value.Tasks.Count > 0).Select(a => a.Key));
+        Assert.Equal(("status", "ok"), (task.Http.JsonPath, task.Http.JsonValue));
     }
 
     [Theory]
@@ -82,28 +63,14 @@ public sealed class CheckOptionsTests : ConfigTestBase
     public void Tls_mode_defaults_to_an_encrypted_connection(string body, string target, TlsMode mode)
     {
         var task = Read(body);
-        Assert.Equal((target, mode, 14, false), (task.Target, task.TlsMode, task.DefaultExpiryDays, OldAgent.Supports(task)));
-    }
-
-    [Theory]
-    [InlineData(Http + "tls-insecure = on")]
-    [InlineData(Http + "json = \"errors = []\"")]
-    [InlineData(Http + "json = \"len($) = 1\"")]
-    [InlineData(Http + "json = \"has(error)\"")]
-    [InlineData("""tcp = "a:1", send = "\\xff" """)]
-    [InlineData("""tcp = "a:1", expect = "\\xff" """)]
-    public void Option_requires_task_version_2(string body)
-    {
-        Assert.False((OldAgent with { TaskVersion = 1 }).Supports(Read(body)));
-        Assert.True((OldAgent with { TaskVersion = 2 }).Supports(Read(body)));
+        Assert.Equal((target, mode, 14), (task.Target, task.TlsMode, task.DefaultExpiryDays));
     }
 
     [Fact]
-    public void Kuma_compatibility_requires_task_version_3()
+    public void Reads_the_switches_of_an_http_check()
     {
-        var task = Read(Http + "kuma-compatible = on");
-        Assert.False((OldAgent with { TaskVersion = 2 }).Supports(task));
-        Assert.True((OldAgent with { TaskVersion = 3 }).Supports(task));
+        var task = Read(Http + "kuma-compatible = on, tls-insecure = on");
+        Assert.Equal((true, true), (task.Http.KumaCompatible, task.Tls.Insecure));
     }
 
     [Fact]
@@ -157,8 +124,8 @@ public sealed class CheckOptionsTests : ConfigTestBase
             .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
         var (pem, keyPem) = (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
 
-        Assert.False(OldAgent.Supports(Read($"{Http}tls-ca = \"\"\"{pem}\"\"\"")));
-        Assert.False(OldAgent.Supports(ReadPair(pem, keyPem)));
+        Assert.Equal(pem, Read($"{Http}tls-ca = \"\"\"{pem}\"\"\"").Tls.CaPem);
+        Assert.Equal(pem, ReadPair(pem, keyPem).Tls.CertificatePem);
         Assert.Contains("must be the unencrypted", GetError(pem, otherKey.ExportPkcs8PrivateKeyPem()), StringComparison.Ordinal);
         Assert.Contains("must not contain a private key", GetError($"{pem}\n{keyPem}", keyPem), StringComparison.Ordinal);
 

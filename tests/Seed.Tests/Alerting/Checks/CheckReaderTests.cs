@@ -42,8 +42,8 @@ public sealed class CheckReaderTests
     [InlineData("shop { tcp = \"a:1\", every = 10ms }", "checks.conf:1:29", "must be between 1s and 1d")]
     [InlineData("shop { tcp = \"a:1\", every = 30 }", "checks.conf:1:29", "must include a unit, such as 30s")]
     [InlineData("shop { tcp = \"a:1\", timeout = 11s }", "checks.conf:1:31", "must be between 100ms and 10s")]
-    [InlineData("shop { tcp = \"a:1\", agree = 4 }", "checks.conf:1:29", "must not exceed the number of locations (3)")]
-    [InlineData("shop { tcp = \"a:1\", places = few }", "checks.conf:1:30", "a positive number or \"all\"")]
+    [InlineData("shop { tcp = \"a:1\", quorum = 4 }", "checks.conf:1:30", "must not exceed the number of locations (3)")]
+    [InlineData("shop { tcp = \"a:1\", locations = few }", "checks.conf:1:33", "a positive number or \"all\"")]
     [InlineData("shop { http = \"https://a.example/\", status = ok }", "checks.conf:1:46", "HTTP status codes such as 200")]
     [InlineData("web { dns = a.example, match = some }", "checks.conf:1:32", "expected \"all\" or \"any\"")]
     [InlineData("web { process = nginx }", "checks.conf:1:5", "\"from\" is required for this check type")]
@@ -61,8 +61,8 @@ public sealed class CheckReaderTests
     [InlineData("from = \"web-*\"", 3, true, false)]
     [InlineData("from = [web-1, web-2, web-3, web-4, db-1]", 5, true, true)]
     [InlineData("from { where = europe }", 3, true, false)]
-    [InlineData("from { where = europe }, places = all", int.MaxValue, true, false)]
-    [InlineData("places = 7", 7, true, true)]
+    [InlineData("from { where = europe }, locations = all", int.MaxValue, true, false)]
+    [InlineData("locations = 7", 7, true, true)]
     public void Selects_locations_by_name_label_or_count(string text, int locations, bool matchesWeb, bool matchesDb)
     {
         var check = Assert.Single(Parse($"shop {{ tcp = \"a:1\", {text} }}"));
@@ -77,9 +77,9 @@ public sealed class CheckReaderTests
         var check = Assert.Single(Parse("""
             shop {
               http = "https://shop.example/health"
-              every = 30s, timeout = 3s, slower-than = 800ms, agree = 3
+              every = 30s, timeout = 3s, slower-than = 800ms, quorum = 3
               method = post, headers { X-Key = "k" }, status = [200, 204], text = ready
-              json { path = "a.0.b", value = ok }, at-least = 10B, at-most = 1MiB, answer-headers { Server = "" }
+              json { path = "a.0.b", value = ok }, min-size = 10B, max-size = 1MiB, response-headers { Server = "" }
               labels { owner = anna }, runs-on = web-1
             }
             """));
@@ -92,7 +92,7 @@ public sealed class CheckReaderTests
         Assert.Equal((800, 3, "web-1", "anna"), (check.MaxResponseTimeMs, check.Quorum, check.HostNodeName, check.Labels["owner"]));
 
         ulong GetRevision(string text) => Parse(text)[0].Task.Revision;
-        Assert.Equal(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", agree = 1, labels { b = c } }"));
+        Assert.Equal(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", quorum = 1, labels { b = c } }"));
         Assert.NotEqual(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", timeout = 1s }"));
     }
 
@@ -100,10 +100,10 @@ public sealed class CheckReaderTests
     public void Parses_tls_options_of_http_checks_and_text_or_json_selectors_of_version_checks()
     {
         var checks = Parse("""
-            a { http = "https://a.example/", days = 14, any-chain = on }
+            a { http = "https://a.example/", min-days-valid = 14, tls-skip-verify = on }
             b { http = "https://b.example/" }
-            c { version = "https://c.example/", runs = "1.2", text = "Latest: " }
-            d { version = "https://d.example/", runs = "1.2", json { path = tag_name } }
+            c { version = "https://c.example/", current-version = "1.2", text = "Latest: " }
+            d { version = "https://d.example/", current-version = "1.2", json { path = tag_name } }
             """);
         Assert.Equal((14, true), (checks[0].Task.Tls.MinDaysValid, checks[0].Task.Tls.SkipChainValidation));
         Assert.Null(checks[1].Task.Tls);
@@ -113,8 +113,8 @@ public sealed class CheckReaderTests
     [Theory]
     [InlineData("a = \"https://a.example/\"", 14, true)]
     [InlineData("a { tls = a.example }", 14, true)]
-    [InlineData("a { tls = a.example, days = 30 }", 0, true)]
-    [InlineData("a { tls = a.example, days = 0 }", 0, false)]
+    [InlineData("a { tls = a.example, min-days-valid = 30 }", 0, true)]
+    [InlineData("a { tls = a.example, min-days-valid = 0 }", 0, false)]
     [InlineData("a { tcp = \"a.example:443\" }", 0, false)]
     public void Certificate_checks_without_days_get_a_default_warning_threshold(string text, int days, bool allowWarnings)
     {

@@ -191,7 +191,9 @@ public sealed class ChecksActorTests : DataFolderTestBase
             {
                 Checks.Tell(
                     new NodeStatusChanged(
-                        "id-" + name, new NodeIdentity { Name = name, Incarnation = 1 }, new NodeStatus { State = AvailabilityUp }),
+                        "id-" + name,
+                        new NodeIdentity { Name = name, Incarnation = 1, CheckKinds = { NodeAgent.Checks.ProbeDispatcher.SupportedKinds } },
+                        new NodeStatus { State = AvailabilityUp }),
                     TestActor);
             }
         }

@@ -12,7 +12,8 @@ public sealed class ChecksEngineTests
     [Fact]
     public void Check_stays_up_when_only_one_location_fails()
     {
-        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", places = 5 }", "tokyo", "paris", "oslo", "rome", "lima")
+        var scenario = new ChecksScenario(
+            "shop { http = \"https://shop.example/\", locations = 5 }", "tokyo", "paris", "oslo", "rome", "lima")
             .ProbeSuccessfully();
         Assert.Equal((AvailabilityUp, "OK from 5 locations"), (scenario.State, scenario.Shop.Reason));
 
@@ -131,7 +132,7 @@ public sealed class ChecksEngineTests
     [Fact]
     public void Warning_from_one_location_keeps_the_check_up_and_clears_only_on_success()
     {
-        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", days = 14 }", "a", "b");
+        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", min-days-valid = 14 }", "a", "b");
         Assert.Null(scenario.Shop.Warning);
         var task = Assert.Single(scenario.ProbeSuccessfully().Engine.Assigner.GetAssignments([])["id-a"].Tasks);
         Assert.True(task.AllowWarnings);

@@ -70,10 +70,10 @@ internal sealed class ChecksScenario
     }
 
     public ChecksScenario SetNodeState(
-        string name, AvailabilityState state, long maintenanceUntilMs = 0, string? host = null, bool pollsDevices = true, string? id = null)
+        string name, AvailabilityState state, long maintenanceUntilMs = 0, string? host = null, bool hasSnmp = true, string? id = null)
     {
         var identity = new NodeIdentity { Name = name, Incarnation = 1, Address = $"akka.tls://monitor@{host ?? name + ".example"}:4100" };
-        identity.PollsDevices = pollsDevices;
+        identity.CheckKinds.Add(NodeAgent.Checks.ProbeDispatcher.SupportedKinds.Where(kind => hasSnmp || kind != (int)CheckKind.Snmp));
         var status = new NodeStatus { State = state, SinceMs = Now.WallMs, MaintenanceUntilMs = maintenanceUntilMs };
         Engine.Apply(new NodeStatusChanged(id ?? "id-" + name, identity, status));
         return Advance();

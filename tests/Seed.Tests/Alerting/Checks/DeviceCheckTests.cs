@@ -112,18 +112,18 @@ public sealed class DeviceCheckTests
         var scenario = new ChecksScenario("shop = \"https://shop.example/\"");
         foreach (var (name, kind) in new[] { ("http", CheckKind.Http), ("ping", CheckKind.Ping) })
         {
-            var identity = new NodeIdentity { Name = name, Incarnation = 1, PollsDevices = true, CheckKinds = { (int)kind } };
+            var identity = new NodeIdentity { Name = name, Incarnation = 1, CheckKinds = { (int)kind } };
             scenario.Engine.Apply(new NodeStatusChanged("id-" + name, identity, new NodeStatus { State = AvailabilityUp }));
         }
 
-        var assignments = scenario.SetNodeState("old", AvailabilityUp, pollsDevices: false).Engine.Assigner.GetAssignments([]);
+        var assignments = scenario.SetNodeState("old", AvailabilityUp, hasSnmp: false).Engine.Assigner.GetAssignments([]);
         Assert.Equal(["id-http", "id-old"], assignments.Where(a => a.Value.Tasks.Count > 0).Select(a => a.Key).Order());
     }
 
     [Fact]
     public void Assigns_only_agents_that_support_snmp()
     {
-        var scenario = new ChecksScenario(Device).SetNodeState("old", AvailabilityUp, pollsDevices: false);
+        var scenario = new ChecksScenario(Device).SetNodeState("old", AvailabilityUp, hasSnmp: false);
         Assert.Empty(scenario.Engine.Assigner.GetAssignments([])["id-old"].Tasks);
         Assert.Equal("the selected agents do not support SNMP device checks; upgrade them", scenario.Shop.Reason);
 

@@ -66,7 +66,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
             _ => $"url = \"{http.Url}\"",
         };
         var alerts = ExtremeValues.All.Select((value, i) =>
-            new AlertInfo(NotificationTestData.CreateAlert($"a{i}", text: Quantity.Say(value, "s"))) { Value = value, Unit = "s" });
+            new AlertInfo(NotificationTestData.CreateAlert($"a{i}", text: Quantity.Format(value, "s"))) { Value = value, Unit = "s" });
 
         var delivery = await Read(type, destination).ByName["test"].TrySendToFirstAsync(
             NotificationTestData.Create(alerts: [.. alerts]), NotificationTestData.CreateDependencies(("SECRET", "123:abc")));

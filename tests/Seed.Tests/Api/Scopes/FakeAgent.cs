@@ -4,6 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Api.Scopes;
 internal sealed class FakeAgent : ReceiveActor, IWithTimers
 {
     private readonly NodeHello _hello;
+    private readonly ulong _schemaHash;
     private readonly long[] _values;
     private IActorRef? _aggregate;
     private ChecksAssigned _assigned = new();
@@ -19,6 +20,7 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
             .. references,
         ]);
         _values = [(long)(cpu * 10_000), (long)((1 - cpu) * 10_000), .. references.Select(_ => 1L)];
+        _schemaHash = schema.Hash;
         _hello = new NodeHello
         {
             NodeId = GetId(name),
@@ -26,7 +28,7 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
             Incarnation = 1,
             StartedMs = NowMs,
             Labels = { ["team"] = team, ["site"] = "north" },
-            Schema = schema.ToProto(),
+            CheckKinds = { NodeAgent.Checks.ProbeDispatcher.SupportedKinds },
             ListsWorkloads = true,
             ListsApplications = true,
             TakesActions = true,
@@ -34,6 +36,7 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
         Receive<HelloAccepted>(_ =>
         {
             _aggregate = Sender;
+            _aggregate.Tell(schema.ToProto(), Self);
             Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, TimeSpan.FromMilliseconds(500));
         });
         Receive<HelloRequest>(_ => SendHello());
@@ -74,7 +77,7 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
         {
             NodeId = _hello.NodeId,
             Incarnation = _hello.Incarnation,
-            SchemaHash = _hello.Schema.Hash,
+            SchemaHash = _schemaHash,
             TimeMs = NowMs,
             Values = { _values },
         });

@@ -57,7 +57,7 @@ public sealed class NodeReferenceFinderTests
     public void Reports_a_mute_only_if_it_has_a_pattern()
     {
         Assert.Empty(_finder.FindIn(new MuteInfo { Id = "s1", Node = "web-1" }));
-        Assert.Equal(["silence s2 selects web-1 but not db-1"], _finder.FindIn(new MuteInfo { Id = "s2", Node = "web-*" }));
+        Assert.Equal(["mute s2 selects web-1 but not db-1"], _finder.FindIn(new MuteInfo { Id = "s2", Node = "web-*" }));
     }
 
     internal static Client.Fleet.FleetRow CreateRow(string name)

@@ -6,10 +6,10 @@ namespace ClusterMonitor.Seed.Tests.Fleet.Actions;
 public sealed class AlertRemediationTests
 {
     private const string DiskRule = """
-        rules.disk { metric = system.filesystem.utilization, above = 90%, repair = run tidy, repair-wait = 30s, repair-limit = 2 }
+        rules.disk { metric = system.filesystem.utilization, above = 90%, remediate = run tidy, remediate-wait = 30s, remediate-limit = 2 }
         """;
 
-    private const string RestartRule = "rules.web { service = down, repair = restart nginx.service }";
+    private const string RestartRule = "rules.web { service = down, remediate = restart nginx.service }";
 
     [Fact]
     public void Does_not_notify_when_remediation_resolves_the_alert()
@@ -111,7 +111,7 @@ public sealed class AlertRemediationTests
     [Fact]
     public void Remediates_a_check_on_its_associated_node()
     {
-        var scenario = AlertScenario.WithOpsRoute("rules.web { service = down, repair = restart nginx.service }").AddNodes("a").Advance(2);
+        var scenario = AlertScenario.WithOpsRoute(RestartRule).AddNodes("a").Advance(2);
         scenario.SetCheckState("shop", AvailabilityDown, node: "a").Advance(2);
         Assert.Equal(("a", "restart", "nginx.service"), (GetRemediations(scenario).Single().NodeId, GetRemediations(scenario)[0].Verb,
             GetRemediations(scenario)[0].Target));
@@ -121,7 +121,7 @@ public sealed class AlertRemediationTests
     [Fact]
     public void Does_not_restart_a_unit_that_an_operator_stopped()
     {
-        var scenario = AlertScenario.WithOpsRoute("rules.web { service = down, repair = restart nginx.service }").AddNodes("a").Advance(2);
+        var scenario = AlertScenario.WithOpsRoute(RestartRule).AddNodes("a").Advance(2);
         scenario.RecordOperatorAction("a", "stop", "nginx").SetCheckState("shop", AvailabilityDown, node: "a").Advance(3);
         Assert.Empty(GetRemediations(scenario));
         Assert.EndsWith(" (restart of nginx.service skipped: stopped by ann)", scenario.GetAlert("a1").Text);
@@ -168,7 +168,7 @@ public sealed class AlertRemediationTests
     [Fact]
     public void Alerts_with_the_same_target_restart_it_only_once()
     {
-        var scenario = AlertScenario.WithOpsRoute(RestartRule + "\nrules.other { service = down, repair = restart nginx }").AddNodes("a")
+        var scenario = AlertScenario.WithOpsRoute(RestartRule + "\nrules.other { service = down, remediate = restart nginx }").AddNodes("a")
             .Advance(2);
         scenario.SetCheckState("shop", AvailabilityDown, node: "a").SetCheckState("blog", AvailabilityDown, node: "a").Advance(3)
             .CompleteRemediation().Advance(30);
@@ -185,7 +185,7 @@ public sealed class AlertRemediationTests
     public void Rejects_a_remediation_without_a_valid_action_and_target(string remediation)
     {
         var error = Assert.Throws<HoconException>(
-            () => AlertScenario.ParseRules($"rules.x {{ state = down, repair = \"{remediation}\" }}"));
+            () => AlertScenario.ParseRules($"rules.x {{ state = down, remediate = \"{remediation}\" }}"));
         Assert.Contains(
             "must be an action (restart, start, stop, run) followed by a target, such as \"restart nginx.service\"", error.Message);
     }

@@ -32,7 +32,6 @@ public sealed class AvailabilityTrackerTests
         Incarnation = incarnation,
         StartedMs = startedMs,
         ClockMs = 77,
-        Schema = new SchemaAnnounced { Hash = 5 },
     };
 
     private AvailabilityState GetState(string id) => _tracker.State.Find(id)!.Observations.State;
@@ -238,7 +237,6 @@ public sealed class AvailabilityTrackerTests
         var effects = RecordEffects(_tracker.HandleHello(CreateHello("id-b", "b"), AddressB, _now, out var refusal));
         Assert.Null(refusal);
         var registered = Assert.Single(effects.Events.OfType<NodeRegistered>());
-        Assert.Null(registered.Hello.Schema);
         Assert.Equal(0, registered.Hello.ClockMs);
         Assert.Equal(AddressB.ToString(), registered.Hello.Address);
 

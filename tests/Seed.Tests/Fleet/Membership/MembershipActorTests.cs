@@ -31,20 +31,6 @@ public sealed class MembershipActorTests : IDisposable
     }
 
     [Fact]
-    public void Saves_a_snapshot_after_a_clock_correction()
-    {
-        var time = new ManualTimeProvider(DateTimeOffset.UtcNow);
-        var harness = Start(snapshotEvery: int.MaxValue, time: time);
-        harness.ConnectNode();
-        Assert.Null(LoadSnapshot(harness));
-
-        // The seed would ignore a backward jump that exceeds the maximum skew.
-        time.AdjustWallClock(-ClockMonitor.MaxSkew / 2);
-
-        harness.AwaitAssert(() => Assert.NotNull(LoadSnapshot(harness)));
-    }
-
-    [Fact]
     public void Saves_its_state_again_after_a_database_rollback()
     {
         var harness = Start(snapshotEvery: int.MaxValue);

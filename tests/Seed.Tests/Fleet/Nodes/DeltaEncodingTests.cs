@@ -42,14 +42,6 @@ public sealed class DeltaEncodingTests
         Assert.InRange((link.SentBytes - before) / 30, 1, 160);
     }
 
-    [Fact]
-    public void Seed_without_delta_support_receives_full_samples_and_blocks()
-    {
-        using var link = new SimulatedLink(1, supportsDeltas: false);
-        link.Run(30);
-        Assert.Equal((0, 0, 3L), (link.Deltas, link.References, link.Agent.Cursor.AckedSequence));
-    }
-
     [Theory]
     [InlineData("02")] // The column is out of range.
     [InlineData("01020002")] // A change follows the last column.
@@ -70,7 +62,6 @@ public sealed class DeltaEncodingTests
         private static readonly int[] FaultPercentages = [0, 1, 3, 15];
 
         private readonly int _seed;
-        private readonly bool _supportsDeltas;
         private readonly Random _random;
         private readonly List<(IMessage Message, object Original)> _delayed = [];
         private DeltaDecoder _decoder = new();
@@ -79,9 +70,9 @@ public sealed class DeltaEncodingTests
         private bool _isResyncRequested;
         private int _faultPercent;
 
-        public SimulatedLink(int seed, bool supportsDeltas = true)
+        public SimulatedLink(int seed)
         {
-            (_seed, _supportsDeltas, _random) = (seed, supportsDeltas, new Random(seed));
+            (_seed, _random) = (seed, new Random(seed));
             Agent = new DeltaTestAgent(_random);
             Resync();
         }
@@ -156,7 +147,7 @@ public sealed class DeltaEncodingTests
 
         private void Resync()
         {
-            if (Agent.Encoder.Reset(_supportsDeltas) is { } lastSent)
+            if (Agent.Encoder.Reset() is { } lastSent)
             {
                 SendSample(lastSent);
             }

@@ -71,7 +71,7 @@ public sealed class DeltaProtocolTests : IDisposable
 
     private void HandleAcceptance(HelloAccepted accepted)
     {
-        if (_agent.Encoder.Reset(accepted.SupportsDeltas) is { } lastSent)
+        if (_agent.Encoder.Reset() is { } lastSent)
         {
             Send(_agent.Encoder.Encode(lastSent, 0));
         }

@@ -63,21 +63,14 @@ public sealed class DeviceSamplerTests : IDisposable
     }
 
     [Fact]
-    public void Reports_the_errors_of_a_reading_as_failed_collectors()
-    {
-        Send(new DeviceReading { Schema = CompressedSchema.Encode(Schema), Values = { 1, 2 }, Errors = { "UPS-MIB (timeout)" } }, 60_000);
-        Assert.All(TakeSamples(2), sample => Assert.Equal("UPS-MIB (timeout)", Assert.Single(sample.CollectorErrors).Text));
-    }
-
-    [Fact]
-    public void Keeps_the_source_of_an_error_that_contains_a_parenthesis()
+    public void Reports_the_errors_of_a_reading_in_each_sample()
     {
         var error = new CollectorError("profile ups (old)", "timeout");
         var reading = new DeviceReading { Schema = CompressedSchema.Encode(Schema), Values = { 1, 2 }, Errors = { error.Text } };
         reading.CollectorErrors.Add(error);
         Send(reading, 60_000);
 
-        Assert.Equal([error], TakeSamples(1)[0].CollectorErrors);
+        Assert.All(TakeSamples(2), sample => Assert.Equal([error], sample.CollectorErrors));
     }
 
     [Fact]
@@ -99,7 +92,8 @@ public sealed class DeviceSamplerTests : IDisposable
 
     private void Send(DeviceReading reading, long validForMs)
     {
-        var values = new DeviceValues { Reading = reading, ExpiresMs = _harness.Clock.GetUtcNow().ToUnixTimeMilliseconds() + validForMs };
+        var nowMs = _harness.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var values = new DeviceValues { Reading = reading, ExpiresMs = nowMs + validForMs, ReadMs = nowMs, IntervalMs = 30_000 };
         _harness.Registry.Tell(new DeviceValuesReceived(DeviceId, values));
     }
 

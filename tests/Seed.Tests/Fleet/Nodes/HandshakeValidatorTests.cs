@@ -2,8 +2,7 @@ namespace ClusterMonitor.Seed.Tests.Fleet.Nodes;
 
 public sealed class HandshakeValidatorTests
 {
-    private static NodeHello CreateValidHello() =>
-        new() { NodeId = "a-B_9", Name = "web-1", Incarnation = 1, Schema = NodeTestData.Schema.ToProto() };
+    private static NodeHello CreateValidHello() => new() { NodeId = "a-B_9", Name = "web-1", Incarnation = 1 };
 
     [Fact]
     public void Accepts_a_valid_hello() => Assert.Null(HandshakeValidator.Validate(CreateValidHello()));
@@ -30,8 +29,9 @@ public sealed class HandshakeValidatorTests
         longName.Name = new string('x', 129);
         var longLabel = CreateValidHello();
         longLabel.Labels["k"] = new string('x', 257);
-        var longMetricName = CreateValidHello();
-        longMetricName.Schema.Descriptors[0].Name = new string('x', 300);
-        Assert.All([longName, longLabel, longMetricName], h => Assert.NotNull(HandshakeValidator.Validate(h)));
+        var longMetricName = NodeTestData.Schema.ToProto();
+        longMetricName.Descriptors[0].Name = new string('x', 300);
+        Assert.All([longName, longLabel], h => Assert.NotNull(HandshakeValidator.Validate(h)));
+        Assert.NotNull(HandshakeValidator.ValidateSchema(longMetricName));
     }
 }

@@ -98,7 +98,7 @@ internal sealed class NodeRegistryHarness : IDisposable
             : HistoryDatabase.CreatePostgres(_postgres.ConnectionString), onWarning);
 
     public static NodeHello CreateHello(ulong incarnation = 7, string id = "n1") =>
-        new() { NodeId = id, Name = "web-1", Incarnation = incarnation, Schema = NodeTestData.Schema.ToProto() };
+        new() { NodeId = id, Name = "web-1", Incarnation = incarnation };
 
     /// <summary>Sends a hello, admits it on behalf of membership, and returns the aggregate that responds.</summary>
     public IActorRef ConnectAgent()
@@ -107,7 +107,9 @@ internal sealed class NodeRegistryHarness : IDisposable
         var admission = Membership.FishForMessage<AdmitAgent>(_ => true, WaitTimeout);
         Registry.Tell(new AgentAdmitted(admission.Hello, admission.Agent), Membership.Ref);
         LastHelloResponse = Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout);
-        return Agent.LastSender;
+        var aggregate = Agent.LastSender;
+        aggregate.Tell(NodeTestData.Schema.ToProto(), Agent.Ref);
+        return aggregate;
     }
 
     public HelloAccepted LastHelloResponse { get; private set; } = new();

@@ -153,7 +153,7 @@ public sealed class MigrationTests : IDisposable
     {
         _log.Clear();
         var config = Path.Combine(data.Folder.Path, "seed.conf");
-        await File.WriteAllTextAsync(config, "monitor.seed.web.public { enabled = on, groups.Shop.Orders = db-1 }");
+        await File.WriteAllTextAsync(config, "monitor.seed.web.status-page { enabled = on, groups.Shop.Orders = db-1 }");
         string[] arguments = [SeedProgram, "--data", data.Folder.Path, "--name", "seed-1", "--port", "0", "--headless", "--no-agent"];
         var startInfo = new ProcessStartInfo("dotnet", [.. arguments, "--config", config]) { RedirectStandardError = true };
         foreach (var (name, value) in _environment)

@@ -119,15 +119,13 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
         Assert.Equal("default", (await GetJsonAsync($"rule show {DiskRule}")).GetProperty("source").GetString());
     }
 
-    [Theory]
-    [InlineData("pause", "resume")]
-    [InlineData("disable", "enable")]
-    public async Task Pauses_and_resumes_a_default_rule(string pause, string resume)
+    [Fact]
+    public async Task Pauses_and_resumes_a_default_rule()
     {
-        await RunSuccessfullyAsync("rule", pause, DiskRule);
+        await RunSuccessfullyAsync("rule", "pause", DiskRule);
         Assert.Matches($"{DiskRule} +paused +warning +A file system .* 90% full .*modified", await RunSuccessfullyAsync("rule", "list"));
 
-        await RunSuccessfullyAsync("rule", resume, DiskRule);
+        await RunSuccessfullyAsync("rule", "resume", DiskRule);
         await RunSuccessfullyAsync("rule", "edit", DiskRule, "above=50%", "--dry-run");
         Assert.Matches(@"\n\d+ unused rules: .*filesystem", await RunSuccessfullyAsync("rule", "list"));
         Assert.Matches(
@@ -301,7 +299,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
         string[] join = ["join", Host.Address.ToString(), "--token", words[Array.IndexOf(words, "--token") + 1], .. remote];
         Assert.Equal(ExitCodes.Success, (await TestCli.RunAsync(TuiCommand.Build, join, null, null)).Code);
 
-        var (code, _, error) = await RunAsync(["rule", "disable", DiskRule, .. remote]);
+        var (code, _, error) = await RunAsync(["rule", "pause", DiskRule, .. remote]);
 
         Assert.Equal(ExitCodes.Failure, code);
         Assert.Contains("operator", error, StringComparison.Ordinal);

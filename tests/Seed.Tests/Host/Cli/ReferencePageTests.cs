@@ -37,7 +37,7 @@ public sealed class ReferencePageTests
         Verify("commands.md", "Commands",
         [
             "Run `clustermonitor` without arguments to open the dashboard. The exit code is 0 on success, 1 on failure, and 2 for invalid",
-            "arguments. See [Compatibility](compatibility.md) for the equivalent `Seed`, `NodeAgent` and `Tui` commands.",
+            "arguments.",
             .. FormatTable(["Command", "Description"], root.Subcommands.Select(c => FormatRow($"[`{c.Name}`](#{c.Name})", c.Description))),
             "",
             "## Common options",

@@ -93,7 +93,7 @@ public sealed class WebCommandTests : DataFolderTestBase
         }
 
         var incident = Assert.Single(ReadIncidents().Incidents);
-        Assert.Equal(["alice", "alice", "alice"], incident.Updates.Select(u => u.Who));
+        Assert.Equal(["alice", "alice", "alice"], incident.Updates.Select(u => u.User));
     }
 
     [Fact]

@@ -334,7 +334,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     private static async Task<object> SendHelloAsync(SeedHost seed, string nodeId = "3f0c9a52", string name = "b")
     {
         using var agent = Inbox.Create(seed.System);
-        var hello = new NodeHello { NodeId = nodeId, Name = name, Incarnation = 7, StartedMs = 1_000, Schema = new SchemaAnnounced() };
+        var hello = new NodeHello { NodeId = nodeId, Name = name, Incarnation = 7, StartedMs = 1_000 };
         seed.System.ActorSelection("/user/nodes").Tell(hello, agent.Receiver);
         object response;
         do

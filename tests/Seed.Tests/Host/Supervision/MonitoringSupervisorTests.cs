@@ -24,7 +24,7 @@ public sealed class MonitoringSupervisorTests : DataFolderTestBase
         Assert.Contains("the nodes actor had an internal error", frame.Seed.Warning, StringComparison.Ordinal);
 
         using var agent = Inbox.Create(seed.System);
-        var hello = new NodeHello { NodeId = "3f0c9a52", Name = "b", Incarnation = 7, StartedMs = 1_000, Schema = new SchemaAnnounced() };
+        var hello = new NodeHello { NodeId = "3f0c9a52", Name = "b", Incarnation = 7, StartedMs = 1_000 };
         seed.System.ActorSelection("/user/nodes").Tell(hello, agent.Receiver);
         var watch = (WatchProcesses)agent.ReceiveWhere(message => message is WatchProcesses, Timeout);
         Assert.Equal(["no-such-program"], watch.Commands);

@@ -110,7 +110,6 @@ public sealed class ChecksViewTests : ViewTestBase
     [Fact]
     public void A_command_edits_the_slow_response_warning()
     {
-        _state.LiveFleet.Seed.SupportsConfig = true;
         Type(":warn-if-slow\n");
         _state.PendingCommands.Dequeue().OnResponse(new ConfigItem { Name = "site-30", Source = ConfigItemSource.Store, Body = "ping=a" });
         Assert.Equal("Warn if slower than", _state.Form?.FieldToFocus?.Label);

@@ -53,7 +53,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
     public void Acknowledging_a_problem_acknowledges_all_of_its_alerts()
     {
         ShowProblems();
-        _state.Fleet.Status!.Problems[3].AlertIds.Add(["a17", "a12"]);
+        _state.Fleet.Status!.Problems[3].AlertIds.Add("a12");
         Type("jjja");
         Assert.Equal(["a17", "a12"], AnswerCommands<AckAlert>().Select(ack => ack.Id));
     }
@@ -68,6 +68,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
         frame.Omitted.Add(new OmittedAlerts { State = AlertState.Firing, Count = 700 });
         _state.Alerts.Apply(frame);
         var problem = _state.Fleet.Status!.Problems[3];
+        problem.AlertIds.Clear();
         problem.AlertIds.Add(["a900", "a901"]);
         problem.GroupIdsByAlert["a900"] = "i90";
         problem.OmittedAlertCount = 300;

@@ -111,13 +111,13 @@ function renderChangesButton(alert) {
 
 /** @param {Alert} alert */
 export function renderSummary(alert) {
-  const { acknowledged, silenced_until: silencedUntil } = alert;
+  const { acknowledged, silenced_until: mutedUntil } = alert;
   const acknowledgment = acknowledged && `Acknowledged by ${acknowledged.who}`;
   const maintenanceEnd = alert.suppressions?.find(({ kind }) => kind === 'maintenance')?.until;
   const period = alert.resolved && `Started ${formatDateTime(alert.since)}, resolved ${formatDateTime(alert.resolved)}`;
   const badges = alert.resolved ? ['Resolved', acknowledgment] : [
     acknowledgment,
-    silencedUntil && `Muted until ${formatDateTime(silencedUntil)}`,
+    mutedUntil && `Muted until ${formatDateTime(mutedUntil)}`,
     alert.maintenance && (maintenanceEnd ? `Maintenance until ${formatDateTime(maintenanceEnd)}` : 'Maintenance'),
     alert.cause && `Inhibited by ${alert.cause}`,
     alert.state === 'unknown' && 'No data',

@@ -8,7 +8,7 @@ const PRESETS = ['30m', '2h', '12h', '1d', '7d'];
 const UNITS = { s: SECOND, m: MINUTE, h: HOUR, d: DAY };
 
 /**
- * Renders the `for` field of a silence or maintenance window, with buttons for common durations.
+ * Renders the `for` field of a mute or maintenance window, with buttons for common durations.
  * @param {string} [value]
  */
 export function renderDurationField(value = '2h') {

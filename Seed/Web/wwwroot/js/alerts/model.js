@@ -43,7 +43,7 @@ import { matchesPattern } from '../lib/patterns.js';
 /** @typedef {{ state: string, label: string, time: string | null, error: string | null }} Delivery */
 /** @typedef {{ kind: string, reason: string, until: string | null }} Suppression */
 /** @typedef {{ rule?: string, node?: string, labels?: Record<string, string> }} Matchers */
-/** @typedef {Matchers & { id: string, alert: string, description: string, until: string, why: string | null }} Silence */
+/** @typedef {Matchers & { id: string, alert: string, description: string, until: string, why: string | null }} Mute */
 /** @typedef {'firing' | 'pending' | 'silenced' | 'resolved'} Category */
 /** @typedef {{ id: string, title: string, alerts: Alert[] }} AlertGroup */
 /**
@@ -58,8 +58,8 @@ const SEVERITY_ORDER = ['critical', 'warning', 'info'];
  * @param {Alert} alert
  * @returns {Category}
  */
-export function getCategory({ state, silenced_until: silencedUntil, maintenance, cause }) {
-  return categorize(state, Boolean(silencedUntil || maintenance || cause));
+export function getCategory({ state, silenced_until: mutedUntil, maintenance, cause }) {
+  return categorize(state, Boolean(mutedUntil || maintenance || cause));
 }
 
 /**
@@ -201,11 +201,11 @@ export function getCommonMatchers(alerts) {
 }
 
 /**
- * Tests whether a silence would match an alert, for the preview. BrowserParityTests compares it with the seed.
+ * Tests whether a mute would match an alert, for the preview. BrowserParityTests compares it with the seed.
  * @param {Matchers} matchers
  * @param {Alert} alert
  */
-export function matchesSilence({ rule, node, labels = {} }, alert) {
+export function matchesMute({ rule, node, labels = {} }, alert) {
   return [['rule', rule || '*'], ['node', node || '*'], ...Object.entries(labels)].every(([key, pattern]) => key === 'node'
     ? matchesPattern(pattern.toLowerCase(), alert.node.toLowerCase())
     : matchesPattern(pattern, key === 'rule' ? alert.rule : String(alert.attributes[key] ?? alert.labels[key] ?? '')));

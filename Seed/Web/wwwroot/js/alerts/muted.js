@@ -31,14 +31,14 @@ async function resume({ target_type: type, target }) {
  * Shows the seed's response, which names anything that still suppresses the alerts.
  * @param {Mute} mute
  */
-async function endSilence({ target }) {
+async function endMute({ target }) {
   const { done } = await post(`silences/${encodeURIComponent(target)}/end`);
   showToast(localizeTimestamps(done));
 }
 
 /** @type {Record<string, (mute: Mute) => Promise<unknown>>} */
 const UNMUTE = {
-  silenced: endSilence,
+  silenced: endMute,
   acknowledged: ({ target }) => post(`alerts/${encodeURIComponent(target)}/unacknowledge`),
   maintenance: ({ target_type: type, target }) => post(`${type}s/${encodeURIComponent(target)}/maintenance`, { for: '0s' }),
   paused: resume,
@@ -58,10 +58,10 @@ function getUrl({ target_type: type, target: name }) {
 
 /**
  * @param {HTMLElement} card Contains the table, its empty state and a footer.
- * @param {(id: string) => void} editSilence
+ * @param {(id: string) => void} editMute
  * @returns {() => Promise<void>} Reloads the list.
  */
-export function initMuted(card, editSilence) {
+export function initMuted(card, editMute) {
   /** @param {Mute} mute */
   function renderRow(mute) {
     const { kind, target, subject } = mute;
@@ -76,7 +76,7 @@ export function initMuted(card, editSilence) {
       h('td', { class: 'wrap p2' }, end),
       h('td', { class: 'num wrap' }, h('span', { 'data-needs': kind === 'paused' ? 'configure' : 'operate' },
         kind === 'silenced'
-          && h('button', { class: 'btn sm ghost', 'aria-label': `Edit mute ${target}`, onclick: () => editSilence(target) }, 'Edit'),
+          && h('button', { class: 'btn sm ghost', 'aria-label': `Edit mute ${target}`, onclick: () => editMute(target) }, 'Edit'),
         kind in UNMUTE && h('button', { class: 'btn sm', 'aria-label': `${label} ${subject}`, onclick: unmute }, label))));
   }
 

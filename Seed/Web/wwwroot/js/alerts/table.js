@@ -30,19 +30,19 @@ export class AlertTable {
   #collapsedIds = new Set();
   #table;
   #onSelectionChange;
-  #onSilence;
+  #onMute;
   #updateRows;
   #selectAll;
 
   /**
    * @param {HTMLElement} table
    * @param {() => void} onSelectionChange
-   * @param {(alert: Alert) => void} onSilence
+   * @param {(alert: Alert) => void} onMute
    */
-  constructor(table, onSelectionChange, onSilence) {
+  constructor(table, onSelectionChange, onMute) {
     this.#table = table;
     this.#onSelectionChange = onSelectionChange;
-    this.#onSilence = onSilence;
+    this.#onMute = onMute;
     this.#updateRows = createList(
       find('tbody', table),
       (/** @type {AlertRow | GroupRow} */ row) => 'alert' in row ? getAlertKey(row.alert) : `group ${row.group}`,
@@ -145,6 +145,6 @@ export class AlertTable {
       h('td', { class: 'deliveries p3' }, renderDeliveries(alert)),
       h('td', { class: 'p2' }, alert.id && h('a', { class: 'quiet', href: getPageUrl('alerts', { id: alert.id }, null) }, alert.id)),
       h('td', { class: 'num fit p2' }, isSelectable(alert)
-        && [renderButton(label, toggle), renderButton('Mute', () => this.#onSilence(alert))]));
+        && [renderButton(label, toggle), renderButton('Mute', () => this.#onMute(alert))]));
   }
 }

@@ -17,8 +17,8 @@ const STEPS = [
   ...[1, 2, 6, 12, 24, 48, 240].map(count => count * HOUR),
 ];
 
-/** @type {Record<string, number>} Links from earlier releases give the range in seconds, without a unit. */
-const UNITS = { '': SECOND, s: SECOND, m: MINUTE, h: HOUR, d: DAY };
+/** @type {Record<string, number>} */
+const UNITS = { s: SECOND, m: MINUTE, h: HOUR, d: DAY };
 
 /**
  * @typedef {object} Range Times are Unix milliseconds.
@@ -44,7 +44,7 @@ let updatePicker = () => {};
  * @returns {number} Milliseconds, or 0 if the text is not a supported duration.
  */
 function parseDuration(text) {
-  const match = /^(\d+)([smhd]?)$/.exec(text);
+  const match = /^(\d+)([smhd])$/.exec(text);
   const duration = match ? Number(match[1]) * UNITS[match[2]] : 0;
   return duration >= MIN_DURATION && duration <= MAX_DURATION ? duration : 0;
 }

@@ -32,17 +32,6 @@ export function setTabCount(tab, count) {
 }
 
 /**
- * Links from earlier releases can have any chart filter, such as "redis.memory". The default is the first application with metrics.
- * @param {import('../workloads/tables.js').Workload[]} applications
- * @param {string} filter
- */
-function findApplication(applications, filter) {
-  const sorted = applications.toSorted((first, second) => Number(first.state !== 'ok') - Number(second.state !== 'ok'));
-  const words = filter.toLowerCase().split(/[\s.]+/);
-  return sorted.find(({ name }) => words.includes(name.toLowerCase())) ?? sorted.find(({ type = '' }) => words.includes(type)) ?? sorted[0];
-}
-
-/**
  * @param {string} nodeName
  * @param {(application: import('../workloads/tables.js').Workload | undefined) => void} showBoard
  */
@@ -62,7 +51,7 @@ export function initTabs(nodeName, showBoard) {
         silent ? 'The node is not responding.' : EMPTY_TEXTS[kind]);
       setTabCount(kind, total);
       if (kind === 'applications') {
-        showBoard(selected[0] ?? findApplication(workloads, getParam('q')));
+        showBoard(selected[0] ?? workloads.find(({ state }) => state === 'ok') ?? workloads[0]);
       }
     } catch (error) {
       signal.throwIfAborted();

@@ -21,11 +21,11 @@ const sparkline = createSparkline();
 find('#stat-cpu .row').append(sparkline.element);
 
 /** @param {import('./fleet.js').Problem} problem */
-function renderProblem({ kind, severity, cause, names, count, since, text, acknowledged_by: user, silenced, alert }) {
+function renderProblem({ kind, severity, cause, names, count, since, text, acknowledged_by: user, silenced: isMuted, alert }) {
   const href = kind === 'node' ? getPageUrl('node', { name: names[0] })
     : kind === 'check' ? getPageUrl('checks', { name: names[0] }, null)
     : getPageUrl('alerts', count > 1 ? { filter: cause } : { id: alert ?? '' }, null);
-  const note = user ? `Acknowledged by ${user}` : silenced ? 'Muted' : '';
+  const note = user ? `Acknowledged by ${user}` : isMuted ? 'Muted' : '';
   return h('li', {},
     h('span', { class: `status ${note ? 'off' : SEVERITIES[severity].tone}` }, cause),
     h('a', { href }, names.join(', '), count > names.length ? ` and ${count - names.length} more` : ''),

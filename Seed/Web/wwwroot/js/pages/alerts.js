@@ -4,7 +4,7 @@ import {
 } from '../alerts/model.js';
 import { initMuted } from '../alerts/muted.js';
 import { initSchedules } from '../alerts/schedules.js';
-import { openSilenceDialog } from '../alerts/silences.js';
+import { openMuteDialog } from '../alerts/mute-dialog.js';
 import { AlertTable } from '../alerts/table.js';
 import { get, send, withQuery } from '../lib/api.js';
 import { find, findAll, isReservedKey, setText } from '../lib/dom.js';
@@ -34,8 +34,8 @@ const SEARCH_POLL_INTERVAL_MS = 3000;
 const SEARCH_DEBOUNCE_MS = 300;
 const DEFAULT_HISTORY_RANGE = '7d';
 
-/** @type {{ alerts: Alert[] | null, omitted: OmittedAlerts[], silences: import('../alerts/model.js').Silence[], frame: number }} */
-const live = { alerts: null, omitted: [], silences: [], frame: 0 };
+/** @type {{ alerts: Alert[] | null, omitted: OmittedAlerts[], mutes: import('../alerts/model.js').Mute[], frame: number }} */
+const live = { alerts: null, omitted: [], mutes: [], frame: 0 };
 /** @type {Alert[] | null} */
 let pastAlerts = null;
 /** The filter with which the seed selected the past alerts. */
@@ -47,15 +47,15 @@ let omittedHistoryCount = 0;
  */
 let search = null;
 
-const table = new AlertTable(find('#alerts table'), renderBulkBar, alert => COMMANDS.silence.run([alert]).catch(showErrorToast));
+const table = new AlertTable(find('#alerts table'), renderBulkBar, alert => COMMANDS.mute.run([alert]).catch(showErrorToast));
 let preselectedId = '';
 
 const lockOrder = createOrderLock(find('#alerts tbody'), getAlertKey);
 const getActive = () => (live.alerts ?? []).filter(alert => alert.state !== 'resolved');
 const getPreview = () => ({ active: getActive(), isTruncated: live.omitted.some(group => group.state !== 'resolved') });
-const reloadMuted = initMuted(find('#silences'),
-  id => openSilenceDialog({ ...getPreview(), silence: live.silences.find(silence => silence.id === id) }));
-const getMutedIds = () => [...live.silences, ...getActive().filter(alert => alert.acknowledged)].map(({ id }) => id).join();
+const reloadMuted = initMuted(find('#muted'),
+  id => openMuteDialog({ ...getPreview(), mute: live.mutes.find(mute => mute.id === id) }));
+const getMutedIds = () => [...live.mutes, ...getActive().filter(alert => alert.acknowledged)].map(({ id }) => id).join();
 const getFilter = () => getParam('id') || getParam('filter').trim();
 const getHistoryKey = () => getParam('id') || (getParam('state') === 'resolved' ? getParam('range', DEFAULT_HISTORY_RANGE) : '');
 
@@ -69,7 +69,7 @@ const COMMANDS = {
     appliesTo: selected => selected.some(alert => alert.acknowledged),
     run: selected => sendCommand(selected.filter(alert => alert.acknowledged), 'unacknowledge'),
   },
-  silence: { appliesTo: selected => selected.length > 0, run: selected => openSilenceDialog({ ...getPreview(), selected }) },
+  mute: { appliesTo: selected => selected.length > 0, run: selected => openMuteDialog({ ...getPreview(), selected }) },
   incident: { appliesTo: selected => selected.length > 0, run: ([alert]) => openIncidentDialog(alert) },
   actions: {
     appliesTo: ([alert, other]) => alert && !other && (isCheckAlert(alert) ? alert.machine_id !== null : alert.node_id !== 'seed'),
@@ -90,8 +90,8 @@ function renderBulkBar() {
 /** @param {Alert[]} alerts */
 function renderHeading(alerts) {
   if (countAlerts(alerts, live.omitted, 'firing') === 0) {
-    const silenced = countAlerts(alerts, live.omitted, 'silenced');
-    setText(find('h1'), silenced ? `${pluralize(silenced, 'alert')} muted` : 'No active alerts');
+    const muted = countAlerts(alerts, live.omitted, 'silenced');
+    setText(find('h1'), muted ? `${pluralize(muted, 'alert')} muted` : 'No active alerts');
     return;
   }
 
@@ -208,7 +208,7 @@ function handleShortcut(event) {
     acknowledge(selected.filter(alert => !alert.acknowledged)).catch(showErrorToast);
   } else if (event.key === 'm' && selected.length > 0 && find('.bulk').checkVisibility()) {
     event.preventDefault();
-    COMMANDS.silence.run(selected);
+    COMMANDS.mute.run(selected);
   }
 }
 
@@ -221,7 +221,7 @@ bindParam('filter');
 bindParam('group', 'auto');
 bindParam('range', DEFAULT_HISTORY_RANGE);
 addEventListener('keydown', handleShortcut);
-find('#new-silence').addEventListener('click', () => openSilenceDialog(getPreview()));
+find('#new-mute').addEventListener('click', () => openMuteDialog(getPreview()));
 findAll('[data-command]').forEach(button => button.addEventListener('click',
   () => COMMANDS[button.dataset.command ?? ''].run(table.getSelection()).catch(showErrorToast)));
 
@@ -237,7 +237,8 @@ const reloadSearch = poll(SEARCH_POLL_INTERVAL_MS, async signal => {
   }
 });
 
-subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, omitted_groups: omitted = [], silences, troubles, error, frame }) => {
+subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, message => {
+  const { alerts, omitted_groups: omitted = [], silences: mutes, troubles, error, frame } = message;
   showPageNotice('alerts', error ?? null);
   if (troubles) {
     showPageNotice('troubles', troubles.join('; ') || null, 'warn');
@@ -250,11 +251,11 @@ subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, omitted_gr
     }
   }
   const previousIds = getMutedIds();
-  Object.assign(live, { alerts: alerts ?? live.alerts, silences: silences ?? live.silences, frame: error ? 0 : frame });
+  Object.assign(live, { alerts: alerts ?? live.alerts, mutes: mutes ?? live.mutes, frame: error ? 0 : frame });
   if (getMutedIds() !== previousIds) {
     reloadMuted();
   }
-  if (alerts || silences) {
+  if (alerts || mutes) {
     render();
   }
 });
@@ -293,7 +294,7 @@ onUrlChange(() => {
 
 const user = await currentUser;
 find('[data-command=incident]').hidden = !user.public_page || user.scoped;
-find('#new-silence').hidden = user.scoped;
+find('#new-mute').hidden = user.scoped;
 if (!user.scoped) {
   initSchedules(find('#schedules'));
 }

@@ -31,7 +31,7 @@ import { appliesToChecks, getEffectiveRule, groupBy, isEnabled, splitEntry } fro
  *   ConfigEntry
  */
 /** @typedef {import('../alerts/model.js').Alert} Alert */
-/** @typedef {{ firing: number, open: number, silenced: number, pending: number, unknown: number }} AlertCounts */
+/** @typedef {{ firing: number, open: number, muted: number, pending: number, unknown: number }} AlertCounts */
 /** @typedef {{ entry: ConfigEntry, rule: import('../rules/model.js').Rule, condition: string }} ListedRule */
 /** @typedef {ListedRule & { counts: AlertCounts, fired: string, text: string }} Row */
 
@@ -108,12 +108,13 @@ function renderState({ entry, rule, counts }) {
     return h('a', { href: withQuery('alerts', { filter: entry.name }), title: 'Nodes that cannot evaluate this rule' },
       renderStatus({ label: `${counts.unknown.toLocaleString('en')} unknown`, tone: 'warn' }));
   }
-  const state = /** @type {(keyof AlertCounts)[]} */ (['firing', 'open', 'silenced', 'pending']).find(key => counts[key] > 0);
+  const state = /** @type {const} */ (['firing', 'open', 'muted', 'pending']).find(key => counts[key] > 0);
   if (!state) {
     return isEnabled(rule) ? renderIdleState(entry.status) : h('span', { class: 'quiet' }, 'Paused');
   }
-  const label = `${counts[state].toLocaleString('en')} ${state === 'silenced' ? 'muted' : state}`;
-  return h('a', { href: withQuery('alerts', { filter: entry.name, state: state === 'firing' || state === 'open' ? null : state }) },
+  const label = `${counts[state].toLocaleString('en')} ${state}`;
+  const category = { firing: null, open: null, muted: 'silenced', pending: 'pending' }[state];
+  return h('a', { href: withQuery('alerts', { filter: entry.name, state: category }) },
     renderStatus({ label, tone: state === 'firing' ? SEVERITIES[rule.severity ?? 'warning']?.tone : 'off' }));
 }
 
@@ -214,13 +215,13 @@ function render() {
   const rows = rules.filter(createRuleFilter()).map(listed => {
     const alerts = active.get(listed.entry.name) ?? [];
     const omitted = omittedAlerts.filter(group => group.rule === listed.entry.name);
-    const [open, silenced, pending] = ['firing', 'silenced', 'pending'].map(category => countAlerts(alerts, omitted, category));
+    const [open, muted, pending] = ['firing', 'silenced', 'pending'].map(category => countAlerts(alerts, omitted, category));
     const unmuted = countUnmuted(alerts, omitted);
     const firing = unmuted.firing + unmuted.info;
     const fired = pastAlerts ? `${past.get(listed.entry.name)?.length ?? 0}${pastAlerts.length < MAX_HISTORY_ALERTS ? '' : '+'}` : '';
     const text = getParam('show') === 'expressions' ? listed.condition : listed.entry.sentence ?? listed.condition;
     const unknown = logRuleFailures.get(listed.entry.name)?.length ?? 0;
-    return { ...listed, counts: { firing, open, silenced, pending, unknown }, fired, text };
+    return { ...listed, counts: { firing, open, muted, pending, unknown }, fired, text };
   });
   const unused = rows.filter(({ entry }) => entry.status?.unused && !active.has(entry.name) && !getParam('filter'));
   const shown = rows.filter(row => !unused.includes(row));

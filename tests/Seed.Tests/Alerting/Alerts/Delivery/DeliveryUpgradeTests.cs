@@ -60,7 +60,7 @@ public sealed class DeliveryUpgradeTests : DeliveryTestBase
     }
 
     [Fact]
-    public void Snapshot_tells_an_older_seed_what_was_planned()
+    public void The_mark_in_a_snapshot_counts_what_was_planned()
     {
         Start("receivers = team");
         Failing["bob"] = Refused;

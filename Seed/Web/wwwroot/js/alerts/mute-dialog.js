@@ -8,20 +8,20 @@ import { MINUTE, localizeTimestamps, now } from '../lib/time.js';
 import { currentUser } from '../lib/user.js';
 import { describeAlerts, sendCommand } from './commands.js';
 import { renderDurationField } from './duration-field.js';
-import { getCommonMatchers, matchesSilence } from './model.js';
+import { getCommonMatchers, matchesMute } from './model.js';
 
 /** @typedef {import('./model.js').Alert} Alert */
-/** @typedef {import('./model.js').Silence} Silence */
+/** @typedef {import('./model.js').Mute} Mute */
 
 const MAX_PREVIEW_TARGETS = 5;
 const MIN_ROUNDED_MINUTES = 6 * 60;
 
-/** @param {Silence} silence */
-const expire = silence => post(`silences/${encodeURIComponent(silence.id)}/end`);
+/** @param {Mute} mute */
+const endMute = mute => post(`silences/${encodeURIComponent(mute.id)}/end`);
 
-/** @param {Silence} silence */
-function formatRemainingTime(silence) {
-  const minutes = Math.max(1, Math.ceil((Date.parse(silence.until) - now()) / MINUTE));
+/** @param {Mute} mute */
+function formatRemainingTime(mute) {
+  const minutes = Math.max(1, Math.ceil((Date.parse(mute.until) - now()) / MINUTE));
   if (minutes < MIN_ROUNDED_MINUTES && minutes % 60 !== 0) {
     return `${minutes}m`;
   }
@@ -31,22 +31,22 @@ function formatRemainingTime(silence) {
 }
 
 /**
- * Edits the silence of one alert, which may have resolved since. The seed replaces the existing silence.
- * @param {Silence} silence
+ * Edits the mute of one alert, which may have resolved since. The seed replaces the existing mute.
+ * @param {Mute} mute
  */
-function openAlertSilenceEditor(silence) {
+function openAlertMuteEditor(mute) {
   return openDialog({
-    title: `Edit mute ${silence.id}`,
+    title: `Edit mute ${mute.id}`,
     content: [
-      renderDurationField(formatRemainingTime(silence)),
-      renderField({ path: 'why', label: 'Reason' }, silence),
-      h('p', { class: 'notice info', role: 'status' }, `Mutes ${silence.description}`),
+      renderDurationField(formatRemainingTime(mute)),
+      renderField({ path: 'why', label: 'Reason' }, mute),
+      h('p', { class: 'notice info', role: 'status' }, `Mutes ${mute.description}`),
     ],
     submitLabel: 'Save',
     submit: async form => {
-      const { for: duration, why } = readFields(form);
-      await post(`alerts/${encodeURIComponent(silence.alert)}/silence`, { for: duration, why });
-      showToast(`Muted ${silence.description} for ${duration}`);
+      const { for: duration, why: reason } = readFields(form);
+      await post(`alerts/${encodeURIComponent(mute.alert)}/silence`, { for: duration, why: reason });
+      showToast(`Muted ${mute.description} for ${duration}`);
     },
   });
 }
@@ -60,20 +60,20 @@ function describeMatches(matches) {
 }
 
 /**
- * Opens the dialog that silences the selected alerts or creates a matcher-based silence. As in Alertmanager, editing a silence creates a
+ * Opens the dialog that mutes the selected alerts or creates a matcher-based mute. As in Alertmanager, editing a mute creates a
  * new one and expires the original.
  * @param {object} options
  * @param {Alert[]} options.active The active alerts, for the preview.
  * @param {boolean} [options.isTruncated] Whether `active` is incomplete.
  * @param {Alert[]} [options.selected]
- * @param {Silence} [options.silence] The silence to edit.
+ * @param {Mute} [options.mute] The mute to edit.
  */
-export async function openSilenceDialog({ active, isTruncated, silence, selected = [] }) {
-  if (silence?.alert) {
-    return openAlertSilenceEditor(silence);
+export async function openMuteDialog({ active, isTruncated, mute, selected = [] }) {
+  if (mute?.alert) {
+    return openAlertMuteEditor(mute);
   }
   const { scoped } = await currentUser;
-  const values = silence ?? getCommonMatchers(selected);
+  const values = mute ?? getCommonMatchers(selected);
   const suggest = (/** @type {'rule' | 'node'} */ key) => [...new Set(active.map(alert => alert[key]))];
   const matchers = h('div', { class: 'stack', hidden: selected.length > 0 },
     h('div', { class: 'fields' },
@@ -97,7 +97,7 @@ export async function openSilenceDialog({ active, isTruncated, silence, selected
   };
   const getMatches = () => {
     const current = readMatchers();
-    return Object.values(current).some(Boolean) ? active.filter(alert => matchesSilence(current, alert)) : null;
+    return Object.values(current).some(Boolean) ? active.filter(alert => matchesMute(current, alert)) : null;
   };
   let isConfirmed = false;
 
@@ -118,19 +118,19 @@ export async function openSilenceDialog({ active, isTruncated, silence, selected
 
   /** @param {HTMLFormElement} form */
   async function submit(form) {
-    const { for: duration, why } = readFields(form);
+    const { for: duration, why: reason } = readFields(form);
     if (matchers.hidden) {
-      showToast(`Muted ${describeAlerts(await sendCommand(selected, 'silence', { for: duration, why }))} for ${duration}`);
+      showToast(`Muted ${describeAlerts(await sendCommand(selected, 'silence', { for: duration, why: reason }))} for ${duration}`);
     } else if (getMatches()?.length === 0 && !isTruncated && !isConfirmed) {
       isConfirmed = true;
       showFormNotice(form, 'warn', 'This mute matches no active alerts. Submit it again to create it anyway.');
       return false;
     } else {
-      const { done } = await post('silences', { ...readMatchers(), for: duration, why });
+      const { done } = await post('silences', { ...readMatchers(), for: duration, why: reason });
       showToast(localizeTimestamps(done), { tone: done.includes('Warning:') ? 'warn' : 'ok' });
     }
-    if (silence) {
-      await expire(silence).catch(showErrorToast);
+    if (mute) {
+      await endMute(mute).catch(showErrorToast);
     }
     return true;
   }
@@ -138,15 +138,15 @@ export async function openSilenceDialog({ active, isTruncated, silence, selected
   [scope, matchers].forEach(element => element.addEventListener('input', updatePreview));
   updatePreview();
   return openDialog({
-    title: silence ? `Edit mute ${silence.id}` : selected.length ? `Mute ${describeAlerts(selected)}` : 'Mute matching alerts',
+    title: mute ? `Edit mute ${mute.id}` : selected.length ? `Mute ${describeAlerts(selected)}` : 'Mute matching alerts',
     content: [
       selected.length > 0 && !scoped && scope,
       matchers,
-      renderDurationField(silence && formatRemainingTime(silence)),
-      renderField({ path: 'why', label: 'Reason' }, silence),
+      renderDurationField(mute && formatRemainingTime(mute)),
+      renderField({ path: 'why', label: 'Reason' }, mute),
       preview,
     ],
-    submitLabel: silence ? 'Save' : 'Mute',
+    submitLabel: mute ? 'Save' : 'Mute',
     submit,
   });
 }
