@@ -15,6 +15,10 @@ internal sealed class AuditStore(ControlDatabase database)
 
     private const int DeleteBatchSize = 5_000;
     private const string PurgeAction = "audit.purge";
+    private const string RenameAction = "node.rename";
+
+    /// <summary>The longest time from the start of a request, which is the time of its entry, to the rename that it causes.</summary>
+    private const long MaxRenameDelayMs = 120_000;
 
     private const string Columns =
         "id, time_ms, user_name, credential, remark, action, target, detail, node, check_name, outcome, error, admin_only";
@@ -107,7 +111,7 @@ internal sealed class AuditStore(ControlDatabase database)
                 }
 
                 var entry = ReadEntry(reader);
-                entry.Node = renames.GetCurrentName(entry.Node, entry.TimeMs);
+                entry.Node = renames.GetCurrentName(entry.Node, GetTimeOfNodeName(entry, renames));
                 if (entry.Target.StartsWith("checks/", StringComparison.Ordinal))
                 {
                     // Releases before 0.7.0 recorded the query values of URLs.
@@ -160,6 +164,14 @@ internal sealed class AuditStore(ControlDatabase database)
         }
     }
 
+    /// <summary>Release 0.5.0 recorded a rename under the new name, but with a time at which the node still had the old one.</summary>
+    private static long GetTimeOfNodeName(AuditEntry entry, RenameHistory renames) =>
+        entry.Action == RenameAction && entry.Detail == $"to {entry.Node}"
+        && renames.GetRenamesSince(entry.TimeMs).FirstOrDefault(rename => rename.To == entry.Node) is { } recorded
+        && recorded.TimeMs < entry.TimeMs + MaxRenameDelayMs
+            ? recorded.TimeMs + 1
+            : entry.TimeMs;
+
     private static (string Condition, object[] Values) CreateFilter(AuditQuery query, bool includeAdminOnly, RenameHistory renames)
     {
         List<string> conditions = includeAdminOnly ? [] : ["NOT admin_only"];
@@ -197,8 +209,10 @@ internal sealed class AuditStore(ControlDatabase database)
             return $"@p{values.Count - 1}";
         }
 
+        // See GetTimeOfNodeName for the entries that precede the period.
         string MatchPeriod(NamePeriod period) =>
-            $"(node = {Bind(period.Name.Replace('\0', '\uFFFD'))} AND time_ms BETWEEN {Bind(period.FromMs)} AND {Bind(period.ToMs)})";
+            $"(node = {Bind(period.Name.Replace('\0', '\uFFFD'))} AND time_ms <= {Bind(period.ToMs)} AND time_ms + CASE WHEN "
+                + $"action = '{RenameAction}' AND detail = 'to ' || node THEN {MaxRenameDelayMs} ELSE 0 END >= {Bind(period.FromMs)})";
 
         void AddText(string value, Func<string, string> createCondition)
         {
