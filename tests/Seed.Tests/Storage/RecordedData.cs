@@ -3,8 +3,11 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Host.Cli;
+using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.Storage;
 
@@ -12,14 +15,14 @@ namespace ClusterMonitor.Seed.Tests.Storage;
 /// A copy of the data directories written by an earlier release (created by <c>Fixtures/record-data.py</c>). The clock resumes at the end
 /// of the recording, so samples, mutes and notifications have the same age in every test run.
 /// </summary>
-internal sealed class RecordedData : TimeProvider, IDisposable
+internal sealed partial class RecordedData : TimeProvider, IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("recorded-").FullName;
     private readonly TimeSpan _age;
 
-    public RecordedData(string name)
+    public RecordedData(string release)
     {
-        using (var file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Fixtures", name)))
+        using (var file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Fixtures", $"data-{release}.tar.gz")))
         using (var decompressed = new GZipStream(file, CompressionMode.Decompress))
         {
             TarFile.ExtractToDirectory(decompressed, _folder, overwriteFiles: false);
@@ -27,11 +30,16 @@ internal sealed class RecordedData : TimeProvider, IDisposable
 
         Metadata = JsonNode.Parse(ReadExpected("recorded.json"))!;
         _age = System.GetUtcNow() - Metadata["ended"]!.GetValue<DateTimeOffset>();
+        Seed = LocalAgent;
         RenewExpiringCertificates();
+        RedirectToWebsite();
     }
 
-    /// <summary>Gets the data directory shared by the seed and the db-1 agent.</summary>
-    public DataFolder Seed => new(Path.Combine(_folder, "seed"));
+    /// <summary>Gets the data directory of the seed.</summary>
+    public DataFolder Seed { get; private set; }
+
+    /// <summary>Gets the data directory of the db-1 agent, which the recorded seed shared.</summary>
+    public DataFolder LocalAgent => new(Path.Combine(_folder, "seed"));
 
     /// <summary>Gets the data directory of the web-1 agent, which joined with a token.</summary>
     public DataFolder WebAgent => new(Path.Combine(_folder, "web-1"));
@@ -39,12 +47,76 @@ internal sealed class RecordedData : TimeProvider, IDisposable
     /// <summary>Gets the recording time, the recorded queries and the contents of the outboxes.</summary>
     public JsonNode Metadata { get; }
 
+    /// <summary>Gets the server that replaces the recorded address of all receivers and checks.</summary>
+    public FakeHttpServer Website { get; } = FakeHttpServer.WithResponse("200 OK");
+
+    /// <summary>Gets the URL of the shared database, or an empty string for SQLite.</summary>
+    public string StoreUrl { get; init; } = "";
+
+    public ConcurrentStringWriter Log { get; } = new();
+
     public override DateTimeOffset GetUtcNow() => System.GetUtcNow() - _age;
 
     /// <summary>Returns the output that the recorded release produced.</summary>
     public string ReadExpected(string file) => File.ReadAllText(Path.Combine(_folder, "expected", file));
 
-    public void Dispose() => TemporaryFolder.Delete(_folder);
+    /// <summary>Moves the seed to a new data directory that has only what the recorded backup contains.</summary>
+    public async Task RestoreBackupAsync()
+    {
+        Seed = new DataFolder(Path.Combine(_folder, "restored"));
+        await RunAsync("restore", Path.Combine(_folder, "seed.backup"));
+        await RunAsync("user", "confirm", "--yes");
+        RenewExpiringCertificates();
+        RedirectToWebsite();
+    }
+
+    /// <summary>Runs a <c>clustermonitor</c> command that must succeed, and returns its output.</summary>
+    public async Task<string> RunAsync(params string[] arguments)
+    {
+        var (code, output) = await TryRunAsync(arguments);
+        Assert.True(code == ExitCodes.Success, $"{string.Join(' ', arguments)}: {Log}");
+        return output;
+    }
+
+    public async Task<(int Code, string Output)> TryRunAsync(params string[] arguments)
+    {
+        using var output = new StringWriter { NewLine = "\n" };
+        var code = await UnifiedCommand.Build(CreateContext(output)).RunAsync([.. arguments, "--data", Seed.Path]);
+        return (code, output.ToString());
+    }
+
+    public ProgramContext CreateContext(TextWriter output)
+    {
+        var environment = new Dictionary<string, string> { ["MONITOR_SEED_STORE"] = StoreUrl };
+        return new ProgramContext("test", output, Log, this, new Random(4), environment, TerminalStatus.None);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Website.DisposeAsync();
+        TemporaryFolder.Delete(_folder);
+    }
+
+    [GeneratedRegex(@"127\.0\.0\.1:\d+")]
+    private static partial Regex LoopbackAddressRegex();
+
+    private void RedirectToWebsite()
+    {
+        var address = new Uri(Website.Url).Authority;
+        foreach (var path in new[] { Seed.RulesFile, Seed.ChecksFile }.Where(File.Exists))
+        {
+            File.WriteAllText(path, LoopbackAddressRegex().Replace(File.ReadAllText(path), address));
+        }
+
+        if (File.Exists(Seed.ConfigDatabaseFile))
+        {
+            using var connection = new SqliteConnection($"Data Source={Seed.ConfigDatabaseFile};Pooling=false");
+            connection.Open();
+            using var command = connection.CreateCommand();
+            command.CommandText = $"UPDATE config_entry SET body = replace(body, '127.0.0.1:8080', '{address}')";
+            command.ExecuteNonQuery();
+        }
+    }
 
     /// <summary>
     /// Reissues expiring certificates with the recorded CA. TLS validation uses the system clock, and certificates are valid for one year.

@@ -5,165 +5,249 @@ using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.NodeAgent.Profile;
-using ClusterMonitor.Seed.Host.Cli;
-using ClusterMonitor.Tui.Commands;
+using ClusterMonitor.Seed.Alerting;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Host.Startup;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Alerting.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Storage;
 
-/// <summary>Verifies that the seed, its commands, dashboard queries and agents can read all data stored by an earlier release.</summary>
+/// <summary>Verifies that the seed, its commands and the agents can read all data stored by earlier releases.</summary>
 [LinuxOnly]
-public sealed partial class RecordedDataTests : IDisposable
+public sealed partial class RecordedDataTests
 {
+    /// <summary>The recording of this release has no backup, stored entries or former keys.</summary>
+    private const string FirstRelease = "0.1.0";
+
+    private static readonly string[] LaterReleases = ["0.3.0", "0.4.0", "0.5.0", "0.6.0"];
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
-    private readonly RecordedData _data = new("data-0.1.0.tar.gz");
-    private readonly ConcurrentStringWriter _log = new();
-    private string _store = "";
+    public static TheoryData<string> AllReleases => [FirstRelease, .. LaterReleases];
 
-    public void Dispose() => _data.Dispose();
+    public static TheoryData<string> ReleasesWithBackup => [.. LaterReleases];
 
-    [Fact]
-    public Task Seed_and_agents_resume_with_data_from_version_0_1_0() => AssertUpgradeSucceedsAsync();
+    [Theory]
+    [MemberData(nameof(AllReleases))]
+    public async Task Seed_and_agents_resume_with_their_data_directories(string release)
+    {
+        await using var data = new RecordedData(release);
+
+        // The wording of the summary differs between releases, but the counts must match.
+        var counts = SummaryRegex().Match((string)data.Metadata["check"]!).Groups;
+        Assert.Equal(
+            $"Checked {counts[1]} events, {counts[2]} archived rows, {counts[3]} samples: no problems found\n",
+            await data.RunAsync("db", "verify"));
+
+        await AssertResumesAsync(data);
+
+        Assert.EndsWith("no problems found\n", await data.RunAsync("db", "verify"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithBackup))]
+    public async Task Seed_resumes_from_a_backup_in_an_empty_directory(string release)
+    {
+        await using var data = new RecordedData(release);
+
+        await data.RestoreBackupAsync();
+
+        AssertFormerKeysApply(data);
+        await AssertResumesAsync(data);
+        Assert.EndsWith("no problems found\n", await data.RunAsync("db", "verify"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
+    public async Task Rename_is_in_the_audit_log_of_its_node(string release)
+    {
+        await using var data = new RecordedData(release);
+        await using var seed = await StartSeedAsync(data);
+
+        var output = await QueryAsync(data, seed.Address, "audit", "list", "--node", "shop-1", "--json");
+
+        await seed.StopAsync();
+        var entry = Assert.Single(ParseLines(output), entry => (string?)entry["action"] == "node.rename");
+        Assert.Equal("shop-1", (string?)entry["node"]);
+    }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Seed_and_agents_resume_after_the_data_is_moved_to_a_shared_database()
     {
-        using var server = new PostgresSchema();
-        _store = server.Address;
-        Assert.StartsWith("Migrated ", await RunAsync(SeedCommand.Build, "move"), StringComparison.Ordinal);
-        Assert.False(File.Exists(_data.Seed.SeedDatabaseFile));
-        await AssertUpgradeSucceedsAsync();
+        foreach (var release in LaterReleases.Prepend(FirstRelease))
+        {
+            using var server = new PostgresSchema();
+            await using var data = new RecordedData(release) { StoreUrl = server.Address };
+            Assert.StartsWith("Migrated ", await data.RunAsync("db", "migrate"), StringComparison.Ordinal);
+            Assert.False(File.Exists(data.Seed.SeedDatabaseFile));
+            await AssertResumesAsync(data);
+        }
     }
 
-    private async Task AssertUpgradeSucceedsAsync()
+    [Theory]
+    [MemberData(nameof(ReleasesWithBackup))]
+    public async Task Former_keys_in_files_and_stored_entries_keep_their_meaning(string release)
     {
-        await using var webhook = FakeHttpServer.WithResponse("200 OK");
-        var rules = _data.Seed.RulesFile;
-        await File.WriteAllTextAsync(rules, LoopbackUrlRegex().Replace(await File.ReadAllTextAsync(rules), webhook.Url));
+        await using var data = new RecordedData(release);
 
-        if (_store.Length == 0)
+        AssertFormerKeysApply(data);
+    }
+
+    /// <summary>The expected values are those in record-data.py, and none of them is a default.</summary>
+    private static void AssertFormerKeysApply(RecordedData data)
+    {
+        var store = new ConfigStore(ControlDatabase.CreateSqlite(data.Seed.ConfigDatabaseFile), new ClockMonitor(data));
+        store.Refresh();
+        var files = new AlertingConfigService(data.Seed.RulesFile, data.Seed.ChecksFile, NotificationTestData.CreateDependencies(), store);
+        files.Poll();
+        var config = files.Current;
+        var rules = config.Rules.RuleSet;
+        Assert.Equal(TimeSpan.FromMinutes(2), rules.Heartbeat?.Interval);
+        Assert.Equal(180_000, rules.Flapping.StableForMs);
+        foreach (var source in new[] { "file", "stored" })
         {
-            // The recorded release worded the summary differently, but the counts must match.
-            var counts = RecordedCheckSummaryRegex().Match((string)_data.Metadata["check"]!).Groups;
-            Assert.Equal(
-                $"Checked {counts[1]} events, {counts[2]} archived rows, {counts[3]} samples: no problems found",
-                (await RunAsync(SeedCommand.Build, "check")).Trim());
+            Assert.Equal(new RemediationConfig("restart", "nginx.service", 5_000, 7), rules.Find($"{source}-rule")?.Remediation);
+            Assert.Equal("updates", Assert.Single(rules.MaintenanceSchedules, schedule => schedule.Name == $"{source}-schedule").Reason);
+            Assert.Matches("idle-timeout\\W+1m", rules.Channels.ByName[$"{source}-chat"].Definition);
+            Assert.Equal("1.2.3", Assert.Single(config.Checks.Enabled, check => check.Name == $"{source}-version").Task.Version);
+
+            var site = Assert.Single(config.Checks.Enabled, check => check.Name == $"{source}-site");
+            Assert.Equal((5, 4), (site.LocationCount, site.Quorum));
+            Assert.Equal((true, 30), (site.Task.Tls.SkipChainValidation, site.Task.Tls.MinDaysValid));
+            Assert.Equal((10, 20), (site.Task.Http.MinBytes, site.Task.Http.MaxBytes));
+            Assert.Equal("nginx", Assert.Single(site.Task.Http.ResponseHeaders).Value);
         }
+    }
 
-        var seed = await TestSeed.StartAsync(
-            TestSeed.CreateOptions(
-                LoadSettings(("MONITOR_SEED_PORT", "0"), ("MONITOR_SEED_AGENT", "off"), ("MONITOR_SEED_STORE", _store)),
-                _data.Seed,
-                "seed-1",
-                _data,
-                new Random(1)),
-            ProgramLog.CreateForStandardError(CreateContext(TextWriter.Null), LoadSettings()));
+    private static Task<SeedHost> StartSeedAsync(RecordedData data)
+    {
+        var settings = LoadSettings(("MONITOR_SEED_PORT", "0"), ("MONITOR_SEED_AGENT", "off"), ("MONITOR_SEED_STORE", data.StoreUrl));
+        return TestSeed.StartAsync(
+            TestSeed.CreateOptions(settings, data.Seed, "seed-1", data, new Random(1)),
+            ProgramLog.CreateForStandardError(data.CreateContext(TextWriter.Null), LoadSettings()));
+    }
 
-        // With a shared database, the seed starts before its state is loaded and rejects requests if loading is slow.
-        await WaitUntilAsync(
-            "the seed has loaded its state",
-            async () => await TuiCommand.Build(CreateContext(TextWriter.Null))
-                .RunAsync(["events", "--seed", seed.Address.ToString(), "--data", _data.Seed.Path]) == ExitCodes.Success);
-        await AssertRecordedResponsesAsync(seed.Address);
-
-        // The notification was still undelivered when the recorded seed stopped.
-        await WaitUntilAsync("the notification is sent", () => Task.FromResult(webhook.Requests.Count > 0));
-        var notification = JsonNode.Parse(webhook.Requests[0].Body)!;
-        Assert.Equal(("firing", "a2"), ((string?)notification["kind"], (string?)notification["alerts"]![0]!["id"]));
-
+    private static async Task AssertResumesAsync(RecordedData data)
+    {
+        await using var seed = await StartSeedAsync(data);
         using var stop = new CancellationTokenSource();
-        var agents = new[]
+        List<Task> agents = [];
+        try
         {
-            RunAgentAsync(_data.Seed, "db-1", seed.Address, stop.Token),
-            RunAgentAsync(_data.WebAgent, "web-1", seed.Address, stop.Token),
-        };
-        foreach (var (name, outbox) in _data.Metadata["outboxes"]!.AsObject())
-        {
+            // With a shared database, the seed starts before its state is loaded and rejects requests if loading is slow.
             await WaitUntilAsync(
-                $"the buffered samples of {name} are in the history",
-                async () => await CountBackfilledSamplesAsync(seed.Address, name, outbox!) == (int)outbox!["samples"]!);
+                "the seed has loaded its state",
+                async () => (await data.TryRunAsync("event", "list", "--seed", seed.Address.ToString())).Code == ExitCodes.Success);
+            await AssertRecordedResponsesAsync(data, seed.Address);
+
+            // The alerts and their mutes must be restored even though the nodes are not reporting.
+            var alerts = GetPersistedAlerts(ReadExpected(data, "alerts.jsonl"));
+            Assert.Contains(alerts, alert => alert.Contains("rule=importer") && !alert.Contains("silence= "));
+            Assert.Equal(alerts, GetPersistedAlerts(await QueryAsync(data, seed.Address, "alert", "list", "--json")));
+
+            await WaitUntilAsync("the pending notification is sent", () => Task.FromResult(GetNotifications(data).Count > 0));
+
+            agents.Add(RunAgentAsync(data, data.LocalAgent, "db-1", "r1", seed.Address, stop.Token));
+            agents.Add(RunAgentAsync(data, data.WebAgent, "web-1", "r2", seed.Address, stop.Token));
+            foreach (var (node, outbox) in data.Metadata["outboxes"]!.AsObject())
+            {
+                await WaitUntilAsync(
+                    $"the buffered samples of {node} are in the history",
+                    async () => await CountBackfilledSamplesAsync(data, seed.Address, node, outbox!) == (int)outbox!["samples"]!);
+            }
+
+            Assert.Equal(alerts, GetPersistedAlerts(await QueryAsync(data, seed.Address, "alert", "list", "--json")));
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await Task.WhenAll(agents);
+            await seed.StopAsync();
         }
 
-        await stop.CancelAsync();
-        await Task.WhenAll(agents);
-        await seed.StopAsync();
-        Assert.Single(webhook.Requests);
-        Assert.DoesNotContain(" ERROR ", _log.ToString(), StringComparison.Ordinal);
-        if (_store.Length == 0)
-        {
-            Assert.EndsWith("no problems found\n", await RunAsync(SeedCommand.Build, "check"), StringComparison.Ordinal);
-        }
+        // The route also covers the muted alert.
+        var worker = ParseLines(data.ReadExpected("alerts.jsonl")).Single(alert => (string?)alert["rule"] == "worker");
+        var notification = Assert.Single(GetNotifications(data));
+        Assert.Equal("firing", (string?)notification["kind"]);
+        Assert.Equal((string?)worker["id"], (string?)Assert.Single(notification["alerts"]!.AsArray())!["id"]);
+        Assert.DoesNotContain(" ERROR ", data.Log.ToString(), StringComparison.Ordinal);
     }
 
-    private async Task AssertRecordedResponsesAsync(HostPort seed)
+    private static async Task AssertRecordedResponsesAsync(RecordedData data, HostPort seed)
     {
-        foreach (var (file, command) in _data.Metadata["questions"]!.AsObject().Where(q => q.Key != "alerts.jsonl"))
+        List<string> differences = [];
+        foreach (var (file, command) in data.Metadata["questions"]!.AsObject().Where(question => question.Key != "alerts.jsonl"))
         {
-            var output = await QueryAsync(seed, [.. command!.AsArray().Select(argument => (string)argument!)]);
-            if (file == "status.json")
+            var expected = ParseLines(ReadExpected(data, file));
+            string[] arguments = [.. command!.AsArray().Select(argument => (string)argument!)];
+
+            // The first release had other commands, and printed its nodes in one object.
+            (arguments, expected) = arguments switch
             {
-                // Compare only the nodes, because the seed port differs from the recording.
-                Assert.Empty(JsonCompatibility.FindBreakingChanges(GetNodes(_data.ReadExpected(file)), GetNodes(output), "nodes"));
-            }
-            else
-            {
-                Assert.Equal(_data.ReadExpected(file), output);
-            }
+                ["status", .. var options] => (["node", "list", .. options], [.. expected[0]["nodes"]!.AsArray().Select(node => node!)]),
+                ["events", .. var options] => (["event", "list", .. options], expected),
+                ["history", .. var options] => (["metric", "history", .. options], expected),
+                _ => (arguments, expected),
+            };
+            Assert.NotEmpty(expected);
+            var actual = ParseLines(await QueryAsync(data, seed, arguments));
+            differences.AddRange(JsonCompatibility.FindBreakingChanges(
+                JsonSerializer.SerializeToElement(expected), JsonSerializer.SerializeToElement(actual), file));
         }
 
-        // Both alerts and the mute on one of them must be restored even though their nodes are not reporting.
-        Assert.Equal(
-            GetPersistedAlerts(_data.ReadExpected("alerts.jsonl")), GetPersistedAlerts(await QueryAsync(seed, "alerts", "--json")));
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    private static JsonElement GetNodes(string status) => JsonElement.Parse(status).GetProperty("nodes");
+    /// <summary>Releases before 0.5.0 listed events and alerts under the name that their node had at the time.</summary>
+    private static string ReadExpected(RecordedData data, string file) => file is "events.jsonl" or "alerts.jsonl"
+        ? data.ReadExpected(file).Replace("\"node\":\"db-0\"", "\"node\":\"db-1\"", StringComparison.Ordinal)
+        : data.ReadExpected(file);
+
+    private static List<JsonNode> ParseLines(string text) =>
+        [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
+
+    private static List<JsonNode> GetNotifications(RecordedData data) =>
+        [.. data.Website.Requests
+            .Where(request => request.Target is "/notify" or "/page")
+            .Select(request => JsonNode.Parse(request.Body)!)];
 
     private static List<string> GetPersistedAlerts(string alerts) =>
-        [.. alerts.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => JsonNode.Parse(line)!)
-            .Where(alert => (string?)alert["rule"] is "worker" or "importer")
+        [.. ParseLines(alerts)
+            .Where(alert => (string?)alert["rule"] is "worker" or "importer" or "exporter")
             .Select(alert => string.Join(
                 ' ',
-                new[] { "id", "rule", "node", "severity", "fired", "silence", "silenced_until", "incident" }
+                new[] { "id", "rule", "node", "severity", "fired", "acknowledged", "silence", "silenced_until", "incident" }
                     .Select(key => $"{key}={alert[key]}")))
             .Order(StringComparer.Ordinal)];
 
     /// <summary>Returns the number of one-second samples in the node history for the period in which the seed was down.</summary>
-    private async Task<int> CountBackfilledSamplesAsync(HostPort seed, string node, JsonNode outbox)
+    private static async Task<int> CountBackfilledSamplesAsync(RecordedData data, HostPort seed, string node, JsonNode outbox)
     {
         var to = outbox["to"]!.GetValue<DateTimeOffset>().AddSeconds(1).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
-        var output = await QueryAsync(
-            seed, "history", node, "system.memory.utilization", "--json", "--step", "1s", "--from", (string)outbox["from"]!, "--to", to);
+        string[] range = ["--step", "1s", "--from", (string)outbox["from"]!, "--to", to];
+        var output = await QueryAsync(data, seed, ["metric", "history", node, "system.memory.utilization", "--json", .. range]);
         return JsonNode.Parse(output)!["points"]!.AsArray().Count;
     }
 
-    /// <summary>Starts an agent with the same steps as <c>NodeAgent</c>.</summary>
-    private async Task RunAgentAsync(DataFolder folder, string name, HostPort seed, CancellationToken stop)
+    /// <summary>Starts an agent with the same steps as <c>clustermonitor agent run</c>.</summary>
+    private static async Task RunAgentAsync(
+        RecordedData data, DataFolder folder, string name, string rack, HostPort seed, CancellationToken stop)
     {
-        var settings = LoadSettings(("MONITOR_DATA", folder.Path), ("MONITOR_NAME", name), ("MONITOR_AGENT_SEEDS", seed.ToString()));
+        var settings = TestSeed.WithoutDiscovery(SettingsLoader.Load(
+            new Dictionary<string, string> { ["MONITOR_DATA"] = folder.Path, ["MONITOR_AGENT_SEEDS"] = seed.ToString() },
+            HoconReader.Read($"monitor {{ name = {name}, agent.labels.rack = {rack} }}", "agent.conf")));
         var options = AgentOptions.FromSettings(settings, name);
         using var identity = AgentIdentity.Open(folder, name, new Random(2));
-        var outbox = new OutboxFile(folder.GetAgentDirectory(name), identity.NodeId, _log.WriteLine).Restore();
+        var outbox = new OutboxFile(folder.GetAgentDirectory(name), identity.NodeId, data.Log.WriteLine).Restore();
         Assert.NotNull(outbox);
-        using var state = AgentCommand.CreateState(options, identity, _data, _ => { }, outbox);
-        await new AgentHost(options, state, new AgentEnvironment(_data, new Random(3), null)).RunAsync(stop);
+        using var state = AgentCommand.CreateState(options, identity, data, _ => { }, outbox);
+        await new AgentHost(options, state, new AgentEnvironment(data, new Random(3), null)).RunAsync(stop);
     }
 
-    private Task<string> QueryAsync(HostPort seed, params string[] command) =>
-        RunAsync(TuiCommand.Build, [.. command, "--seed", seed.ToString()]);
-
-    private async Task<string> RunAsync(Func<ProgramContext, ProgramRunner> program, params string[] arguments)
-    {
-        using var output = new StringWriter { NewLine = "\n" };
-        Assert.True(
-            await program(CreateContext(output)).RunAsync([.. arguments, "--data", _data.Seed.Path]) == ExitCodes.Success, _log.ToString());
-        return output.ToString();
-    }
-
-    private ProgramContext CreateContext(TextWriter output) =>
-        new("test", output, _log, _data, new Random(4), Environment, TerminalStatus.None);
-
-    private Dictionary<string, string> Environment => _store.Length == 0 ? [] : new() { ["MONITOR_SEED_STORE"] = _store };
+    private static Task<string> QueryAsync(RecordedData data, HostPort seed, params string[] command) =>
+        data.RunAsync([.. command, "--seed", seed.ToString()]);
 
     private static MonitorSettings LoadSettings(params (string Key, string Value)[] environment) =>
         TestSeed.WithoutDiscovery(SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty));
@@ -179,9 +263,6 @@ public sealed partial class RecordedDataTests : IDisposable
         }
     }
 
-    [GeneratedRegex(@"http://127\.0\.0\.1:\d+")]
-    private static partial Regex LoopbackUrlRegex();
-
-    [GeneratedRegex(@"^(\d+) events, (\d+) archived rows, (\d+) samples read: all well$")]
-    private static partial Regex RecordedCheckSummaryRegex();
+    [GeneratedRegex(@"(\d+) events, (\d+) archived rows, (\d+) samples")]
+    private static partial Regex SummaryRegex();
 }
