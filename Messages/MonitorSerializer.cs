@@ -161,6 +161,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d243", typeof(ScrapeStatusList), () => ScrapeStatusList.Parser),
         ("d260", typeof(ImportConfig), () => ImportConfig.Parser),
         ("d261", typeof(ImportReport), () => ImportReport.Parser),
+        ("d262", typeof(KumaDatabasePart), () => KumaDatabasePart.Parser),
+        ("d263", typeof(KumaDatabaseReceipt), () => KumaDatabaseReceipt.Parser),
         ("d150", typeof(ListConfigKinds), () => ListConfigKinds.Parser),
         ("d151", typeof(ConfigKindList), () => ConfigKindList.Parser),
         ("d152", typeof(ListConfig), () => ListConfig.Parser),

@@ -5,39 +5,34 @@ using ClusterMonitor.Client.Dtos;
 
 namespace ClusterMonitor.Client.Configuration;
 
-/// <summary>
-/// Reduces a database or JSON export of Uptime Kuma to the JSON text that the seed converts. Heartbeats, users and API keys are not read.
-/// </summary>
+/// <summary>Prepares a database or JSON export of Uptime Kuma for an import. Only the seed can read a database.</summary>
 internal static class KumaFileReader
 {
     private const int MaxExportBytes = 32 << 20;
-    private const int MaxAttempts = 6;
 
-    private static readonly string[] Tables =
-    [
-        "monitor", "notification", "monitor_notification", "tag", "monitor_tag", "maintenance", "monitor_maintenance",
-        "maintenance_status_page", "status_page", "status_page_cname", "group", "monitor_group", "incident", "setting",
-    ];
+    private static ReadOnlySpan<byte> DatabaseHeader => "SQLite format 3\0"u8;
 
-    /// <exception cref="UserError">The file is unreadable, damaged or too large.</exception>
-    public static ImportFile Read(string path)
+    /// <summary>Returns either the text of an export, or the upload of a database.</summary>
+    /// <exception cref="UserError">The file is unreadable, of another format or too large.</exception>
+    public static (ImportFile? Export, KumaDatabaseUpload? Database) Open(string path)
     {
         try
         {
             using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
-            using var file = Open(Directory.Exists(path) ? throw new IOException("it is a directory; select kuma.db in it") : path);
-            var start = new byte[SqliteFileReader.Magic.Length];
+            using var file = OpenShared(Directory.Exists(path) ? throw new IOException("it is a directory; select kuma.db in it") : path);
+            var start = new byte[DatabaseHeader.Length];
             var length = file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
-            var text = !SqliteFileReader.Magic.SequenceEqual(start) ? ReadExport(start.AsSpan(0, length), file)
-                : file.CanSeek ? ReadLiveDatabase(file, GetWalPath(path))
-                : throw new IOException("a database cannot be read from a pipe; copy it to a file");
+            if (DatabaseHeader.SequenceEqual(start))
+            {
+                return file.CanSeek
+                    ? (null, new KumaDatabaseUpload(path))
+                    : throw new IOException("a database cannot be read from a pipe; copy it to a file");
+            }
+
+            var text = ReadExport(start.AsSpan(0, length), file);
             return Encoding.UTF8.GetByteCount(text) <= ImportRequest.MaxTotalBytes
-                ? new ImportFile { Name = path, Text = text }
-                : throw new UserError($"{path}: the settings exceed {ImportRequest.MaxTotalBytes >> 20} MiB, or about 3,000 monitors");
-        }
-        catch (InvalidDataException e)
-        {
-            throw new UserError($"{path}: the database is damaged: {e.Message}; stop Uptime Kuma and copy the file again", e);
+                ? (new ImportFile { Name = path, Text = text }, null)
+                : throw CreateSizeError(path);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
@@ -50,86 +45,11 @@ internal static class KumaFileReader
         }
     }
 
-    private static FileStream Open(string path) =>
+    public static UserError CreateSizeError(string name) =>
+        new($"{name}: the settings exceed {ImportRequest.MaxTotalBytes >> 20} MiB, or about 3,000 monitors");
+
+    public static FileStream OpenShared(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
-
-    /// <summary><see cref="File.ResolveLinkTarget"/> resolves a relative target incorrectly if the path has no directory.</summary>
-    private static string GetWalPath(string path) =>
-        $"{new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? path}-wal";
-
-    /// <summary>A checkpoint can rewrite pages during a read, so a result counts only if the next read confirms it.</summary>
-    private static string ReadLiveDatabase(Stream database, string walPath)
-    {
-        string? previous = null;
-        for (var attempt = 1; attempt <= MaxAttempts; attempt++)
-        {
-            try
-            {
-                using var wal = File.Exists(walPath) ? Open(walPath) : null;
-                var text = ReadDatabase(database, wal);
-                if (text == previous)
-                {
-                    return text;
-                }
-
-                previous = text;
-            }
-            catch (InvalidDataException) when (attempt < MaxAttempts)
-            {
-                previous = null;
-            }
-        }
-
-        throw new IOException("the database keeps changing; stop Uptime Kuma and try again");
-    }
-
-    private static string ReadDatabase(Stream database, Stream? wal) => WriteJson(json =>
-    {
-        var reader = new SqliteFileReader(database, wal);
-        json.WriteStartObject();
-        json.WriteBoolean("wal_missing", reader.UsesWal && wal is null);
-        json.WriteStartObject("tables");
-        foreach (var entry in reader.ReadTable(1))
-        {
-            if (entry is [_, "table", string name, _, long rootPage, string sql] && Tables.Contains(name))
-            {
-                json.WriteStartObject(name);
-                json.WriteString("sql", sql);
-                json.WriteStartArray("rows");
-
-                // The other settings include the key that signs sessions.
-                foreach (var row in reader.ReadTable((uint)rootPage)
-                    .Where(row => name != "setting" || row is [_, _, "serverTimezone" or "tlsExpiryNotifyDays", ..]))
-                {
-                    WriteRow(json, row);
-                }
-
-                json.WriteEndArray();
-                json.WriteEndObject();
-            }
-        }
-
-        json.WriteEndObject();
-        json.WriteEndObject();
-    });
-
-    private static void WriteRow(Utf8JsonWriter json, List<object> row)
-    {
-        json.WriteStartArray();
-        foreach (var value in row)
-        {
-            if (value is string text)
-            {
-                json.WriteStringValue(text);
-            }
-            else
-            {
-                json.WriteNumberValue(Convert.ToDouble(value, CultureInfo.InvariantCulture));
-            }
-        }
-
-        json.WriteEndArray();
-    }
 
     /// <summary>Removes the indentation and null values, which make up most of an export.</summary>
     private static string ReadExport(ReadOnlySpan<byte> start, Stream file)
@@ -144,7 +64,13 @@ internal static class KumaFileReader
                 : throw new IOException($"it is not an SQLite database, and a JSON export is limited to {MaxExportBytes >> 20} MiB"));
         }
 
-        return WriteJson(json => CopyWithoutNulls(content.GetBuffer().AsSpan(0, (int)content.Length), json));
+        using var output = new MemoryStream();
+        using (var json = new Utf8JsonWriter(output, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            CopyWithoutNulls(content.GetBuffer().AsSpan(0, (int)content.Length), json);
+        }
+
+        return Encoding.UTF8.GetString(output.ToArray());
     }
 
     /// <summary>Stops as soon as the output exceeds the upload limit.</summary>
@@ -186,16 +112,5 @@ internal static class KumaFileReader
                     break;
             }
         }
-    }
-
-    private static string WriteJson(Action<Utf8JsonWriter> write)
-    {
-        using var stream = new MemoryStream();
-        using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
-        {
-            write(json);
-        }
-
-        return Encoding.UTF8.GetString(stream.ToArray());
     }
 }

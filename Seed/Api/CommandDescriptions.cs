@@ -101,6 +101,7 @@ internal static class CommandDescriptions
         PutConfig r => new("config.set", $"{r.Kind}/{r.Name}", "dry run"),
         DeleteConfig r => new("config.delete", $"{r.Kind}/{r.Name}", "dry run"),
         ImportConfig r => new("config.import", r.Format, "dry run"),
+        KumaDatabasePart => new("config.import", "uptime-kuma", "upload"),
         RenameNode r => new("node.rename", r.Node, "dry run"),
         ReportJob r => new("job.report", r.Job),
         SeedListQuery or AnnounceAddress => new("seed.list", ""),

@@ -104,6 +104,7 @@ internal static class RequestCatalog
         Command<InviteUser>(Administer, RequestTarget.Local, CommandDescriptions.Describe),
         Query<ListOutputs>(Administer, RequestTarget.Local),
         Command<ImportConfig>(Configure, RequestTarget.Local, r => r.DryRun ? null : CommandDescriptions.Describe(r)),
+        Query<KumaDatabasePart>(Configure, RequestTarget.Local),
         Command<RenderReport>(
             r => r.HasReceiver ? Configure : Read, RequestTarget.Local, r => r.HasReceiver ? new("report.send", r.Receiver) : null),
 

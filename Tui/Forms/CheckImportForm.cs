@@ -8,7 +8,7 @@ internal abstract class CheckImportForm(string format) : Form
     private const int MaxListedNotes = 5;
 
     public override IReadOnlyList<FormAction> Actions =>
-        [new("Preview", state => Send(state, isDryRun: true)), new("Import", state => Send(state, isDryRun: false))];
+        [new("Preview", state => Run(state, isDryRun: true)), new("Import", state => Run(state, isDryRun: false))];
 
     protected FormField AppriseUrl { get; } = new("Apprise URL", "", "An Apprise API server for services that have no built-in receiver")
     {
@@ -44,6 +44,27 @@ internal abstract class CheckImportForm(string format) : Form
 
     protected abstract void ReadInput(ImportConfig request);
 
+    protected virtual void Send(AppState state, ImportConfig request)
+    {
+        Message = new FormMessage("waiting for a response from the seed");
+        state.Send(state.WithUser(request), response => ShowResult(state, request, response));
+    }
+
+    protected void ShowResult(AppState state, ImportConfig request, object response)
+    {
+        Message = response is ImportReport report
+            ? new FormMessage(Describe(report, request.DryRun), true)
+            : new FormMessage(EntryActions.GetError(response), false);
+        if (state.Form != this)
+        {
+            state.Notice = (Message.Text.Split('\n')[0], response is ImportReport);
+        }
+        else if (response is ImportReport && !request.DryRun)
+        {
+            state.Form = new MessageForm(Title, Message.Text);
+        }
+    }
+
     private string Describe(ImportReport report, bool isDryRun)
     {
         var entries = report.Entries.Select(ImportedEntryDto.From).ToList();
@@ -63,7 +84,7 @@ internal abstract class CheckImportForm(string format) : Form
         return string.Join('\n', lines.Concat(notes.Take(MaxListedNotes)));
     }
 
-    private void Send(AppState state, bool isDryRun)
+    private void Run(AppState state, bool isDryRun)
     {
         if (!ValidateFields())
         {
@@ -78,25 +99,9 @@ internal abstract class CheckImportForm(string format) : Form
             Replace = Replace.Text == FormField.On,
         };
         ReadInput(request);
-        if (ShowFieldErrors())
+        if (!ShowFieldErrors())
         {
-            return;
+            Send(state, request);
         }
-
-        Message = new FormMessage("waiting for a response from the seed");
-        state.Send(state.WithUser(request), response =>
-        {
-            Message = response is ImportReport report
-                ? new FormMessage(Describe(report, isDryRun), true)
-                : new FormMessage(EntryActions.GetError(response), false);
-            if (state.Form != this)
-            {
-                state.Notice = (Message.Text.Split('\n')[0], response is ImportReport);
-            }
-            else if (response is ImportReport && !isDryRun)
-            {
-                state.Form = new MessageForm(Title, Message.Text);
-            }
-        });
     }
 }

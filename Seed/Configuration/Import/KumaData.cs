@@ -1,14 +1,10 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
-/// <summary>The tables of Uptime Kuma, from either its JSON export or the rows that a client has read from its database.</summary>
-internal sealed partial class KumaData
+/// <summary>The tables of Uptime Kuma, from either its JSON export or the output of <see cref="KumaDatabaseReader"/>.</summary>
+internal sealed class KumaData
 {
-    private const int MaxColumns = 300;
-    private const int MaxValues = 1_500_000;
-
     /// <summary>Limits the rows to about 80 MiB, or less in a small heap. A monitor has about 40 fields that are not empty.</summary>
     private const int MaxFields = 500_000;
 
@@ -16,7 +12,6 @@ internal sealed partial class KumaData
     private const int FieldsPerRow = 4;
 
     private readonly Dictionary<string, List<SourceRecord>> _tables = new(StringComparer.Ordinal);
-    private long _valueCount;
     private long _fieldCount;
 
     public bool IsExport { get; private set; }
@@ -38,7 +33,7 @@ internal sealed partial class KumaData
                 return data;
             }
 
-            if (ParseColumns(root.At("tables", "monitor", "sql").Text()).Exists(column => column.Name == "accepted_statuscodes_json"))
+            if (root.At("tables", "monitor", "columns").Items().Any(column => column.Text() == "accepted_statuscodes_json"))
             {
                 data.IsWalMissing = root.At("wal_missing").IsTrue();
                 foreach (var table in root.At("tables").Properties())
@@ -63,40 +58,6 @@ internal sealed partial class KumaData
 
     /// <summary>Returns the rows of a table, grouped by a column.</summary>
     public ILookup<string, SourceRecord> GroupBy(string table, string column) => this[table].ToLookup(row => row.GetRaw(column));
-
-    /// <summary>Parses a CREATE TABLE statement. A row that is older than a column has no value for it, and takes the default.</summary>
-    private static List<(string Name, string Default)> ParseColumns(string sql)
-    {
-        List<List<string>> definitions = [[]];
-        var depth = 0;
-        foreach (var token in TokenRegex().Matches(sql).Select(match => match.Value)
-            .Where(token => token is not (['-', '-', ..] or ['/', '*', ..])))
-        {
-            depth += token switch { "(" => 1, ")" => -1, _ => 0 };
-            if (depth == 1 && token == ",")
-            {
-                definitions.Add([]);
-            }
-            else if (depth > 0 && token is not ("(" or ")"))
-            {
-                definitions[^1].Add(token);
-            }
-        }
-
-        return
-        [
-            .. definitions
-                .Where(tokens => tokens.Count > 0
-                    && tokens[0].ToUpperInvariant() is not ("CONSTRAINT" or "PRIMARY" or "FOREIGN" or "UNIQUE" or "CHECK"))
-                .Take(MaxColumns)
-                .Select(tokens => (Unquote(tokens[0]), Unquote(
-                    tokens.SkipWhile(token => !token.Equals("DEFAULT", StringComparison.OrdinalIgnoreCase)).ElementAtOrDefault(1) ?? ""))),
-        ];
-
-        static string Unquote(string token) => token is ['\'' or '"' or '`' or '[', .. var text, _]
-            ? text.Replace("''", "'", StringComparison.Ordinal)
-            : token.Equals("NULL", StringComparison.OrdinalIgnoreCase) ? "" : token;
-    }
 
     private static SourceRecord CreateRow(params IEnumerable<(string Column, string Value)> values)
     {
@@ -124,24 +85,8 @@ internal sealed partial class KumaData
 
     private void ReadTable(string name, JsonElement table)
     {
-        var columns = ParseColumns(table.At("sql").Text());
-
-        // Defaults are repeated in each row, so their length counts toward the limit.
-        var rowSize = columns.Sum(column => 1 + ((column.Name.Length + column.Default.Length) / 64));
-        foreach (var values in table.At("rows").Items().Select(row => row.Items()))
-        {
-            if ((_valueCount += rowSize) > MaxValues)
-            {
-                throw new InvalidDataException($"the database has more than {MaxValues:N0} values");
-            }
-
-            // The first value is the row ID, which SQLite stores in place of an INTEGER PRIMARY KEY column.
-            Add(name, CreateRow(columns.Select((column, index) => (
-                column.Name,
-                column.Name == "id" ? values.FirstOrDefault().ToString()
-                    : index + 1 < values.Count ? values[index + 1].ToString()
-                    : column.Default))));
-        }
+        var columns = table.At("columns").Items().Select(column => column.Text()).ToList();
+        Add(name, table.At("rows").Items().Select(row => CreateRow(columns.Zip(row.Items().Select(value => value.ToString())))));
     }
 
     private void ReadExport(JsonElement root)
@@ -159,8 +104,4 @@ internal sealed partial class KumaData
                 .Select(tag => CreateRow(id, ("name", tag.At("name").Text()), ("value", tag.At("value").Text()))));
         }
     }
-
-    /// <summary>Each quoted form also matches without its closing quote, which keeps the scan linear.</summary>
-    [GeneratedRegex("""--.*|/\*(?s:.*?)(\*/|\z)|'(?>[^']+|'')*'?|"[^"]*"?|`[^`]*`?|\[[^\]]*\]?|[(),]|[^\s(),]+""")]
-    private static partial Regex TokenRegex();
 }

@@ -37,6 +37,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         "seed.log*",
         "saved-*.backup", // Emergency backups of a deleted database.
         BackupDirectory.Pattern,
+        Configuration.Import.KumaUploadService.FilePattern,
         "*.new", "*.part", ".probe-*", // Partially written files.
     ];
 

@@ -75,6 +75,10 @@ internal static class ConfigServiceCollectionExtensions
             .AddSingleton(provider => ActivatorUtilities.CreateInstance<ImportHandler>(provider, options.Time))
             .AddRequestHandler<ImportConfig>(
                 (provider, request, caller) => provider.GetRequiredService<ImportHandler>().ImportAsync(request, caller))
+            .AddSingleton(provider => new KumaUploadService(
+                options.Folder, options.Time, text => provider.GetRequiredService<ProgramLog>().Warning("import", text)))
+            .AddHostedService(provider => provider.GetRequiredService<KumaUploadService>())
+            .AddHandler<KumaUploadService, KumaDatabasePart>((service, part, _) => service.Receive(part))
             .AddHandler<ConfigCommandHandler, SaveMaintenance>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, ListReceiverTypes>((_, _, _) => EntryTypes.ListReceivers())
             .AddRequestHandler<TestReceiver>((provider, request, caller) => provider.GetRequiredService<ConfigCommandHandler>().TestAsync(

@@ -36,6 +36,18 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
                 (await request.AskAsync<CommandSucceeded>(createCommand(request.Name, body, request.Caller.Name))
                     .ConfigureAwait(false)).Text));
 
+    /// <summary>Maps a route for a large file from the web UI. It is not part of the API, whose request bodies are JSON.</summary>
+    public IEndpointConventionBuilder Upload<T>(Permission permission, string path, Func<ApiRequest, Task<T>> handler)
+    {
+        return app.MapPost("/uploads" + path, HandleAsync).RequirePermission(permission);
+
+        async Task HandleAsync(HttpContext context)
+        {
+            var result = await handler(new ApiRequest(context, router, time)).ConfigureAwait(false);
+            await CompressedResponse.SendJsonAsync(context, result).ConfigureAwait(false);
+        }
+    }
+
     /// <param name="getBasePath">Returns the path prefix under which a reverse proxy serves the API, or an empty string.</param>
     public void MapOpenApi(Func<string> getBasePath)
     {

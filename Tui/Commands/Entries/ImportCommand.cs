@@ -34,8 +34,22 @@ internal static class ImportCommand
         var database = new Argument<string>("FILE") { Description = "kuma.db, or a JSON export of version 1" };
         var kuma = group.AddCommand("uptime-kuma", "Import checks, notifications and maintenance from Uptime Kuma");
         kuma.Add(database);
-        ConfigureCheckImport(kuma, run => new ImportConfig { Files = { KumaFileReader.Read(run.Arguments.GetRequiredValue(database)) } });
+        ConfigureCheckImport(kuma, async (run, link) =>
+            new ImportConfig { Files = { await ReadKumaFileAsync(run.Arguments.GetRequiredValue(database), link).ConfigureAwait(false) } });
         AddGatus(group);
+    }
+
+    private static async Task<ImportFile> ReadKumaFileAsync(string path, SeedLink link)
+    {
+        var (settings, database) = KumaFileReader.Open(path);
+        while (settings is null)
+        {
+            var receipt = await link.AskAsync<KumaDatabaseReceipt>(database!.ReadPart(), KumaDatabaseUpload.PartTimeout)
+                .ConfigureAwait(false);
+            settings = receipt.Settings;
+        }
+
+        return settings;
     }
 
     private static void AddGatus(ProgramCommand group)
@@ -44,7 +58,7 @@ internal static class ImportCommand
         var expand = new Option<bool>("--expand-env") { Description = "Expand variables from the environment of this command" };
         var command = group.AddCommand("gatus", "Import checks, notifications and maintenance from Gatus");
         command.Add(paths, expand);
-        ConfigureCheckImport(command, run =>
+        ConfigureCheckImport(command, (run, _) =>
         {
             var request = new ImportConfig { Files = { ReadFiles([.. run.Arguments.GetRequiredValue(paths).SelectMany(FindYamlFiles)]) } };
             if (run.Arguments.GetValue(expand))
@@ -53,7 +67,7 @@ internal static class ImportCommand
                 request.Variables.Add(run.Context.Environment.Where(variable => names.Contains(variable.Key)).ToDictionary());
             }
 
-            return request;
+            return Task.FromResult(request);
         });
     }
 
@@ -72,10 +86,11 @@ internal static class ImportCommand
             }
         });
         command.Add(jobs);
-        Configure(command, noun, run => new ImportConfig(readInput(run)) { Jobs = { run.Arguments.GetValue(jobs) ?? [] } });
+        Configure(
+            command, noun, (run, _) => Task.FromResult(new ImportConfig(readInput(run)) { Jobs = { run.Arguments.GetValue(jobs) ?? [] } }));
     }
 
-    private static void ConfigureCheckImport(ProgramCommand command, Func<CommandInvocation, ImportConfig> readInput)
+    private static void ConfigureCheckImport(ProgramCommand command, Func<CommandInvocation, SeedLink, Task<ImportConfig>> readInput)
     {
         var apprise = new Option<string>("--apprise-url")
         {
@@ -87,32 +102,33 @@ internal static class ImportCommand
             Description = "Replace a different imported entry that has the same name [default: keep both]",
         };
         command.Add(apprise, replace);
-        Configure(command, "entry", run => new ImportConfig(readInput(run))
+        Configure(command, "entry", async (run, link) => new ImportConfig(await readInput(run, link).ConfigureAwait(false))
         {
             AppriseUrl = run.Arguments.GetValue(apprise) ?? "",
             Replace = run.Arguments.GetValue(replace),
         });
     }
 
-    private static void Configure(ProgramCommand command, string noun, Func<CommandInvocation, ImportConfig> readInput)
+    private static void Configure(ProgramCommand command, string noun, Func<CommandInvocation, SeedLink, Task<ImportConfig>> readInput)
     {
         var dryRun = new Option<bool>("--dry-run") { Description = "Print the report without changing anything" };
         var json = new Option<bool>("--json") { Description = $"Print one JSON object per {noun}" };
         command.Add(dryRun, json);
-        command.SetHandler(run => RunAsync(
-            run,
-            new ImportConfig(readInput(run))
+        command.SetHandler(async run =>
+        {
+            await using var link = SeedLink.Open(run);
+            var request = new ImportConfig(await readInput(run, link).ConfigureAwait(false))
             {
                 Format = command.Command.Name,
                 DryRun = run.Arguments.GetValue(dryRun),
                 User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
-            },
-            run.Arguments.GetValue(json)));
+            };
+            return await RunAsync(run, link, request, run.Arguments.GetValue(json)).ConfigureAwait(false);
+        });
     }
 
-    private static async Task<int> RunAsync(CommandInvocation run, ImportConfig request, bool asJson)
+    private static async Task<int> RunAsync(CommandInvocation run, SeedLink link, ImportConfig request, bool asJson)
     {
-        await using var link = SeedLink.Open(run);
         var report = await link.AskAsync<ImportReport>(request, ImportTimeout).ConfigureAwait(false);
         var entries = report.Entries.Select(ImportedEntryDto.From).ToList();
         foreach (var warning in report.Warnings)

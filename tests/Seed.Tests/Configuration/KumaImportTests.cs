@@ -2,9 +2,9 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Alerting.Pushes;
+using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
-using ClusterMonitor.Seed.Tests.Web;
 using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
@@ -47,6 +47,9 @@ public sealed class KumaImportTests : CheckImportTestBase
         INSERT INTO monitor (id, name, url, interval, description)
         SELECT i * 1000, 'Größe', 'http://a.example/', i * 100, printf('%.*c', i * 40, 'x') FROM n;
         """;
+
+    /// <summary>Makes the upload longer than two parts.</summary>
+    private const string Heartbeats = "CREATE TABLE heartbeat (data); INSERT INTO heartbeat VALUES (zeroblob(1200000))";
 
     private string KumaFile => Path.Combine(Folder.Path, "kuma.db");
 
@@ -103,7 +106,7 @@ public sealed class KumaImportTests : CheckImportTestBase
         using var database = CreateDatabase("""
             WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)
             INSERT INTO monitor (name, url) SELECT i, 'http://a.example/' FROM n;
-            """, $"ALTER TABLE monitor ADD body DEFAULT '{new string('x', 2500)}'");
+            """, $"ALTER TABLE monitor ADD body DEFAULT '{new string('x', 1980)}'");
 
         var error = Assert.Throws<ConfigError>(() => ImportDatabase());
 
@@ -299,24 +302,150 @@ public sealed class KumaImportTests : CheckImportTestBase
     }
 
     [Fact]
-    public void Both_readers_see_only_the_committed_transactions_of_the_log()
+    public void Only_the_committed_transactions_of_the_log_are_read()
     {
         using var database = CreateDatabase(ManyMonitors, "UPDATE monitor SET name = 'torn' WHERE id = 2");
         var (main, wal) = (ReadShared(KumaFile), ReadShared($"{KumaFile}-wal"));
-        Assert.Contains("torn", KumaFileReader.Read(KumaFile).Text, StringComparison.Ordinal);
+        Assert.Contains("torn", ReadSettings(KumaFile).Text, StringComparison.Ordinal);
         wal[^1] ^= 1;
         var copy = Path.Combine(Folder.Path, "copy.db");
         File.WriteAllBytes(copy, main);
         File.WriteAllBytes($"{copy}-wal", wal);
 
-        var text = KumaFileReader.Read(copy).Text;
+        var text = ReadSettings(copy).Text;
 
         var rows = JsonNode.Parse(text)!["tables"]!["monitor"]!["rows"]!.AsArray();
-        Assert.Equal((33, "Front page", 1560), (rows.Count, (string)rows[1]![2]!, ((string)rows[^1]![9]!).Length));
+        Assert.Equal((33, "Front page", 1560), (rows.Count, (string)rows[1]![1]!, ((string)rows[^1]![8]!).Length));
         Assert.DoesNotContain("signing-key", text, StringComparison.Ordinal);
-        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(text), JsonNode.Parse(ReadInBrowser(main, wal))));
         Assert.Equal(main, File.ReadAllBytes(copy));
         Assert.Equal(2, Directory.GetFiles(Folder.Path, "copy.db*").Length);
+        Assert.Empty(GetTemporaryFiles());
+    }
+
+    [Fact]
+    public void Missing_log_causes_a_warning()
+    {
+        using (CreateDatabase())
+        {
+            Assert.DoesNotContain(ImportDatabase().Warnings, IsAboutLog);
+        }
+
+        Assert.Contains(ImportDatabase().Warnings, IsAboutLog);
+
+        static bool IsAboutLog(string warning) => warning.StartsWith("kuma.db-wal was not found", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Database_that_is_written_during_the_upload_is_read_as_of_its_start()
+    {
+        using var database = CreateDatabase(Heartbeats, "PRAGMA wal_checkpoint(TRUNCATE)", "UPDATE monitor SET name = 'New' WHERE id = 2");
+        var (service, upload) = (CreateService(), new KumaDatabaseUpload(KumaFile));
+        service.Receive(upload.ReadPart());
+        service.Receive(upload.ReadPart());
+
+        Execute(database, "INSERT INTO heartbeat SELECT * FROM heartbeat; PRAGMA wal_checkpoint(TRUNCATE)");
+
+        Assert.Contains("\"New\"", Finish(service, upload).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Log_that_is_overwritten_during_the_upload_is_an_error()
+    {
+        using var database = CreateDatabase(Heartbeats);
+        var upload = new KumaDatabaseUpload(KumaFile);
+        upload.ReadPart();
+
+        Execute(database, "PRAGMA wal_checkpoint(RESTART); UPDATE monitor SET name = 'New'");
+
+        Assert.Contains("changed during the upload", Assert.Throws<UserError>(upload.ReadPart).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void New_upload_replaces_the_previous_one()
+    {
+        CreateDatabase(Heartbeats).Dispose();
+        var (service, first, second) = (CreateService(), new KumaDatabaseUpload(KumaFile), new KumaDatabaseUpload(KumaFile));
+        service.Receive(first.ReadPart());
+        service.Receive(second.ReadPart());
+
+        Assert.Contains("replaced", Assert.Throws<UserError>(() => service.Receive(first.ReadPart())).Message, StringComparison.Ordinal);
+        Assert.Contains("Front page", Finish(service, second).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Unfinished_upload_is_not_backed_up_and_is_deleted_when_it_is_idle_and_after_a_restart()
+    {
+        CreateDatabase(Heartbeats).Dispose();
+        var time = new RacingTimeProvider();
+        var service = CreateService(time);
+        service.Receive(new KumaDatabaseUpload(KumaFile).ReadPart());
+        Assert.False(Seed.Host.Backup.BackupFileSet.ShouldInclude(Assert.Single(GetTemporaryFiles())));
+        time.FireLastTimer();
+        Assert.Empty(GetTemporaryFiles());
+
+        service.Receive(new KumaDatabaseUpload(KumaFile).ReadPart());
+        await CreateService().StartAsync(CancellationToken.None);
+        Assert.Empty(GetTemporaryFiles());
+    }
+
+    [Theory]
+    [InlineData(0, 0, "must not be empty")]
+    [InlineData(KumaUploadService.MaxDatabaseBytes + 1, 0, "32 GiB")]
+    [InlineData(100, KumaUploadService.MaxWalBytes + 1, "1 GiB")]
+    [InlineData(100, -1, "1 GiB")]
+    [InlineData(1L << 30, 0, "needs 1280 MiB of free space")]
+    [InlineData(1, 0, "declared size")]
+    public void Upload_with_an_unacceptable_size_is_refused_at_its_first_part(long databaseSize, long walSize, string expected)
+    {
+        var part = new KumaDatabasePart { DatabaseSize = databaseSize, WalSize = walSize, Data = ByteString.CopyFrom(1, 2) };
+
+        Assert.Contains(expected, Assert.Throws<UserError>(() => CreateService().Receive(part)).Message, StringComparison.Ordinal);
+        Assert.Empty(GetTemporaryFiles());
+    }
+
+    [Theory]
+    [InlineData("CREATE VIEW incident AS WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT max(i) FROM n", "ordinary")]
+    [InlineData("CREATE VIRTUAL TABLE Incident USING fts5(title)", "ordinary")]
+    [InlineData("UPDATE monitor SET description = printf('%.*c', 1000000, 'x')", "exceed 2 MiB")]
+    [InlineData("UPDATE monitor SET description = printf('%.*c', 3000000, 'x') WHERE id = 1", "too big")]
+    public void Database_that_would_run_code_or_exceed_the_size_limit_is_rejected(string sql, string expected)
+    {
+        CreateDatabase(sql).Dispose();
+
+        Assert.Contains(expected, Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
+        Assert.Empty(GetTemporaryFiles());
+    }
+
+    [Fact]
+    public void Generated_columns_are_not_evaluated()
+    {
+        CreateDatabase("ALTER TABLE tag ADD generated AS (hex('text'))").Dispose();
+
+        Assert.Equal("""[[1,"env"]]""", JsonNode.Parse(ReadSettings(KumaFile).Text)!["tables"]!["tag"]!["rows"]!.ToJsonString());
+    }
+
+    [Fact]
+    public void Reading_ends_at_the_time_limit()
+    {
+        CreateDatabase().Dispose();
+
+        var error = Assert.Throws<UserError>(() => Finish(CreateService(new RacingTimeProvider()), new KumaDatabaseUpload(KumaFile)));
+
+        Assert.Contains("more than 20 s", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Reading_ends_at_the_memory_limit()
+    {
+        // Each view takes about 2 MiB when it is parsed.
+        var values = string.Join(',', Enumerable.Repeat(1, 25_000));
+        CreateDatabase($$"""
+            PRAGMA writable_schema = ON;
+            WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100)
+            INSERT INTO sqlite_schema SELECT 'view', 'v' || i, 'v' || i, 0, 'CREATE VIEW v' || i || ' AS SELECT x IN ({{values}})' FROM n;
+            """).Dispose();
+
+        Assert.Contains("32 MiB of memory", Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
     }
 
     [Slow]
@@ -358,14 +487,12 @@ public sealed class KumaImportTests : CheckImportTestBase
     }
 
     [Fact]
-    public void Both_readers_reject_a_database_that_lacks_pages_of_other_tables()
+    public void Database_that_lacks_pages_of_other_tables_is_rejected()
     {
         CreateDatabase("CREATE TABLE history (data); INSERT INTO history VALUES (zeroblob(9000))").Dispose();
-        var truncated = File.ReadAllBytes(KumaFile)[..^1];
-        File.WriteAllBytes(KumaFile, truncated);
+        File.WriteAllBytes(KumaFile, File.ReadAllBytes(KumaFile)[..^512]);
 
-        Assert.Contains("truncated", Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
-        Assert.Contains("truncated", Assert.ThrowsAny<Exception>(() => ReadInBrowser(truncated, [])).Message, StringComparison.Ordinal);
+        Assert.Contains("malformed", Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
     }
 
     [Slow]
@@ -408,14 +535,23 @@ public sealed class KumaImportTests : CheckImportTestBase
         return bytes;
     }
 
-    private static string ReadInBrowser(byte[] database, byte[] wal) => EmbeddedModuleLoader.Evaluate(
-        $$"""
-        import { readDatabase } from './js/checks/kuma.js';
-        const toBlob = bytes => ({ size: bytes.length, slice: (from, to) => ({ arrayBuffer: async () => bytes.slice(from, to).buffer }) });
-        export const result = await readDatabase(
-          toBlob(new Uint8Array([{{string.Join(',', database)}}])), toBlob(new Uint8Array([{{string.Join(',', wal)}}])));
-        """,
-        "var TextDecoder = class { decode(bytes) { return decodeURIComponent(escape(String.fromCharCode(...bytes))); } };");
+    private static void Execute(SqliteConnection connection, string sql)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        command.ExecuteNonQuery();
+    }
+
+    private static ImportFile Finish(KumaUploadService service, KumaDatabaseUpload upload)
+    {
+        while (true)
+        {
+            if (service.Receive(upload.ReadPart()).Settings is { } settings)
+            {
+                return settings;
+            }
+        }
+    }
 
     private SqliteConnection CreateDatabase(params string[] statements)
     {
@@ -423,16 +559,28 @@ public sealed class KumaImportTests : CheckImportTestBase
         connection.Open();
         foreach (var sql in statements.Prepend(Schema))
         {
-            using var command = connection.CreateCommand();
-            command.CommandText = sql;
-            command.ExecuteNonQuery();
+            Execute(connection, sql);
         }
 
         return connection;
     }
 
+    private KumaUploadService CreateService(TimeProvider? time = null)
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        return new KumaUploadService(Folder, time ?? TimeProvider.System, Assert.Fail) { GetAvailableBytes = _ => 1L << 30 };
+    }
+
+    private string[] GetTemporaryFiles() => Directory.GetFiles(Folder.SeedDirectory);
+
+    private ImportFile ReadSettings(string path)
+    {
+        var (export, database) = KumaFileReader.Open(path);
+        return export ?? Finish(CreateService(), database!);
+    }
+
     private ImportReport ImportDatabase(bool isDryRun = false, Caller? caller = null) =>
-        Import("uptime-kuma", KumaFileReader.Read(KumaFile), isDryRun, caller);
+        Import("uptime-kuma", ReadSettings(KumaFile), isDryRun, caller);
 
     private ImportReport ImportExport(string monitor, string notification = "")
     {
@@ -444,5 +592,21 @@ public sealed class KumaImportTests : CheckImportTestBase
             "test");
         File.WriteAllText(KumaFile, ConfigJson.Serialize(export));
         return ImportDatabase();
+    }
+
+    /// <summary>Advances by a minute whenever it is read, and fires a timer only on request.</summary>
+    private sealed class RacingTimeProvider : TimeProvider
+    {
+        private long _timestamp;
+
+        public Action FireLastTimer { get; private set; } = () => Assert.Fail("No timer was created.");
+
+        public override long GetTimestamp() => _timestamp += 60 * TimestampFrequency;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            FireLastTimer = () => callback(state);
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
     }
 }

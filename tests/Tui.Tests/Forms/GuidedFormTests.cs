@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Tui.Forms;
 
 namespace ClusterMonitor.Tui.Tests.Forms;
@@ -56,6 +57,31 @@ public sealed class GuidedFormTests : EntryFormTestBase
             Assert.True(Run<ImportConfig>("Preview", new ImportReport()).DryRun);
             var import = Run<ImportConfig>("Import", new ImportReport());
             Assert.Equal((false, """{"monitorList":[]}"""), (import.DryRun, import.Files[0].Text));
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
+    [Fact]
+    public void An_Uptime_Kuma_database_is_uploaded_in_parts_before_its_settings_are_imported()
+    {
+        var path = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllBytes(path, [.. "SQLite format 3\0"u8, .. new byte[KumaDatabaseUpload.PartBytes]]);
+            _state.Form = new KumaImportForm();
+            Set("File", path);
+
+            Run<KumaDatabasePart>("Preview", new QueryRefused { Text = "no space" });
+            Assert.Equal(("no space", 0), (_state.Form.Message.Text, _state.PendingCommands.Count));
+
+            var settings = new ImportFile { Name = path, Text = "{}" };
+            var first = Run<KumaDatabasePart>("Import", new KumaDatabaseReceipt());
+            var last = Respond<KumaDatabasePart>(new KumaDatabaseReceipt { Settings = settings });
+            Assert.Equal(File.ReadAllBytes(path), first.Data.Concat(last.Data));
+            Assert.Equal(settings, Assert.Single(Respond<ImportConfig>(new ImportReport()).Files));
         }
         finally
         {

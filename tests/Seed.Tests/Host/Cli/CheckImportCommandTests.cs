@@ -1,3 +1,5 @@
+using Microsoft.Data.Sqlite;
+
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
 public sealed class CheckImportCommandTests : UnifiedCliTestBase
@@ -23,6 +25,26 @@ public sealed class CheckImportCommandTests : UnifiedCliTestBase
             "2 equivalent, 1 with differences, 1 unsupported. Created 3, updated 0; 0 unchanged\n", report, StringComparison.Ordinal);
         Assert.Empty(chat.Requests);
         Assert.Equal(ExitCodes.Failure, (await RunAsync("import", "uptime-kuma", file)).Code);
+    }
+
+    [Fact]
+    public async Task Kuma_database_that_exceeds_the_message_size_is_imported_while_it_is_open()
+    {
+        var file = Path.Combine(Folder.Path, "kuma.db");
+        await using var database = new SqliteConnection($"Data Source={file};Pooling=false");
+        await database.OpenAsync();
+        await using var command = database.CreateCommand();
+        command.CommandText = """
+            CREATE TABLE heartbeat (data);
+            INSERT INTO heartbeat VALUES (zeroblob(5000000));
+            PRAGMA journal_mode = WAL;
+            CREATE TABLE monitor (id INTEGER PRIMARY KEY, name, type, hostname, port, accepted_statuscodes_json);
+            INSERT INTO monitor VALUES (1, 'Database', 'port', 'db.example', 5432, '[]');
+            """;
+        await command.ExecuteNonQueryAsync();
+
+        Assert.Matches("created +checks/database", await RunSuccessfullyAsync("import", "uptime-kuma", file));
+        Assert.Empty(Directory.GetFiles(Folder.SeedDirectory, "kuma*"));
     }
 
     [Fact]

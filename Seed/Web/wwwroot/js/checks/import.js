@@ -8,7 +8,7 @@ const FORMATS = [
   {
     format: 'uptime-kuma',
     title: 'Import from Uptime Kuma',
-    hint: 'Choose kuma.db, together with kuma.db-wal if it exists, or a JSON export of version 1. Only the settings are uploaded.',
+    hint: 'Choose kuma.db, together with kuma.db-wal if it exists, or a JSON export of version 1. A large database takes a while.',
     accept: '.db,.db-wal,.json',
     multiple: true,
     apprise: true,

@@ -1,31 +1,49 @@
-// Reduces a database or JSON export of Uptime Kuma to the JSON text that the seed converts. Heartbeats, users and API keys are not read.
-import { openDatabase } from './sqlite.js';
+// Turns a database or JSON export of Uptime Kuma into the JSON text that the seed converts.
+import { upload, withQuery } from '../lib/api.js';
 
 const MAX_EXPORT_BYTES = 32 * 2 ** 20;
-const TABLES = [
-  'monitor', 'notification', 'monitor_notification', 'tag', 'monitor_tag', 'maintenance', 'monitor_maintenance',
-  'maintenance_status_page', 'status_page', 'status_page_cname', 'group', 'monitor_group', 'incident', 'setting',
-];
-
-/** The other settings include the key that signs sessions. */
-const SETTINGS = ['serverTimezone', 'tlsExpiryNotifyDays'];
 
 /**
- * @param {Blob} file
- * @param {Blob | undefined} wal
+ * The settings of each uploaded database, so that the import after a preview needs no second upload. Choosing files creates new objects.
+ * @type {WeakMap<File, { name: string, text: string }>}
  */
-export async function readDatabase(file, wal) {
-  const { usesWal, readTable } = await openDatabase(file, wal);
+const uploaded = new WeakMap();
 
-  /** @type {Record<string, object>} */
-  const tables = {};
-  for (const [, type, name, , rootPage, sql] of await readTable(1)) {
-    if (type === 'table' && typeof name === 'string' && typeof rootPage === 'number' && TABLES.includes(name)) {
-      const rows = await readTable(rootPage);
-      tables[name] = { sql, rows: rows.filter(row => name !== 'setting' || SETTINGS.includes(String(row[2]))) };
-    }
+/**
+ * @param {File} file
+ * @param {File | undefined} wal
+ */
+async function uploadDatabase(file, wal) {
+  const url = withQuery('uploads/uptime-kuma', { name: file.name, wal_size: wal?.size });
+  const settings = uploaded.get(file) ?? await upload(url, new Blob(wal ? [wal, file] : [file])).catch(error => {
+    const hint = 'If Uptime Kuma is running, choose a copy of its files. If a proxy limits uploads, use clustermonitor import uptime-kuma.';
+    throw error.status === 0 || error.status === 413 ? new Error(`${file.name} could not be uploaded. ${hint}`, { cause: error }) : error;
+  });
+  uploaded.set(file, settings);
+  return settings;
+}
+
+/**
+ * Removes the indentation and null values, which make up most of an export.
+ * @param {File} file
+ */
+async function readExport(file) {
+  const text = await readStart(file, MAX_EXPORT_BYTES);
+  try {
+    return { name: file.name, text: JSON.stringify(JSON.parse(text), (_, value) => value ?? undefined) ?? '' };
+  } catch (error) {
+    throw new Error(`${file.name} is not an SQLite database or a JSON export of up to 32 MiB.`, { cause: error });
   }
-  return JSON.stringify({ wal_missing: usesWal && !wal, tables });
+}
+
+/**
+ * @param {File} file
+ * @param {number} maxBytes
+ */
+function readStart(file, maxBytes) {
+  return file.slice(0, maxBytes).text().catch(error => {
+    throw new Error(`${file.name} has changed or cannot be read. Stop Uptime Kuma and copy the file again.`, { cause: error });
+  });
 }
 
 /** @param {File[]} files A database with its optional write-ahead log, or an export. */
@@ -34,17 +52,6 @@ export async function readKumaFiles(files) {
   if (!file || others.length > 0) {
     throw new Error('Choose kuma.db with its kuma.db-wal, or one JSON export.');
   }
-  try {
-    if (await file.slice(0, 16).text() === 'SQLite format 3\0') {
-      return [{ name: file.name, text: await readDatabase(file, files.find(({ name }) => name.endsWith('-wal'))) }];
-    }
-    const content = JSON.parse(await file.slice(0, MAX_EXPORT_BYTES).text());
-    return [{ name: file.name, text: JSON.stringify(content, (_, value) => value ?? undefined) ?? '' }];
-  } catch (error) {
-    if (error instanceof SyntaxError) {
-      throw new Error(`${file.name} is not an SQLite database or a JSON export of up to 32 MiB.`, { cause: error });
-    }
-    const problem = error instanceof RangeError ? `is damaged: ${error.message}` : 'has changed or cannot be read';
-    throw new Error(`${file.name} ${problem}. Stop Uptime Kuma and copy the file again.`, { cause: error });
-  }
+  const isDatabase = uploaded.has(file) || await readStart(file, 16) === 'SQLite format 3\0';
+  return [await (isDatabase ? uploadDatabase(file, files.find(({ name }) => name.endsWith('-wal'))) : readExport(file))];
 }

@@ -67,15 +67,33 @@ export async function getSessionState() {
  * @returns {Promise<{ json: any, headers: Headers }>}
  * @throws {ApiError}
  */
-export async function send(method, path, { body, headers = {}, signal, keepKeyOrder = false } = {}) {
+export function send(method, path, { body, headers = {}, signal, keepKeyOrder = false } = {}) {
   const timeout = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-  const response = await fetch(`api/v1/${path}`, {
+  return fetchJson(`api/v1/${path}`, {
     method,
-    redirect: 'manual',
     headers: body === undefined ? headers : { ...headers, 'Content-Type': 'application/json' },
     body: body === undefined ? undefined : JSON.stringify(body, replaceMap),
     signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
-  }).catch(() => {
+  }, { signal, keepKeyOrder });
+}
+
+/**
+ * Posts a large file without a timeout, and returns the parsed response.
+ * @param {string} url
+ * @param {Blob} body
+ * @throws {ApiError}
+ */
+export async function upload(url, body) {
+  return (await fetchJson(url, { method: 'POST', body })).json;
+}
+
+/**
+ * @param {string} url
+ * @param {RequestInit} init
+ * @param {Pick<RequestOptions, 'signal' | 'keepKeyOrder'>} [options]
+ */
+async function fetchJson(url, init, { signal, keepKeyOrder = false } = {}) {
+  const response = await fetch(url, { ...init, redirect: 'manual' }).catch(() => {
     signal?.throwIfAborted();
     throw new ApiError('The seed did not respond. Check the connection and try again.', 0);
   });
