@@ -9,6 +9,7 @@ set -euo pipefail
 
 # The last commit of the previous release.
 previous_release=f3474b97
+oldest_agent_release=52831d278 # 0.5.0
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck source=.ci/lib/report.sh
@@ -28,13 +29,14 @@ install_release_tools() {
     mmdebstrap qemu-user-static qemu-system-x86 openssh-client
 }
 
-# The build is self-contained, so that the previous release runs on its own version of .NET. Only the current SDK is installed.
-build_previous_release() {
-  git clone -q "$root" "$scratch/previous" &&
-    git -C "$scratch/previous" checkout -q "$previous_release" &&
-    cp "$root/global.json" "$scratch/previous/" &&
-    dotnet build "$scratch/previous/Seed" -c Release --use-current-runtime --self-contained \
-      -p:AppendRuntimeIdentifierToOutputPath=false -p:TreatWarningsAsErrors=false --nologo -v q
+# The builds are self-contained, so that each release runs on its own version of .NET. Only the current SDK is installed.
+build_earlier_release() {
+  local clone=$scratch/$1 project
+  git clone -q "$root" "$clone" && git -C "$clone" checkout -q "$1" && cp "$root/global.json" "$clone/" || return 1
+  for project in Seed NodeAgent; do
+    dotnet build "$clone/$project" -c Release --use-current-runtime --self-contained \
+      -p:AppendRuntimeIdentifierToOutputPath=false -p:TreatWarningsAsErrors=false --nologo -v q || return 1
+  done
 }
 
 verify_checksums() { (cd "$packages" && sha256sum --check --quiet SHA256SUMS); }
@@ -51,8 +53,10 @@ stage_fleet() { check 'an autoscaled fleet and the provisioning recipes' env PAC
 stage_install() { check 'the install command' env PACKAGES="$packages" tests/install-command.sh; }
 
 stage_upgrade() {
-  check "the previous release, $previous_release" build_previous_release
-  check 'the upgrade on SQLite and PostgreSQL' env PACKAGES="$packages" tests/upgrade.py "$scratch/previous"
+  check "the previous release, $previous_release" build_earlier_release "$previous_release"
+  check "the release of the oldest supported agent, $oldest_agent_release" build_earlier_release "$oldest_agent_release"
+  check 'the upgrade on SQLite and PostgreSQL' \
+    env PACKAGES="$packages" tests/upgrade.py "$scratch/$previous_release" "$scratch/$oldest_agent_release"
 }
 
 stage_windows() {
