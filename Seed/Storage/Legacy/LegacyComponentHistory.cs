@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Storage.Legacy;
 
 /// <summary>
 /// Reads the status page history in <c>DATA/seed/services.json</c>, written by versions that kept only one month of availability history.
-/// The file is never modified. Remove this type 90 days after the last upgrade from those versions.
+/// The file is never modified.
 /// </summary>
 /// <param name="UntilMs">The end of the legacy history, in Unix milliseconds.</param>
 internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<string, ComponentHistory> Components)
@@ -72,11 +72,21 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
         {
             component.GetProperty("spells").EnumerateArray().Select(period => new ComponentPeriod
             {
-                State = Enum.Parse<ComponentState>(period.GetProperty("state").GetString()!),
+                State = ParseState(period.GetProperty("state").GetString()),
                 FromMs = GetInt64(period, "from_ms"),
                 ToMs = GetInt64(period, "to_ms"),
             }),
         },
+    };
+
+    private static ComponentState ParseState(string? name) => name switch
+    {
+        "Works" => ComponentState.Operational,
+        "Unknown" => ComponentState.Unknown,
+        "Maintenance" => ComponentState.Maintenance,
+        "Limited" => ComponentState.Degraded,
+        "Down" => ComponentState.Down,
+        _ => throw new JsonException($"unknown state \"{name}\""),
     };
 
     private static long GetInt64(JsonElement json, string name) => json.GetProperty(name).GetInt64();
