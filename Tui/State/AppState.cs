@@ -424,10 +424,10 @@ internal sealed class AppState
 
     public IView GetView(string name) => Views.First(v => v.Name == name);
 
-    /// <summary>Sets the command's <c>who</c> field, if it has one, to the current user.</summary>
+    /// <summary>Sets the command's <c>user</c> field, if it has one, to the current user.</summary>
     public IMessage WithUser(IMessage command)
     {
-        command.Descriptor.FindFieldByName("who")?.Accessor.SetValue(command, User);
+        command.Descriptor.FindFieldByName("user")?.Accessor.SetValue(command, User);
         return command;
     }
 

@@ -320,7 +320,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         Receive<WorkloadsQuery>(query => query.Kind == WorkloadKind.WorkloadApplications, _ => Sender.Tell(CreateApplications()));
         Receive<WorkloadsQuery>(query => query.Kind == WorkloadKind.WorkloadKubernetes, _ => Sender.Tell(WorkloadList.Parser.ParseJson("""
             { "timeMs": 1766094540123, "total": 1, "namespaces": ["shop"], "workloads": [{
-              "node": "web-1", "name": "cart", "state": "unavailable", "inTrouble": true, "output": "ImagePullBackOff",
+              "node": "web-1", "name": "cart", "state": "unavailable", "hasProblem": true, "output": "ImagePullBackOff",
               "kubernetes": { "application": "cluster", "namespace": "shop", "kind": "Deployment", "desired": 2 } }] }
             """)));
         ReplyTo<WorkloadsQuery>(new WorkloadList
