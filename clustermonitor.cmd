@@ -20,10 +20,10 @@ if %errorlevel% neq 0 goto failed
 move /y "%cm_output%\.building" "%cm_output%\.built" >nul
 
 :run
-rem For hints that name the command. PowerShell does not search the current directory.
+rem Makes the dashboard the default command, and is used in hints. PowerShell does not search the current directory.
 set "CLUSTERMONITOR_LAUNCHER=%~f0"
 if /i "%CD%\"=="%~dp0" set "CLUSTERMONITOR_LAUNCHER=.\clustermonitor"
-dotnet "%cm_output%\Seed.dll" --unified-cli %*
+dotnet "%cm_output%\Seed.dll" %*
 exit /b %errorlevel%
 
 :no_sdk

@@ -4,7 +4,7 @@ using System.Reflection;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>The process environment of a program, abstracted so that tests can substitute it.</summary>
-/// <param name="Name">The program name: <c>clustermonitor</c>, <c>Seed</c>, <c>NodeAgent</c> or <c>Tui</c>.</param>
+/// <param name="Name">The program name, which is the prefix of error messages.</param>
 /// <param name="Out">The writer for command output.</param>
 /// <param name="Error">The writer for logs and errors.</param>
 public sealed record ProgramContext(
@@ -33,11 +33,6 @@ public sealed record ProgramContext(
 
     /// <summary>Gets the 10-character hash of the commit that the program was built from, or an empty string if it is unknown.</summary>
     public static string Commit { get; } = AppContext.GetData("ClusterMonitor.Commit") as string ?? "";
-
-    public bool IsUnifiedCli => Name == UnifiedCli.Name;
-
-    /// <summary>Gets the package name of the program, such as <c>clustermonitor-seed</c>.</summary>
-    public string PackageName => $"clustermonitor-{(Name == "NodeAgent" ? "agent" : Name.ToLowerInvariant())}";
 
     public static ProgramContext FromCurrentProcess(string name, TimeProvider time, Random random)
     {

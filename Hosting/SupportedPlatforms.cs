@@ -13,7 +13,7 @@ public static class SupportedPlatforms
         }
 
         error.WriteLine(
-            $"{UnifiedCli.Name}: this operating system is not supported; run ClusterMonitor on Linux or Windows, for example in a virtual "
+            $"{CliProgram.Name}: this operating system is not supported; run ClusterMonitor on Linux or Windows, for example in a virtual "
                 + "machine, and use its web UI or SSH from this computer");
         return false;
     }

@@ -15,8 +15,7 @@ Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", "1");
 SystemTrustStore.Disable();
 
-var name = UnifiedCli.IsRequested(ref args, Environment.ProcessPath) ? UnifiedCli.Name : "NodeAgent";
-var context = ProgramContext.FromCurrentProcess(name, TimeProvider.System, new Random());
-args = JobCommand.NormalizeArguments(context, args);
+var context = ProgramContext.FromCurrentProcess(CliProgram.Name, TimeProvider.System, new Random());
+args = JobCommand.NormalizeArguments(context, args, acceptsShortForm: true);
 return await (OperatingSystem.IsWindows() ? WindowsProgram.RunAsync(context, args) : AgentCommand.Build(context).RunAsync(args))
     .ConfigureAwait(false);

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent;
 
 /// <summary>
 /// The entry point on Windows. Administrators use the system-wide agent, and other users get a per-user agent. After an administrator joins
-/// a cluster, the Windows service runs the agent if it is installed. On Linux, packaging/command.sh provides the same behavior.
+/// a cluster, the Windows service runs the agent if it is installed. On Linux, packaging/launcher.sh provides the same behavior.
 /// </summary>
 [SupportedOSPlatform("windows")]
 internal static class WindowsProgram
@@ -27,9 +27,9 @@ internal static class WindowsProgram
         }
     }
 
-    /// <summary>Determines whether the arguments are a <c>join</c> command for the system-wide agent.</summary>
+    /// <summary>Determines whether the arguments are an <c>agent join</c> command for the system-wide agent.</summary>
     internal static bool ShouldStartService(string[] args) =>
-        args is ["join", [not '-', ..], ..] or ["agent", "join", [not '-', ..], ..]
+        args is ["agent", "join", [not '-', ..], ..]
         && !args.Any(a => a.Split('=')[0] is "--no-run" or "--data" or "--config" or "--help" or "-h" or "-?");
 
     private static async Task<int> RunCoreAsync(ProgramContext context, string[] args)
@@ -46,7 +46,7 @@ internal static class WindowsProgram
             {
                 WindowsPermissions.EnsureTrustedOwner(dataDirectory);
             }
-            catch (UserError e) when (args is ["job", ..] or ["agent", "job", ..])
+            catch (UserError e) when (args is ["agent", "job", ..])
             {
                 // The job's command must always run. The directory is untrusted, so continue without its settings.
                 context.WriteError(e.Message);
@@ -57,7 +57,8 @@ internal static class WindowsProgram
         context = context with { Environment = AddDefaultPaths(context.Environment, dataDirectory) };
         if (isService)
         {
-            return WindowsServiceHost.Run(check, "agent.log", context, hosted => AgentCommand.Build(hosted).RunAsync(args[1..]));
+            string[] serviceArgs = ["agent", "run", .. args[1..]];
+            return WindowsServiceHost.Run(check, "agent.log", context, hosted => AgentCommand.Build(hosted).RunAsync(serviceArgs));
         }
 
         if (!isSystemWide || !ShouldStartService(args) || !check.IsInstalled)

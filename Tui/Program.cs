@@ -1,7 +1,6 @@
 using ClusterMonitor.Client;
 using ClusterMonitor.Hosting.Links;
 using ClusterMonitor.Tui.Commands;
-using ClusterMonitor.Tui.Commands.Unified;
 
 if (!SupportedPlatforms.Check(Console.Error))
 {
@@ -11,7 +10,7 @@ if (!SupportedPlatforms.Check(Console.Error))
 // Run socket completions inline to avoid a thread switch per read. The runtime only exposes this setting as an environment variable.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 SystemTrustStore.Disable();
-var context = ProgramContext.FromCurrentProcess("Tui", TimeProvider.System, new Random());
+var context = ProgramContext.FromCurrentProcess(CliProgram.Name, TimeProvider.System, new Random());
 if (OperatingSystem.IsWindows())
 {
     context = WindowsEnvironment.Apply(context);
@@ -21,5 +20,4 @@ else
     context = PosixTimeZone.Apply(context);
 }
 
-var runner = UnifiedCli.IsRequested(ref args, Environment.ProcessPath) ? ClientCommands.Build(context) : TuiCommand.Build(context);
-return await runner.RunAsync(args).ConfigureAwait(false);
+return await ClientCommands.Build(context).RunAsync(args).ConfigureAwait(false);

@@ -54,7 +54,7 @@ def compare_memory(cluster: Cluster, outputs: dict[str, str]) -> None:
         name: cluster.start(os.path.join(output, "programs", "NodeAgent", "NodeAgent"), *options, "--name", f"agent-{number}")
         for number, (name, output) in enumerate(outputs.items())
     }
-    list_nodes = [os.path.join(ASSEMBLIES, "Seed"), "--unified-cli", "node", "list", "--json", *options]
+    list_nodes = [os.path.join(ASSEMBLIES, "Seed"), "node", "list", "--json", *options]
     until(
         "the agents to be up",
         lambda: subprocess.run(list_nodes, capture_output=True, text=True, check=False).stdout.count('"state":"up"') == len(agents),

@@ -118,7 +118,7 @@ def main():
                                 "--name", "c%d" % number, "tiny:1", "/bin/sleep", "3600"], check=True, stdout=subprocess.DEVNULL)
             c.start(*engine, "system", "service", "--time", "0", f"unix://{run}/podman/podman.sock")
             time.sleep(2 * SETTLED)
-            print("with %d containers, of which %d have columns:" % (containers, c.tui("top", "container.cpu.time", "--since", "10s", "-k", "1000").stdout.count("a0")))
+            print("with %d containers, of which %d have columns:" % (containers, c.tui("metric", "top", "container.cpu.time", "--since", "10s", "-k", "1000").stdout.count("a0")))
             return measure_growth(measured, seconds, MAX_CONTAINER_GROWTH) and passed
         finally:
             # The engine's folder cannot be removed while its API service is running.

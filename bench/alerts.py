@@ -5,7 +5,7 @@ usage: bench/alerts.py together|kills|many|replay [--rounds N] [--no-publish | -
   together  three agents killed at once, and a process missing on three nodes: one page each
   kills     a seed killed -9 about the time when an alert fires and its page is sent, 20 times: one page and one end after each
   many      a rule that matches everything, on 1,000 nodes: one page, and the seed goes on showing what is live
-  replay    Seed rules test over 24 h of 1,000 nodes. [--folder DIR] keeps the day that was made, which takes some minutes, for the next time
+  replay    `rule test` over 24 h of 1,000 nodes. [--folder DIR] keeps the day that was made, which takes some minutes, for the next time
 
 Exit code 1 when something did not hold.
 """
@@ -148,7 +148,7 @@ def play_many():
         pages = [p for p in c.pages()[before:] if "everything" in p[2]]
         status = c.status()
         late = [time.time() - parsed(n["last_sample"]) for n in status["nodes"] if n["last_sample"]]
-        r = c.tui("alerts", "--json")
+        r = c.tui("alert", "list", "--json")
         print("%s after %.1f s, pages: %d; %d alerts listed; live samples at most %.1f s old; %.2f cores, %d MiB; load average %.1f" % (
             pages[0][2], paged, len(pages), len(r.stdout.splitlines()), max(late), (cpu_seconds(seed.pid) - cpu) / (time.time() - began), rss_mib(seed.pid), os.getloadavg()[0]))
         return len(pages) == 1 and max(late) < 5
@@ -207,7 +207,7 @@ def play_replay():
         held = True
         for rule in ("filesystem-nearly-full", "cpu-sustained", "interface-errors", "filesystem-full-soon", "node-unreachable"):
             began = time.time()
-            r = subprocess.run([program("Seed"), "rules", "test", rule, "--since", "24h", "--data", c.data], capture_output=True, text=True)
+            r = subprocess.run([program("Seed"), "rule", "test", rule, "--since", "24h", "--data", c.data], capture_output=True, text=True)
             took = time.time() - began
             held &= r.returncode == 0 and took < 10
             print("%-24s %5.1f s  %s%s" % (rule, took, r.stdout.strip().split("\n")[-1], r.stderr.strip()), flush=True)

@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-from cluster import ROOT, Cluster, until
+from cluster import ROOT, Cluster, program, until
 from rival_queries import Server
 
 BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks")
@@ -45,7 +45,7 @@ def start_fleet(cluster: Cluster, nodes: int) -> None:
 def save_board(cluster: Cluster) -> None:
     """Store the board as `benchmark`."""
     panels = [{"title": f"Panel {index}", "type": kind, "width": 8, "query": query} for index, (kind, query) in enumerate(PANELS)]
-    command = [cluster.seed_program, "--unified-cli", "config", "set", "boards", "benchmark", "-"]
+    command = [program("Tui"), "config", "set", "boards", "benchmark", "-"]
     command += ["--seed", f"{cluster.host}:{cluster.port}", "--data", cluster.data]
     subprocess.run(command, input=json.dumps({"panels": panels}), text=True, check=True, stdout=sys.stderr)
 

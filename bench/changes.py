@@ -28,7 +28,7 @@ from pathlib import Path
 from statistics import fmean, median
 from typing import NamedTuple
 
-from cluster import ROOT, Cluster, free_port, percentile, program, publish, until
+from cluster import ROOT, Cluster, free_port, percentile, publish, until
 
 BASELINE_ROWS = 240
 MIN_BASELINE_ROWS = 30
@@ -165,7 +165,7 @@ def measure_http(template: Path, nodes: int) -> None:
             database.executescript(COPY_HISTORY)
             last_archived_hour = database.execute("SELECT max(start_ms) / 1000 FROM template.history_row WHERE tier = 1").fetchone()[0]
         start_fleet(cluster, config, nodes)
-        token = subprocess.check_output([program("Seed"), "web", "token", "bench", "--data", cluster.data], text=True).strip()
+        token = cluster.api_token()
         at = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(last_archived_hour + (60 + 65) * 60))
         request = urllib.request.Request(
             f"http://127.0.0.1:{port}/api/v1/nodes/target/changes?at={at}", headers={"Authorization": f"Bearer {token}"})

@@ -149,12 +149,23 @@ class Cluster:
 
     def token(self):
         """What a machine needs to join: the options of the line that is printed for it."""
-        return subprocess.run([program("Seed"), "token", "create", "--data", self.data, "--port", str(self.port)],
-                              capture_output=True, text=True, check=True).stdout.split()[3:]
+        return self.answer("join-token", "create").split()[-2:]
+
+    def api_token(self, *options: str) -> str:
+        """Returns the secret of a new API token."""
+        return self.answer("token", "create", f"bench-{time.time_ns()}", *options).strip()
+
+    def answer(self, *arguments: str) -> str:
+        """Returns the output of a command, once the seed is running."""
+        until("the seed to answer", self.status, 600, 0.5)
+        result = self.tui(*arguments)
+        if result.returncode:
+            raise RuntimeError(result.stderr)
+        return str(result.stdout)
 
     def joined(self, name, token, prefix=()):
         """An agent as on another machine: it joins, and has a data folder of its own."""
-        return self.start(program("NodeAgent"), "join", "%s:%d" % (self.host, self.port), *token, "--data", os.path.join(self.dir, name), "--name", name,
+        return self.start(program("NodeAgent"), "agent", "join", "%s:%d" % (self.host, self.port), *token, "--data", os.path.join(self.dir, name), "--name", name,
                           prefix=prefix, log=name + ".log")
 
     def load(self, *options, prefix=()):
@@ -164,16 +175,9 @@ class Cluster:
         return subprocess.run(self.prefix + [program("Tui"), *arguments, "--seed", "%s:%d" % (self.host, self.port), "--data", self.data],
                               capture_output=True, text=True, timeout=timeout)
 
-    def start_feed(self):
-        """A program that goes on telling the fleet, a line of JSON each time."""
-        p = subprocess.Popen(self.prefix + [program("Tui"), "status", "--json", "--follow", "--seed", "%s:%d" % (self.host, self.port), "--data", self.data],
-                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        self.started.append(p)
-        return p
-
     def status(self):
-        r = self.tui("status", "--json")
-        return json.loads(r.stdout) if r.returncode == 0 else None
+        r = self.tui("node", "list", "--json")
+        return {"nodes": [json.loads(line) for line in r.stdout.splitlines()]} if r.returncode == 0 else None
 
     def states(self):
         s = self.status()
@@ -185,5 +189,5 @@ class Cluster:
             yield from db.execute("SELECT persistence_id, message FROM journal WHERE persistence_id LIKE 'node-%' AND manifest = 'j8' ORDER BY ordering")
 
     def events(self):
-        r = self.tui("events", "--json", "--since", "1h")
+        r = self.tui("event", "list", "--json", "--since", "1h")
         return [json.loads(l) for l in r.stdout.splitlines()] if r.returncode == 0 else []

@@ -2,7 +2,7 @@
 """How soon a lost agent is seen: kill -9, clean stop, SIGSTOP, a forgiven pause, and dropped packets.
 
 usage: bench/detection.py [--rounds 5] [--no-publish]
-The times are those of the seed's own events (`Tui events --json`), less the moment of the fault; same clock, same machine.
+The times are those of the seed's own events (`clustermonitor event list --json`), less the moment of the fault; same clock, same machine.
 Dropped packets need root and iproute2 (a network namespace of their own); without them that row says so.
 """
 import calendar

@@ -82,7 +82,7 @@ def boot_machine(cluster: Cluster) -> Callable[[str], object]:
 
     run(PREPARE_MACHINE)
     token = cluster.token()
-    run(f"setpriv --reuid clustermonitor --regid clustermonitor --clear-groups {AGENT} join 127.0.0.1:{cluster.port} "
+    run(f"setpriv --reuid clustermonitor --regid clustermonitor --clear-groups {AGENT} agent join 127.0.0.1:{cluster.port} "
         f"--token {token[token.index('--token') + 1]} --name machine --data /var/lib/clustermonitor --no-run\n"
         "systemctl start clustermonitor-agent")
     return run
@@ -120,7 +120,7 @@ def check(cluster: Cluster, title: str, node: str, stage: Callable[[], object], 
     end = time.time()
     time.sleep(5 - end % 5)
     summary = json.loads(subprocess.check_output([
-        program("Seed"), "--unified-cli", "node", "changes", node, "--json", "--data", cluster.data,
+        program("Seed"), "node", "changes", node, "--json", "--data", cluster.data,
         "--at", time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(end)), "--window", f"{end - start + 1:.0f}s"]))["summary"]
     passed = all(any(text in line for line in summary[:3]) for text in expected)
     print("PASS" if passed else "FAIL", title, *(f"\n     {line}" for line in summary), flush=True)

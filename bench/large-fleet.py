@@ -316,7 +316,7 @@ class Run:
 
     def verify_states(self) -> list[str]:
         """Return the events that report a running node as failed."""
-        result = self.cluster.tui("events", "--json", "--since", "1d", timeout=300)
+        result = self.cluster.tui("event", "list", "--json", "--since", "1d", timeout=300)
         result.check_returncode()
         events = [json.loads(line) for line in result.stdout.splitlines()]
         print(f"events: {dict(collections.Counter(event.get('to', 'other') for event in events))}", flush=True)
@@ -347,7 +347,7 @@ class Run:
         durations = []
         for _ in range(LIST_RUNS):
             began = time.monotonic()
-            self.cluster.tui("--unified-cli", "node", "list", timeout=300).check_returncode()
+            self.cluster.tui("node", "list", timeout=300).check_returncode()
             durations.append(time.monotonic() - began)
         print(f"node list: median {percentile(durations, 50):.1f} s, slowest {max(durations):.1f} s", flush=True)
 

@@ -3,7 +3,6 @@
 import contextlib
 import glob
 import os
-import subprocess
 from collections.abc import Iterator
 
 from cluster import Cluster, free_port
@@ -40,14 +39,13 @@ def start_limited_seed(cluster: Cluster, group: str, *options: str, cores: int =
     """Start the seed in the control group, with none of its files cached. If a number of cores is given, the seed sees only those."""
     port = free_port()
     os.environ["MONITOR_SEED_WEB_PORT"] = str(port)
-    command = [cluster.seed_program, "web", "token", "benchmark", "--data", cluster.data]
-    token = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
     evict_from_page_cache(os.path.join(os.path.dirname(cluster.seed_program), "*"))
     evict_from_page_cache(os.path.join(cluster.data, "seed", "*"))
     cluster.prefix = ["sh", "-c", f'echo $$ >{group}/cgroup.procs && exec "$@"', "sh"]
     if cores:
         cluster.prefix += ["taskset", "--cpu-list", ",".join(str(core) for core in sorted(os.sched_getaffinity(0))[:cores])]
-    seed = Server("ClusterMonitor", cluster.start_seed(*options).pid, port, "/prometheus", {"Authorization": f"Bearer {token}"})
+    process = cluster.start_seed(*options)
     cluster.prefix = []
+    seed = Server("ClusterMonitor", process.pid, port, "/prometheus", {"Authorization": f"Bearer {cluster.api_token()}"})
     seed.wait("/prometheus/api/v1/labels")
     return seed

@@ -12,7 +12,6 @@ import json
 import math
 import os
 import re
-import subprocess
 import sys
 import time
 import urllib.parse
@@ -21,7 +20,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from cluster import ROOT, Cluster, free_port, program, publish, until
+from cluster import ROOT, Cluster, free_port, publish, until
 
 NODE = "bench"
 WINDOW = "60s"
@@ -79,8 +78,7 @@ def start(cluster: Cluster) -> tuple[Api, Api]:
     )
     os.environ["MONITOR_SEED_WEB_PORT"] = web.split(":")[1]
     cluster.seed("--no-agent")
-    command = [program("Seed"), "web", "token", "benchmark", "--data", cluster.data]
-    token = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+    token = cluster.api_token()
     theirs = Api(f"http://{prometheus}", "node")
     until("Prometheus to scrape node_exporter", theirs.is_ready, timeout=60, every=0.5)
     cluster.agent(NODE, "--config", str(folder / "agent.conf"))

@@ -92,7 +92,7 @@ def list_api_routes(seed: Server) -> list[str]:
 def run_command(cluster: Cluster, command: str) -> None:
     """Run a command of `clustermonitor`."""
     address = ["--seed", f"{cluster.host}:{cluster.port}", "--data", cluster.data]
-    subprocess.run([program("Seed"), "--unified-cli", *command.split(), *address], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([program("Seed"), *command.split(), *address], check=True, stdout=subprocess.DEVNULL)
 
 
 def list_steps(cluster: Cluster, seed: Server) -> dict[str, Callable[[], object]]:
@@ -126,7 +126,7 @@ def measure(seed_program: str, nodes: int) -> dict[str, float]:
         log = Path(cluster.dir, "heap.log")
         hook = os.path.join(BENCHMARKS, "bin", "Release", "net11.0", "Benchmarks.dll")
         cluster.seed_program = seed_program
-        cluster.seed("--no-agent")  # Creates the data folder, which the web token needs.
+        cluster.seed("--no-agent")  # Creates the data folder, so that the first start is not measured.
         cluster.end()
         cluster.prefix = ["env", f"DOTNET_STARTUP_HOOKS={hook}", f"BENCH_HEAP_LOG={log}"]
         seed = start_seed(cluster)

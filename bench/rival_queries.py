@@ -191,9 +191,8 @@ def start_seed(cluster: Cluster) -> Server:
     """Start the seed with its web server."""
     port = free_port()
     os.environ["MONITOR_SEED_WEB_PORT"] = str(port)
-    command = [cluster.seed_program, "web", "token", f"benchmark-{port}", "--data", cluster.data]
-    token = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
-    seed = Server("ClusterMonitor", cluster.seed("--no-agent").pid, port, "/prometheus", {"Authorization": f"Bearer {token}"})
+    process = cluster.seed("--no-agent")
+    seed = Server("ClusterMonitor", process.pid, port, "/prometheus", {"Authorization": f"Bearer {cluster.api_token()}"})
     seed.wait("/prometheus/api/v1/labels")
     return seed
 

@@ -125,7 +125,7 @@ def cluster_monitor(cluster: Cluster, recording: str, nodes: int, seconds: int, 
     port = free_port()
     os.environ["MONITOR_SEED_WEB_PORT"] = str(port)
     seed, started, cpu = cluster.seed("--no-agent"), time.monotonic(), []
-    token = subprocess.run([built_program("Seed"), "web", "token", "benchmark", "--data", cluster.data], check=True, capture_output=True, text=True).stdout.strip()
+    token = cluster.api_token()
     with contextlib.closing(sqlite3.connect("file:%s?mode=ro" % os.path.join(cluster.data, "seed", "journal.db"), uri=True)) as db:
         def scalar(sql: str) -> int:
             return db.execute(sql).fetchone()[0] or 0

@@ -114,7 +114,7 @@ def save_dashboard(cluster: Cluster, page: Page) -> None:
     tmux(
         "set-option", "-g", "window-style", f"bg={BACKGROUND}", ";",
         "new-session", "-d", "-x", str(COLUMNS), "-y", str(ROWS), "env", "-u", "NO_COLOR", "LANG=C.UTF-8", "COLORTERM=truecolor",
-        "MONITOR_DASHBOARD_REMEMBER=off", program("Seed"), "--unified-cli", "--data", cluster.data)
+        "MONITOR_DASHBOARD_REMEMBER=off", program("Seed"), "dashboard", "--data", cluster.data)
     try:
         capture("dashboard", r"mon-1 +up\D+1?\d%")
         tmux("send-keys", ":node web-0001", "Enter", ":zoom 1h", "Enter")
@@ -128,7 +128,7 @@ def main() -> None:
     publish("Seed", "Tui", "Load")
     with Cluster() as cluster:
         def run(*arguments: str) -> str:
-            command = [program("Seed"), "--unified-cli", *arguments, "--data", cluster.data]
+            command = [program("Seed"), *arguments, "--data", cluster.data]
             return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
 
         port = free_port()

@@ -24,7 +24,7 @@ SHOWN_METRICS = ("system.cpu.utilization", "system.memory.utilization", "system.
 
 
 def run_cli(cluster: Cluster, *arguments: str) -> str:
-    command = [program("Seed"), "--unified-cli", *arguments, "--data", cluster.data]
+    command = [program("Seed"), *arguments, "--data", cluster.data]
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout
 
 
@@ -80,7 +80,7 @@ def main() -> int:
         config = Path(cluster.dir, "seed.conf")
         config.write_text(f"monitor.seed.web.port = {web_port}\n")
         cluster.seed("--config", str(config))
-        token = subprocess.check_output([program("Seed"), "web", "token", "bench", "--data", cluster.data], text=True).strip()
+        token = cluster.api_token()
         until("the embedded agent", lambda: "up" in cluster.states().values())
         for index, recording in enumerate(recordings):
             name = f"device-{index}"

@@ -28,7 +28,7 @@ fi
 echo 'packing the agent'
 find "$work/programs" \( -name '*.xml' -o -name '*.dbg' \) -delete
 cp "$here"/hocon/*.conf "$work/hocon/"
-cp "$here"/packaging/{install.sh,copy-docs.sh,command.sh,launcher.sh,service.sh,agent.conf} "$work/packaging/"
+cp "$here"/packaging/{install.sh,copy-docs.sh,job.sh,launcher.sh,agent.conf} "$work/packaging/"
 cp "$here"/packaging/clustermonitor-{agent,helper}* "$work/packaging/"
 cp "$here/LICENSE" "$work/"
 bash "$here/packaging/copy-docs.sh" "$work/docs" --no-images

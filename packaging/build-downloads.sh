@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the files of a release: packages, archives, tools, Windows installers, a compose file and their checksums.
+# Builds the files of a release: packages, archives, the tool, Windows installers, a compose file and their checksums.
 #
 # usage: packaging/build-downloads.sh TAG IMAGE DIR
 #

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Makes what people install: Debian packages, and an archive with install.sh for other systems, which need no .NET on the machine; and tools
+# Makes what people install: Debian packages, and an archive with install.sh for other systems, which need no .NET on the machine; and a tool
 # for those who have it.
 #
 # usage: packaging/build.sh [--out DIR] [--arch amd64|arm64]… [--only seed|agent|tui|windows|windows-seed]… [--programs DIR] [-- OPTION…]
 #
 #   --out       where the files go                                              default artifacts/packages
 #   --arch      the processor; may be repeated                                  default both
-#   --only      one program, as a package alone; may be repeated                default all three, archive and tools
+#   --only      one program, as a package alone; may be repeated                default all three, archive and tool
 #               windows: the agent's installer and archive for Windows, which are made by this option only
 #               windows-seed: the same for the seed, which includes the Linux agent for each --arch
 #   --programs  take published programs from DIR/ARCH/{Seed,NodeAgent,Tui} if they are there; what is published is left there
@@ -169,7 +169,6 @@ debian() {
     mv "$root/usr/lib/clustermonitor/$program/cli/clustermonitor.1" "$root/usr/share/man/man1/clustermonitor.$part.1"
     gzip -9n "$root"/usr/share/man/man1/*
     mv "$root/usr/share/zsh/site-functions" "$root/usr/share/zsh/vendor-completions"
-    ln -sfn "$package" "$root/usr/bin/$program"
     rm -r "${root:?}/var"
     mkdir -p "$root/usr/share/$package" "$root/DEBIAN"
     mv "$root/usr/share/doc/clustermonitor" "$root/usr/share/doc/$package"
@@ -217,7 +216,7 @@ archive() {
     done
     cp "$here"/hocon/*.conf "$root/hocon/"
     "$here/packaging/copy-docs.sh" "$root/docs"
-    cp "$here"/packaging/{install.sh,copy-docs.sh,command.sh,launcher.sh,service.sh,*.conf,*.service,*.socket} "$root/packaging/"
+    cp "$here"/packaging/{install.sh,copy-docs.sh,job.sh,launcher.sh,*.conf,*.service,*.socket} "$root/packaging/"
     cp "$here/LICENSE" "$root/"
     step "pack the archive for $1"
     # With one thread xz makes other bytes than with several.
@@ -225,11 +224,11 @@ archive() {
     echo "$out/$name.tar.xz"
 }
 
-# tool NAME PROJECT [OPTION…]: dotnet tool install --global ClusterMonitor.NAME --add-source DIR
+# tool: dotnet tool install --global ClusterMonitor.Cli --add-source DIR
 tool() {
-    step "pack the tool $1"
-    dotnet pack "$here/$2" -c Release -p:PackAsTool=true -p:ContinuousIntegrationBuild=true -o "$out" -v q --nologo "${@:3}"
-    echo "$out/ClusterMonitor.$1.$release.nupkg"
+    step "pack the tool"
+    dotnet pack "$here/Seed" -c Release -p:PackAsTool=true -p:ContinuousIntegrationBuild=true -o "$out" -v q --nologo
+    echo "$out/ClusterMonitor.Cli.$release.nupkg"
 }
 
 # bundle_agent ARCH: adds the agent for this architecture to every seed, which delivers it to new hosts.
@@ -286,8 +285,5 @@ mapfile -t published < <(printf '%s\n' "$native" "${archs[@]}" | sort -u)
 together publish "${published[@]}"
 if [[ ${parts[*]} == *seed* ]]; then together bundle_agent "${archs[@]}"; fi
 together package "${archs[@]}"
-if $whole; then
-    for part in "${parts[@]}"; do tool "$(program_of "$part")" "$(program_of "$part")"; done
-    tool Cli Seed "-p:CustomAfterDirectoryBuildTargets=$here/packaging/Tool.targets"
-fi
+if $whole; then tool; fi
 step "done: $out"

@@ -62,7 +62,7 @@ as_root true
 trap roll_back EXIT
 as_root bash "$here/packaging/install.sh" --only seed --programs "$programs" >/dev/null
 as_root tee $config <<<"$settings" >/dev/null
-"$programs/Seed/Seed" --unified-cli seed stop --data "$data"
+"$programs/Seed/Seed" seed stop --data "$data"
 as_owner "$data" tar --create --dereference --directory "$data" . | as_owner $state tar --extract --preserve-permissions --directory $state
 as_root chmod 0750 $state
 as_root systemctl --quiet enable --now $unit

@@ -73,17 +73,19 @@ remove_units() {
     local unit
     for unit; do is_masked "$unit" || rm -f "$root$units/$unit"; done
 }
-# help_files PART PROGRAM: where man page and completion lie, each with what the program is asked for it.
+# help_files PROGRAM: where man page and completion lie, each with what the program is asked for it.
 help_files() {
+    local shell
+    echo "$lib/$1/cli/clustermonitor.1 manual"
+    for shell in bash zsh fish; do echo "$lib/$1/cli/completion.$shell completion $shell"; done
+}
+# remove_program_names PART PROGRAM: before release 0.7.0, each program had commands, man pages and completion under both of its names.
+remove_program_names() {
     local name
     for name in "clustermonitor-$1" "$2"; do
-        echo "$prefix/share/man/man1/$name.1 manual"
-        echo "$prefix/share/bash-completion/completions/$name completion bash"
-        echo "$prefix/share/fish/vendor_completions.d/$name.fish completion fish"
+        rm -f "$root$bin/$name" "$root$prefix"/share/{man/man1/"$name.1",bash-completion/completions/"$name"}
+        rm -f "$root$prefix"/share/{fish/vendor_completions.d/"$name.fish",zsh/site-functions/"_$name"}
     done
-    echo "$prefix/share/zsh/site-functions/_clustermonitor-$1 completion zsh"
-    echo "$lib/$2/cli/clustermonitor.1 --unified-cli manual"
-    for name in bash zsh fish; do echo "$lib/$2/cli/completion.$name --unified-cli completion $name"; done
 }
 # Links the clustermonitor command, man page and completion to those of the largest installed program, or removes the links if there is
 # none. The Debian packages use update-alternatives instead.
@@ -239,9 +241,8 @@ if $uninstall; then
         if [[ $part == agent && -d $root$lib/$name ]]; then systemd stop clustermonitor-helper.socket || true; fi
         if [[ $part == agent ]]; then remove_units "${helper_units[@]}"; fi
         rm -f "$root$generators/clustermonitor-$part-generator"
-        rm -f "$root$bin/$name" "$root$bin/clustermonitor-$part"
+        remove_program_names "$part" "$name"
         for unit in $(units_of "$part"); do remove_units "$unit"; done
-        while read -r file _; do rm -f "$root$file"; done < <(help_files "$part" "$name")
         # The program is removed last, because a delivered agent contains this script and the unit files.
         rm -rf -- "$root$lib/$name"
     done
@@ -312,27 +313,22 @@ for c in "${commands[@]}"; do
     if [[ $part == seed ]]; then install_seed_helper; fi
     if [[ $part == agent ]]; then install_agent_helper; fi
     if $real && [[ $part == agent ]]; then install_uninstaller; fi
-    ln -sfn "$lib/$name/$name" "$root$bin/$name"
-    fill command.sh "$part" "$name" >"$root$bin/clustermonitor-$part"
     install -d "$root$lib/$name/cli"
     fill launcher.sh "$part" "$name" >"$root$lib/$name/cli/clustermonitor"
-    fill service.sh "$part" "$name" >"$root$lib/$name/cli/service.sh"
-    chmod 0755 "$root$bin/clustermonitor-$part" "$root$lib/$name/cli/clustermonitor"
-    chmod 0644 "$root$lib/$name/cli/service.sh"
-    # The same question is asked once.
-    declare -A answers=()
+    chmod 0755 "$root$lib/$name/cli/clustermonitor"
+    remove_program_names "$part" "$name"
+    if [[ $part == agent ]]; then
+        fill job.sh "$part" "$name" >"$root$bin/clustermonitor-agent"
+        chmod 0755 "$root$bin/clustermonitor-agent"
+        ln -s clustermonitor-agent "$root$bin/NodeAgent"
+    fi
     while read -r file arguments; do
-        mkdir -p "$(dirname "$root$file")"
         read -ra words <<<"$arguments"
-        if [[ -n ${answers[$arguments]:-} ]]; then
-            cp "${answers[$arguments]}" "$root$file"
-        elif "${help_from:-$programs}/$name/$name" "${words[@]}" >"$root$file"; then
-            answers[$arguments]=$root$file
-        else
+        if ! "${help_from:-$programs}/$name/$name" "${words[@]}" >"$root$file"; then
             echo "install.sh: $name does not run on this machine, so it has no $file" >&2
             rm "$root$file"
         fi
-    done < <(help_files "$part" "$name")
+    done < <(help_files "$name")
     if [[ ! -e $root$config/$part.conf ]]; then
         install -m 0644 "$here/packaging/$part.conf" "$root$config/$part.conf"
         # It may hold a password, such as that of a database.

@@ -1,8 +1,7 @@
 #!/bin/sh
 # The clustermonitor command. Seed implements every subcommand; NodeAgent and Tui implement a subset, but start faster.
+# The variables have the prefix cm_, because assigning to a variable that the user exported would change it for a job's command.
 set -eu
-# shellcheck source=packaging/service.sh
-. '@PREFIX@/lib/clustermonitor/@PROGRAM@/cli/service.sh'
 
 # Sets cm_noun and cm_verb to the first two arguments that are neither an option nor the value of one.
 parse_command() {
@@ -25,8 +24,8 @@ select_program() {
         # A machine can have some programs from packages and others from install.sh.
         for cm_prefix in '@PREFIX@' '@OTHER_PREFIX@'; do
             cm_part=${cm_candidate%:*} cm_program=$cm_prefix/lib/clustermonitor/${cm_candidate#*:}/${cm_candidate#*:}
-            # Releases without this file do not support --unified-cli.
-            if [ -x "${cm_program%/*}/cli/clustermonitor" ]; then return; fi
+            # Programs before release 0.7.0 parse other commands. They have either service.sh or no launcher.
+            if [ -x "${cm_program%/*}/cli/clustermonitor" ] && [ ! -e "${cm_program%/*}/cli/service.sh" ]; then return; fi
         done
     done
     echo 'clustermonitor: no program is installed in @PREFIX@/lib/clustermonitor; reinstall ClusterMonitor' >&2
@@ -47,19 +46,27 @@ case $cm_noun:$cm_help in
     dashboard:* | :false) select_program tui:Tui seed:Seed agent:NodeAgent ;;
     *) select_program seed:Seed tui:Tui agent:NodeAgent ;;
 esac
-set -- --unified-cli "$@"
+cm_config="@CONFIG@/$cm_part.conf"
 
-can_use_service || exec "$cm_program" "$@"
+# Without this variable, a seed or agent would start if no command is given. A job's command must not inherit it.
+if [ "$cm_noun $cm_verb" != 'agent job' ]; then export CLUSTERMONITOR_LAUNCHER=clustermonitor; fi
+
+# Only root and the service's group can read its state. MONITOR_CONFIG selects another config, or none if it is empty.
+if [ -n "${MONITOR_CONFIG+set}" ] || [ ! -r '@STATE@' ]; then exec "$cm_program" "$@"; fi
 case "$cm_part: $cm_noun $cm_verb" in
-    'agent: agent job' | 'seed: agent job') ;;
-    'agent: agent join' | 'seed: seed join') should_start_service "$@" || cm_verb='' ;;
-    # The seed's data directory belongs to its embedded agent.
-    'seed: agent join' | 'seed: agent run') exec "$cm_program" "$@" ;;
-    'agent: agent '* | 'seed: agent '*) cm_verb='' ;;
-    *)
-        # Unlike MONITOR_CONFIG, this variable does not take precedence over a login.
-        export CLUSTERMONITOR_SERVICE_CONFIG="@CONFIG@/$cm_part.conf"
-        exec "$cm_program" "$@"
+    # The job's command would inherit a variable, so pass an option. A later --config overrides it.
+    'agent: agent job' | 'seed: agent job') set -- --config "$cm_config" "$@" ;;
+    'agent: agent join' | 'seed: seed join')
+        export MONITOR_CONFIG="$cm_config"
+        if should_start_service "$@" && [ -d /run/systemd/system ]; then
+            "$cm_program" "$@" --no-run
+            exec systemctl enable --now "clustermonitor-$cm_part.service"
+        fi
         ;;
+    # The seed's data directory belongs to its embedded agent.
+    'seed: agent join' | 'seed: agent run') ;;
+    'agent: agent '* | 'seed: agent '*) export MONITOR_CONFIG="$cm_config" ;;
+    # Unlike MONITOR_CONFIG, this variable does not take precedence over a login.
+    *) export CLUSTERMONITOR_SERVICE_CONFIG="$cm_config" ;;
 esac
-exec_with_service_config "$cm_part" "$cm_verb" "$cm_program" "$@"
+exec "$cm_program" "$@"

@@ -46,7 +46,7 @@ stage_build() {
   check 'the downloads' packaging/build-downloads.sh "v$version" localhost/clustermonitor "$packages"
 }
 
-stage_packages() { check 'the packages, images, archive and tools' tests/packages.sh --packages "$packages"; }
+stage_packages() { check 'the packages, images, archive and tool' tests/packages.sh --packages "$packages"; }
 
 stage_fleet() { check 'an autoscaled fleet and the provisioning recipes' env PACKAGES="$packages" tests/fleet.sh; }
 

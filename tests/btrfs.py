@@ -37,7 +37,7 @@ def run(*command: str | Path) -> str:
 
 def sample() -> subprocess.CompletedProcess[str]:
     # Results from the helper arrive after the first sample.
-    command = ["setpriv", "--bounding-set=-all", "--inh-caps=-all", sys.argv[1], "sample", "--json", "--count", "4"]
+    command = ["setpriv", "--bounding-set=-all", "--inh-caps=-all", sys.argv[1], "agent", "sample", "--json", "--count", "4"]
     return subprocess.run(command, check=True, text=True, capture_output=True)
 
 

@@ -75,11 +75,11 @@ fi
 
 mounts+=("--bind-ro=$old:/old")
 
-both_up() { on seed Tui status --json >"$work/status"; states_are up; }
+both_up() { on seed clustermonitor node list --json >"$work/status"; states_are up; }
 
 states_are() { python3 -c '
 import json, sys
-states = {n["name"]: n["state"] for n in json.load(open(sys.argv[1]))["nodes"]}
+states = {n["name"]: n["state"] for n in map(json.loads, open(sys.argv[1]))}
 sys.exit(states != {"seed": "up", "agent": sys.argv[2]})' "$work/status" "$1"; }
 
 installed_seed() {
@@ -99,14 +99,14 @@ installed_agent() {
 
 joined() {
     local line
-    line=$(on seed Seed token create)
+    line=$(join_command agent)
     on agent sh -c "$line"
     on agent systemctl is-active clustermonitor-agent
     on agent systemctl is-enabled clustermonitor-agent
 }
 
 shown() {
-    on seed Tui frame --view nodes --size 100x30 | tee "$work/frame"
+    on seed clustermonitor dashboard frame --view nodes --size 100x30 | tee "$work/frame"
     grep -q 'seed .* up' "$work/frame"
     grep -q 'agent .* up' "$work/frame"
 }
@@ -151,14 +151,14 @@ in_containers() {
 }
 
 agent_in_container() {
-    ip netns exec "$id-net" "$work/image-seed/root/usr/lib/clustermonitor/Seed/Tui" status --data "$work/volume" --json >"$work/status"
-    python3 -c 'import json, sys; sys.exit([(n["name"], n["state"]) for n in json.load(open(sys.argv[1]))["nodes"]] != [("agent", "up")])' "$work/status"
+    ip netns exec "$id-net" "$work/image-seed/root/usr/lib/clustermonitor/Seed/Tui" node list --data "$work/volume" --json >"$work/status"
+    python3 -c 'import json, sys; sys.exit([(n["name"], n["state"]) for n in map(json.loads, open(sys.argv[1]))] != [("agent", "up")])' "$work/status"
 }
 
 # An agent in a container tells of this machine's file systems, not of its own. Those of this test come and go.
 sees_the_machine() {
-    run_image agent --pipe clustermonitor-agent sample --json | disks | grep -v "^$work/" >"$work/inside"
-    "$work/image-agent/root/usr/lib/clustermonitor/NodeAgent/NodeAgent" sample --json | disks | grep -v "^$work/" >"$work/outside"
+    run_image agent --pipe clustermonitor agent sample --json | disks | grep -v "^$work/" >"$work/inside"
+    "$work/image-agent/root/usr/lib/clustermonitor/NodeAgent/NodeAgent" agent sample --json | disks | grep -v "^$work/" >"$work/outside"
     grep '^/ ' "$work/outside"
     diff "$work/inside" "$work/outside"
 }
@@ -176,9 +176,8 @@ from_the_archive() {
     systemd-nspawn --quiet --directory "$work/image-archive/root" --register=no --keep-unit --private-network --chdir=/root sh -ec '
         bash packaging/install.sh --only agent --only tui
         test -f /etc/systemd/system/clustermonitor-agent.service
-        NodeAgent sample
-        clustermonitor-tui --version
-        man --where Tui clustermonitor
+        NodeAgent job test -- true
+        man --where clustermonitor
         clustermonitor agent sample
         clustermonitor node list --help
         test -f /usr/local/share/doc/clustermonitor/README.md -a -d /usr/local/share/doc/clustermonitor/images
@@ -202,16 +201,10 @@ plain_root() {
     mount -t overlay overlay -o "lowerdir=$base,upperdir=$work/image-$1/upper,workdir=$work/image-$1/work" "$work/image-$1/root"
 }
 
-from_tools() {
-    local program
-    plain_root sdk
-    for program in Seed NodeAgent Tui; do with_sdk dotnet tool install --global "ClusterMonitor.$program" --source /packages; done
-    # The container ends with this command, and all that it started with it.
-    with_sdk timeout 120 sh -ec 'Seed --headless & until Tui status; do sleep 1; done; NodeAgent sample'
-}
-
 from_the_cli_tool() {
+    plain_root sdk
     with_sdk dotnet tool install --global ClusterMonitor.Cli --source /packages
+    # The container ends with this command, and all that it started with it.
     with_sdk timeout 120 sh -ec '
         clustermonitor seed run --headless --data /root/cli &
         until clustermonitor node list --data /root/cli; do sleep 1; done
@@ -224,7 +217,7 @@ from_a_clone() {
         cd clone
         dotnet run -c Release --project Seed -- --headless &
         until [ -e data/dashboard/address ]; do sleep 1; done
-        dotnet run -c Release --project Tui -- --data ./data status'
+        dotnet run -c Release --project Tui -- --data ./data node list'
 }
 
 # The dashboard's package, built from the same commit in another folder.
@@ -247,13 +240,11 @@ run_for_arm64() {
         dpkg-deb --extract "$(find "$packages" -name "clustermonitor-${part}_*_arm64.deb" | sort | tail -n 1)" "$root"
     done
     for part in Seed Tui; do qemu-aarch64-static -L "$root" "$root/usr/lib/clustermonitor/$part/$part" --version; done
-    qemu-aarch64-static -L "$root" "$root/usr/lib/clustermonitor/NodeAgent/NodeAgent" sample --json | grep -c '"name":"system.cpu.utilization"'
+    qemu-aarch64-static -L "$root" "$root/usr/lib/clustermonitor/NodeAgent/NodeAgent" agent sample --json | grep -c '"name":"system.cpu.utilization"'
 }
 
 told() {
-    on seed man --where Seed clustermonitor-seed Tui
-    on seed bash -c '. /usr/share/bash-completion/bash_completion; _completion_loader Seed; complete -p Seed clustermonitor-seed'
-    on seed sh -ec 'zcat /usr/share/doc/clustermonitor-seed/changelog.gz | grep "commit $(Seed --version | sed "s/.*commit \(.*\))/\1/")"'
+    on seed sh -ec 'zcat /usr/share/doc/clustermonitor-seed/changelog.gz | grep "commit $(clustermonitor --version | sed "s/.*commit \(.*\))/\1/")"'
 }
 
 # has_command MACHINE PROGRAM: the command, man page and completion are those of the program.
@@ -412,7 +403,10 @@ old_installed() {
     on agent md5sum "$state/agents/agent/agent.pfx" >"$work/certificate"
 }
 
-old_both_up() { on seed Tui status --data $state --json >"$work/status"; states_are up; }
+old_both_up() {
+    on seed Tui status --data $state --json | python3 -c 'import json, sys; print(*map(json.dumps, json.load(sys.stdin)["nodes"]), sep="\n")' >"$work/status"
+    states_are up
+}
 
 seed_upgraded() {
     on seed dpkg -i "/packages/$(package seed)" "/packages/$(package tui)"
@@ -437,11 +431,11 @@ passed_since_upgrade() { (($(date +%s) >= $(head -n 1 "$work/between") + $1)); }
 
 label_kept() { python3 -c '
 import json, sys
-sys.exit([n["labels"] for n in json.load(open(sys.argv[1]))["nodes"] if n["name"] == "agent"] != [{"rack": "r12"}])' "$work/status"; }
+sys.exit([n["labels"] for n in map(json.loads, open(sys.argv[1])) if n["name"] == "agent"] != [{"rack": "r12"}])' "$work/status"; }
 
 # Every second from the upgrade of the seed to that of the agent, and the time before both.
 samples_arrived() {
-    on seed Tui history agent system.cpu.utilization --since 10m --step 1s --json >"$work/history"
+    on seed clustermonitor metric history agent system.cpu.utilization --since 10m --step 1s --json >"$work/history"
     python3 - "$work/history" $(cat "$work/between") <<'PYTHON'
 import json, sys
 first, last = int(sys.argv[2]), int(sys.argv[3])
@@ -480,7 +474,7 @@ check "the same commit gives the same bytes in another folder" built_again
 machine seed 10.99.0.1
 machine agent 10.99.0.2
 check "the seed's package runs a seed" installed_seed
-check "it has man pages and completion, and knows its commit" told
+check "it knows its commit" told
 check "the seed's package provides the clustermonitor command" has_command seed Seed
 check "the seed is opened by its configuration" open_seed
 check "the agent's package waits for a join" installed_agent
@@ -510,7 +504,6 @@ check "the steps of both images" images
 check "seed and agent run in containers" in_containers
 check "an agent in a container sees the machine" sees_the_machine
 check "install.sh of the archive installs and uninstalls" from_the_archive
-check "the tools run on a machine with .NET" from_tools
 check "the clustermonitor tool runs" from_the_cli_tool
 check "a clone runs, by the commands of the README" from_a_clone
 if [[ -n $building ]]; then wait "$building" || true; fi

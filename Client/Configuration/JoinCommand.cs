@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>A join command from a seed. Its parts are validated, because they become part of commands that users run as root.</summary>
-/// <param name="Program">The program name in the command as the seed sends it: NodeAgent, Seed or Tui.</param>
+/// <param name="Program">The program that joins: NodeAgent, Seed or Tui.</param>
 /// <param name="ShouldWait">Whether the command retries until the seed is reachable.</param>
 internal sealed partial record JoinCommand(string Program, HostPort Seed, string Token, bool ShouldWait)
 {
@@ -17,14 +17,6 @@ internal sealed partial record JoinCommand(string Program, HostPort Seed, string
             ? new JoinCommand(program, address, token, shouldWait)
             : null;
 
-    /// <summary>Parses "PROGRAM join HOST:PORT --token TOKEN [--wait]", and returns null for any other text.</summary>
-    public static JoinCommand? TryParse(string text) => text.Split(' ') switch
-    {
-        [var program, "join", var seed, "--token", var token] => TryCreate(program, seed, token, shouldWait: false),
-        [var program, "join", var seed, "--token", var token, "--wait"] => TryCreate(program, seed, token, shouldWait: true),
-        _ => null,
-    };
-
     /// <summary>
     /// Quotes a word with an IPv6 address, whose brackets a shell treats as a file name pattern. Addresses have no other special
     /// characters. Double quotes work on Windows too, and allow the whole command to be passed to ssh in single quotes.
@@ -37,12 +29,11 @@ internal sealed partial record JoinCommand(string Program, HostPort Seed, string
     /// <summary>Returns the <c>clustermonitor</c> command without quotes, for scripts that split it at spaces.</summary>
     public string FormatAsWords() => Format(Seed.ToString());
 
-    /// <summary>Formats the command as the seed sends it, starting with the program name.</summary>
-    public string FormatForProgram() => FormatForProgram(Seed.ToString());
-
-    private string FormatForProgram(string seed) => $"{Program} join {seed} --token {Token}{(ShouldWait ? " --wait" : "")}";
-
-    private string Format(string seed) => UnifiedCli.ConvertJoinCommand(FormatForProgram(seed));
+    private string Format(string seed)
+    {
+        var command = Program switch { "NodeAgent" => "agent join", "Seed" => "seed join", _ => "login" };
+        return $"{CliProgram.Name} {command} {seed} --token {Token}{(ShouldWait ? " --wait" : "")}";
+    }
 
     [GeneratedRegex(@"\Acm1\.[A-Za-z0-9_-]+\z")]
     private static partial Regex TokenRegex();

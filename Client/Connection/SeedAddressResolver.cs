@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client.Connection;
 
-/// <summary>The seed address that <c>Tui join</c> saved for dashboards on this host.</summary>
+/// <summary>The seed address that <c>clustermonitor login</c> saved for dashboards on this host.</summary>
 internal static class SeedAddressResolver
 {
     public const int DefaultPort = 4053;
@@ -9,7 +9,7 @@ internal static class SeedAddressResolver
     /// Returns the seed address. The order of precedence is an explicit setting, the joined seed, and the seed that owns the data
     /// directory.
     /// </summary>
-    /// <exception cref="UserError">The seed data directory has no saved address (<c>clustermonitor</c> only).</exception>
+    /// <exception cref="UserError">The seed data directory has no saved address.</exception>
     public static HostPort ResolveAddress(CommandInvocation run)
     {
         var settings = run.Settings;
@@ -23,7 +23,7 @@ internal static class SeedAddressResolver
 
             // A restored directory has no address. The original seed may be listening on the default one, and would accept the
             // restored certificates.
-            if (run.Context.IsUnifiedCli && File.Exists(folder.SeedCertificate.Certificate))
+            if (File.Exists(folder.SeedCertificate.Certificate))
             {
                 throw new UserError(
                     $"no seed has run in {folder.Path} yet; start it with `clustermonitor seed run`, "

@@ -52,15 +52,11 @@ internal sealed class SeedLink : IAsyncDisposable
     public IActorRef Router => Failover.Router;
 
     /// <summary>
-    /// Opens a connection to the configured seed, with failover to other known seeds. <c>clustermonitor</c> commands use the most
-    /// privileged certificate that the user can read. The read-only <c>Tui</c> commands use the dashboard certificate.
+    /// Opens a connection to the configured seed with the most privileged certificate that the user can read, and with failover to other
+    /// known seeds.
     /// </summary>
     /// <exception cref="UserError">The certificate is missing, or the seed's host name cannot be resolved.</exception>
     public static SeedLink Open(CommandInvocation run) =>
-        run.Context.IsUnifiedCli ? OpenAsOperator(run) : OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run));
-
-    /// <summary>Opens a connection to the configured seed with the most privileged certificate that the user can read.</summary>
-    public static SeedLink OpenAsOperator(CommandInvocation run) =>
         OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run), TryGetOperatorCertificate(run));
 
     /// <summary>
@@ -82,7 +78,7 @@ internal sealed class SeedLink : IAsyncDisposable
     }
 
     /// <summary>Opens a connection to the specified seed, with failover to other known seeds.</summary>
-    public static SeedLink OpenWithFailover(CommandInvocation run, HostPort seed, CertificateFiles? certificateOverride = null) =>
+    public static SeedLink OpenWithFailover(CommandInvocation run, HostPort seed, CertificateFiles? certificateOverride) =>
         Open(run, seed, certificateOverride, "specify its address with --seed HOST:PORT", SeedRosterStore.Read(
             new DataFolder(run.Settings.GetString("monitor.data")).DashboardSeedListFile));
 
@@ -112,8 +108,7 @@ internal sealed class SeedLink : IAsyncDisposable
             folder.EnsureReadable(certificate.Certificate, Hint);
             folder.EnsureReadable(certificate.CaCertificate, Hint);
         }
-        catch (UserError e) when (
-            run.Context.IsUnifiedCli && e.InnerException is DirectoryNotFoundException && !Directory.Exists(folder.Path))
+        catch (UserError e) when (e.InnerException is DirectoryNotFoundException && !Directory.Exists(folder.Path))
         {
             throw new UserError($"data directory {folder.Path} does not exist; {Hint}", e);
         }
@@ -121,10 +116,10 @@ internal sealed class SeedLink : IAsyncDisposable
         return certificate;
     }
 
-    /// <exception cref="UserError">A <c>clustermonitor</c> command found neither a login nor a seed's data directory.</exception>
+    /// <exception cref="UserError">The command found neither a login nor a seed's data directory.</exception>
     public static void EnsureSeedFound(CommandInvocation run)
     {
-        if (run.Context.IsUnifiedCli && run.Settings.IsDefault(SeedLocator.DataKey))
+        if (run.Settings.IsDefault(SeedLocator.DataKey))
         {
             throw new UserError(StoppedSeedHints.DescribeMissingSeed(InstalledServices.HasSeed));
         }
@@ -357,12 +352,9 @@ internal sealed class SeedLink : IAsyncDisposable
         }
 
         var message = rejection.Hint.Length > 0 ? $"{rejection.Text}; {rejection.Hint}" : rejection.Text;
-        if (rejection.Reason == QueryRefusal.UnknownMetric && _context.IsUnifiedCli)
-        {
-            return new UsageError(message);
-        }
-
-        return rejection.Reason is QueryRefusal.BadRange or QueryRefusal.TooLarge ? new UsageError(message) : new UserError(message);
+        return rejection.Reason is QueryRefusal.BadRange or QueryRefusal.TooLarge or QueryRefusal.UnknownMetric
+            ? new UsageError(message)
+            : new UserError(message);
     }
 
     /// <summary>Returns the local address that routes to the seed. No packets are sent.</summary>

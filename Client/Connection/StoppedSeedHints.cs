@@ -28,17 +28,17 @@ internal static class StoppedSeedHints
             return ["start it with `sudo systemctl start clustermonitor-seed`"];
         }
 
-        var program = UnifiedCli.Invocation;
+        var program = CliProgram.Invocation;
         var data = folder.Path == Path.GetFullPath("data") ? "" : $" {folder.CommandLineOption}";
         var start = $"start it with `{program} seed run{data}`";
-        return UnifiedCli.CanInstallService ? [start, $"to start it at boot, run `{program} seed install{data}`"] : [start];
+        return CliProgram.CanInstallService ? [start, $"to start it at boot, run `{program} seed install{data}`"] : [start];
     }
 
     public static string DescribeMissingSeed(bool isInstalled) => isInstalled
         ? "no seed found that this account can use; the seed is installed as a service, so "
             + (OperatingSystem.IsWindows() ? "run the terminal as administrator, or log in" : "use sudo or join the clustermonitor group")
-        : $"no seed found; start one with `{UnifiedCli.Invocation} seed run`, or log in to a remote seed with "
-            + $"`{UnifiedCli.Invocation} login`. No seed service is installed on this host";
+        : $"no seed found; start one with `{CliProgram.Invocation} seed run`, or log in to a remote seed with "
+            + $"`{CliProgram.Invocation} login`. No seed service is installed on this host";
 
     /// <summary>Only a refused connection counts. A seed that does not answer may be busy.</summary>
     public static bool IsSeedStopped(string[] hints, ConnectionError error) => hints.Length > 0 && error.IsRefused;

@@ -6,54 +6,27 @@ namespace ClusterMonitor.Hosting.CommandLine;
 /// <summary>Detects an unknown command and suggests the intended one.</summary>
 internal static class CommandSuggester
 {
-    /// <summary>The commands of <c>Seed</c>, <c>NodeAgent</c> and <c>Tui</c> that were renamed, and common guesses.</summary>
-    private static readonly Dictionary<string, string[]> Replacements = new(StringComparer.Ordinal)
+    private const int MaxSuggestions = 3;
+
+    /// <summary>Words that users know from other products.</summary>
+    private static readonly Dictionary<string, string[]> CommonGuesses = new(StringComparer.Ordinal)
     {
-        ["ack"] = ["alert ack"],
-        ["action"] = ["node action"],
         ["alert show"] = ["alert list --wide"],
         ["app"] = ["application"],
         ["apps"] = ["application"],
-        ["changes"] = ["node changes"],
         ["device"] = ["check add", "node list"],
-        ["do"] = ["node action"],
-        ["drain"] = ["seed drain"],
-        ["forget"] = ["node remove"],
-        ["frame"] = ["dashboard frame"],
-        ["hardware"] = ["agent hardware list"],
         ["help"] = ["--help"],
-        ["history"] = ["metric history"],
-        ["invite"] = ["user invite"],
-        ["join"] = ["agent join", "seed join", "login"],
         ["list"] = ["node list", "seed list"],
         ["log"] = ["log search"],
         ["logs"] = ["log search"],
-        ["mesh"] = ["node mesh"],
-        ["move"] = ["db migrate"],
         ["node logs"] = ["log search"],
         ["node processes"] = ["process list"],
-        ["notify"] = ["receiver"],
-        ["notify add"] = ["receiver add"],
-        ["notify test"] = ["receiver test"],
         ["ps"] = ["process list"],
         ["remove"] = ["node remove"],
-        ["rule check"] = ["rule validate"],
-        ["rules check"] = ["rule validate"],
-        ["run"] = ["seed run", "agent run"],
-        ["sample"] = ["agent sample"],
         ["server"] = ["seed run"],
-        ["silence"] = ["alert mute"],
         ["snmp"] = ["check add"],
         ["status"] = ["node list"],
-        ["top"] = ["metric top"],
-        ["uninstall"] = ["agent uninstall"],
         ["version"] = ["--version"],
-        ["web"] = ["user", "token", "incident"],
-        ["web incident"] = ["incident"],
-        ["web invite"] = ["user invite"],
-        ["web list"] = ["user list", "token list"],
-        ["web revoke"] = ["user remove", "token revoke"],
-        ["web token"] = ["token create"],
     };
 
     private static readonly string[][] VerbSynonyms =
@@ -64,7 +37,7 @@ internal static class CommandSuggester
         ["show", "get", "describe"],
         ["edit", "set", "update"],
         ["run", "start"],
-        ["verify", "check"],
+        ["verify", "validate", "check"],
         ["migrate", "move"],
     ];
 
@@ -93,9 +66,10 @@ internal static class CommandSuggester
             return null;
         }
 
-        var suggestions = Suggest(command, words, depth).Select(path => $"`{UnifiedCli.Name} {path}`").ToList();
+        var program = parseResult.RootCommandResult.Command.Name;
+        var suggestions = Suggest(command, words, depth).Select(path => $"`{program} {path}`").ToList();
         var hint = suggestions.Count > 0 ? $"; did you mean {string.Join(" or ", suggestions)}?" : "";
-        var parentPath = string.Join(' ', words[..depth].Prepend(UnifiedCli.Name));
+        var parentPath = string.Join(' ', words[..depth].Prepend(program));
         return ($"unknown command \"{string.Join(' ', words[..(depth + 1)])}\"{hint}", parentPath);
     }
 
@@ -110,10 +84,15 @@ internal static class CommandSuggester
             return [$"{topic} --help"];
         }
 
-        if (Replacements.TryGetValue(string.Join(' ', words.Take(2)), out var paths)
-            || (depth == 0 && Replacements.TryGetValue(words[0], out paths)))
+        if (CommonGuesses.TryGetValue(string.Join(' ', words.Take(2)), out var paths)
+            || (depth == 0 && CommonGuesses.TryGetValue(words[0], out paths)))
         {
             return paths;
+        }
+
+        if (depth == 0 && FindVerb(parent, words[0]) is { Length: > 0 and <= MaxSuggestions } commands)
+        {
+            return commands;
         }
 
         if (FindSimilar(parent, words[depth]) is not { } similar)
@@ -124,6 +103,10 @@ internal static class CommandSuggester
         var verb = words.ElementAtOrDefault(depth + 1) is [not '-', ..] next ? FindSimilar(similar, next) : FindSubcommand(similar, "list");
         return [string.Join(' ', words[..depth].Append(similar.Name).Append(verb?.Name)).TrimEnd()];
     }
+
+    /// <summary>Returns the commands that a verb without its noun can stand for.</summary>
+    private static string[] FindVerb(Command root, string verb) =>
+        [.. root.Subcommands.Where(noun => FindSubcommand(noun, verb) is { Hidden: false }).Select(noun => $"{noun.Name} {verb}")];
 
     private static Command? FindSimilar(Command parent, string word)
     {

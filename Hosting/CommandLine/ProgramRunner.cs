@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using ClusterMonitor.Hosting.Manual;
 
 namespace ClusterMonitor.Hosting.CommandLine;
 
@@ -14,14 +13,13 @@ public sealed class ProgramRunner
 {
     private readonly ProgramContext _context;
     private readonly Command _root;
-    private readonly List<CommandExample> _examples = [];
     private bool _isTreeComplete;
 
     /// <summary>
     /// Creates a runner with the common options <c>--config</c>, <c>--data</c>, <c>--log-level</c>, <c>--wide</c>, <c>--help</c> and
     /// <c>--version</c>.
     /// </summary>
-    public ProgramRunner(ProgramContext context, string description)
+    public ProgramRunner(ProgramContext context, string description, SeedLookup lookup = SeedLookup.None)
     {
         _context = context;
 
@@ -33,7 +31,7 @@ public sealed class ProgramRunner
             version.Action = new PrintVersionAction($"{context.Name} {ProgramContext.Version} (.NET {Environment.Version}{commit})");
         }
 
-        Root = new ProgramCommand(_root, context, context.IsUnifiedCli ? SeedLookup.Client : SeedLookup.None, []);
+        Root = new ProgramCommand(_root, context, lookup, []);
         Root.AddOption(
             "--config",
             SettingsLoader.ConfigKey,
@@ -45,9 +43,7 @@ public sealed class ProgramRunner
             "--data",
             "monitor.data",
             "DIR",
-            context.IsUnifiedCli
-                ? "Data directory [default: ./data; client commands also find a local seed]"
-                : "Directory for certificates, history and logs [default: ./data]",
+            "Data directory [default: ./data; client commands also find a local seed]",
             OptionValidators.ValidateNotEmpty,
             recursive: true);
         Root.AddChoiceOption(
@@ -67,20 +63,21 @@ public sealed class ProgramRunner
 
     public ProgramCommand Root { get; }
 
-    /// <summary>Adds an example to the help of the matching command and its parent commands.</summary>
-    /// <param name="line">The command line, including the program name.</param>
-    public void AddExample(string line, string description) => _examples.Add(new CommandExample(line, description));
+    /// <summary>Gets the words of the command to run if the command line is empty or has only options.</summary>
+    internal string[] DefaultCommand { get; init; } = [];
+
+    /// <summary>Gets a callback that receives the root command once all other commands have been added.</summary>
+    internal Action<Command>? CompleteTree { get; init; }
 
     /// <summary>Parses a command line without running it. Returns the error message, or null if the command line is valid.</summary>
-    public string? Validate(IReadOnlyList<string> args) =>
-        GetParseError(Parse(args)) is { } error ? LegacyCommandLine.RestoreLegacyNames(error, args) : null;
+    public string? Validate(IReadOnlyList<string> args) => GetParseError(Parse(args));
 
     /// <summary>Runs the command line. This method can only be called once and does not throw.</summary>
     /// <returns>One of the <see cref="ExitCodes"/> values, or the exit code returned by the command handler.</returns>
     public async Task<int> RunAsync(IReadOnlyList<string> args)
     {
         var parseResult = Parse(args);
-        if (_context.IsUnifiedCli && IsNounWithoutVerb(parseResult))
+        if (IsNounWithoutVerb(parseResult))
         {
             await Parse([.. args, "--help"]).InvokeAsync(new InvocationConfiguration { Output = _context.Error }).ConfigureAwait(false);
             return ExitCodes.Usage;
@@ -88,7 +85,7 @@ public sealed class ProgramRunner
 
         if (GetParseError(parseResult) is { } error)
         {
-            return ReportUsageError(parseResult, LegacyCommandLine.RestoreLegacyNames(error, args));
+            return ReportUsageError(parseResult, error);
         }
 
         try
@@ -108,7 +105,7 @@ public sealed class ProgramRunner
         }
         catch (UsageError e)
         {
-            return ReportUsageError(parseResult, LegacyCommandLine.RestoreLegacyNames(e.Message, args));
+            return ReportUsageError(parseResult, e.Message);
         }
         catch (Exception e) when (e is UserError or HoconException or ConfigurationException)
         {
@@ -141,20 +138,31 @@ public sealed class ProgramRunner
         if (!_isTreeComplete)
         {
             _isTreeComplete = true;
-            HelpCommands.AddTo(_root, _context, _context.IsUnifiedCli ? UnifiedExamples.All : _examples);
-            if (_context.IsUnifiedCli)
+            CompleteTree?.Invoke(_root);
+        }
+
+        var configuration = new ParserConfiguration { ResponseFileTokenReplacer = null };
+        if (DefaultCommand.Length > 0 && args is [] or [['-', ..], ..])
+        {
+            // Only the parser of the default command can tell the value in `--name db` from the command in `--data DIR db verify`.
+            var result = _root.Parse([.. DefaultCommand, .. args], configuration);
+            if (!result.UnmatchedTokens.Any(IsHandledByRoot) && !args.Any(IsHelpOption))
             {
-                UnavailableCommands.AddTo(_root);
-                CommandCatalog.Sort(_root);
+                return result;
             }
         }
 
-        return _root.Parse(LegacyCommandLine.ReplaceLegacyNames(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
+        return _root.Parse(args, configuration);
     }
+
+    private bool IsHandledByRoot(string token) => token == "--version" || _root.Subcommands.Any(command => command.Name == token);
+
+    private bool IsHelpOption(string token) =>
+        _root.Options.OfType<HelpOption>().Any(help => help.Name == token || help.Aliases.Contains(token));
 
     private int ReportUsageError(ParseResult parseResult, string error)
     {
-        var path = _context.IsUnifiedCli && CommandSuggester.FindUnknownCommand(parseResult) is { } unknown
+        var path = CommandSuggester.FindUnknownCommand(parseResult) is { } unknown
             ? unknown.ParentPath
             : GetCommandPath(parseResult.CommandResult);
         _context.WriteError($"{error.TrimEnd('.')} (see {path} --help)");
@@ -166,7 +174,7 @@ public sealed class ProgramRunner
 
     private string? GetParseError(ParseResult parseResult)
     {
-        if (_context.IsUnifiedCli && CommandSuggester.FindUnknownCommand(parseResult) is { } unknown)
+        if (CommandSuggester.FindUnknownCommand(parseResult) is { } unknown)
         {
             return unknown.Error;
         }

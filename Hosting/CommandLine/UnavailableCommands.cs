@@ -39,8 +39,8 @@ internal static class UnavailableCommands
         var command = new Command(path.Split(' ')[^1]) { Hidden = true, TreatUnmatchedTokensAsErrors = false };
         command.SetAction(int (arguments) =>
             throw (arguments.UnmatchedTokens is [var verb, ..] && SeedVerbs.Contains($"{path} {verb}")
-                ? CreateError($"`{UnifiedCli.Name} {path} {verb}`", CommandCatalog.SeedPackage)
-                : CreateError($"`{UnifiedCli.Name} {path}`", package)));
+                ? CreateError($"`{CliProgram.Name} {path} {verb}`", CommandCatalog.SeedPackage)
+                : CreateError($"`{CliProgram.Name} {path}`", package)));
         return command;
     }
 

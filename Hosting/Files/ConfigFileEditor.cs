@@ -24,23 +24,6 @@ public static class ConfigFileEditor
             parse);
     }
 
-    /// <summary>Removes a range of lines from an existing file after validating the result.</summary>
-    /// <param name="firstLine">The one-based number of the first line to remove.</param>
-    /// <param name="parse">Parses the new content from the given path. If the callback throws, the file is left unchanged.</param>
-    public static T RemoveLines<T>(string path, int firstLine, int count, Func<string, T> parse)
-    {
-        return Update(
-            path,
-            bytes =>
-            {
-                using var reader = new StreamReader(new MemoryStream(bytes!));
-                var lines = reader.ReadToEnd().Split('\n');
-                var encoding = reader.CurrentEncoding;
-                return encoding.GetBytes(string.Join('\n', lines.Where((_, i) => i < firstLine - 1 || i >= firstLine - 1 + count)));
-            },
-            parse);
-    }
-
     private static T Update<T>(string path, Func<byte[]?, byte[]> transform, Func<string, T> parse)
     {
         var file = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : path;

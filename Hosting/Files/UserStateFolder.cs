@@ -20,6 +20,6 @@ public sealed class UserStateFolder
         var parent = getEnvironmentVariable("XDG_STATE_HOME") is var stateHome && System.IO.Path.IsPathRooted(stateHome) ? stateHome
             : getEnvironmentVariable("HOME") is { Length: > 0 } home ? System.IO.Path.Combine(home, ".local", "state")
             : getEnvironmentVariable("LOCALAPPDATA");
-        return System.IO.Path.IsPathRooted(parent) ? new UserStateFolder(System.IO.Path.Combine(parent, UnifiedCli.Name)) : null;
+        return System.IO.Path.IsPathRooted(parent) ? new UserStateFolder(System.IO.Path.Combine(parent, CliProgram.Name)) : null;
     }
 }

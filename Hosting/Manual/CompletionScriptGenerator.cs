@@ -5,24 +5,25 @@ namespace ClusterMonitor.Hosting.Manual;
 /// </summary>
 internal static class CompletionScriptGenerator
 {
+    private const string Function = $"_{CliProgram.Name}";
+
     public static readonly string[] Shells = ["bash", "zsh", "fish"];
 
     /// <summary>The typed options that select the seed, which is asked for the names.</summary>
     private static readonly string[] ConnectionOptions = ["--seed", "--data", "--config"];
 
-    public static string Generate(string shell, IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands) => shell switch
+    public static string Generate(string shell, IReadOnlyList<CommandHelp> commands) => shell switch
     {
-        "bash" => GenerateBash(names, commands),
-        "zsh" => GenerateZsh(names, commands),
-        _ => GenerateFish(names, commands),
+        "bash" => GenerateBash(commands),
+        "zsh" => GenerateZsh(commands),
+        _ => GenerateFish(commands),
     };
 
-    private static string GenerateBash(IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands)
+    private static string GenerateBash(IReadOnlyList<CommandHelp> commands)
     {
-        var function = GetFunctionName(names);
         var script = new StringBuilder();
         script.Append($$"""
-            {{function}}() {
+            {{Function}}() {
                 local at='' option='' first='' count=0 word previous='' commands='' options='' choices='' source=''
                 local -a typed=() connection=()
                 # COMP_WORDS is also split at "=" and ":".
@@ -71,21 +72,20 @@ internal static class CompletionScriptGenerator
                     COMPREPLY=($(compgen -W "$choices" -- "$current"))
                 fi
             }
-            complete -F {{function}} {{string.Join(' ', names)}}
+            complete -F {{Function}} {{CliProgram.Name}}
 
             """);
         return script.ToString();
     }
 
-    private static string GenerateZsh(IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands)
+    private static string GenerateZsh(IReadOnlyList<CommandHelp> commands)
     {
-        var function = GetFunctionName(names);
         var script = new StringBuilder();
 
         // "commands" and "options" are special parameters in zsh.
         script.Append($$"""
-            #compdef {{string.Join(' ', names)}}
-            {{function}}() {
+            #compdef {{CliProgram.Name}}
+            {{Function}}() {
                 local at='' option='' first='' count=0 word choices='' source=''
                 local -a verbs flags connection
                 for word in "${(@)words[2,CURRENT-1]}"; do
@@ -130,22 +130,21 @@ internal static class CompletionScriptGenerator
             }
             # The script is either autoloaded from fpath or sourced.
             if [[ ${zsh_eval_context[-1]} == loadautofunc ]]; then
-                {{function}} "$@"
+                {{Function}} "$@"
             else
-                compdef {{function}} {{string.Join(' ', names)}}
+                compdef {{Function}} {{CliProgram.Name}}
             fi
 
             """);
         return script.ToString();
     }
 
-    private static string GenerateFish(IReadOnlyList<string> names, IReadOnlyList<CommandHelp> commands)
+    private static string GenerateFish(IReadOnlyList<CommandHelp> commands)
     {
-        var function = GetFunctionName(names);
         var script = new StringBuilder();
         script.Append($$"""
             # Prints the command key, the number of its arguments that have been typed, the first of them, and the connection options.
-            function {{function}}_parse
+            function {{Function}}_parse
                 set -l at ''
                 set -l option ''
                 set -l operands
@@ -168,46 +167,44 @@ internal static class CompletionScriptGenerator
             end
 
             # Succeeds if the given command is being typed. Further arguments are a comparison for the number of typed arguments.
-            function {{function}}
-                set -l parsed ({{function}}_parse)
+            function {{Function}}
+                set -l parsed ({{Function}}_parse)
                 test "$parsed[1]" = "$argv[1]"; or return
                 test (count $argv) = 1; or test $parsed[2] $argv[2..3]
             end
 
-            function {{function}}_names -a source
-                set -l parsed ({{function}}_parse)
+            function {{Function}}_names -a source
+                set -l parsed ({{Function}}_parse)
                 set -l program (commandline -opc)[1]
                 test $source = {{CompletionSource.FirstArgument}}; and set source $parsed[3]
                 $program {{CompletionSource.CommandName}} $source $parsed[4..-1] 2>/dev/null
             end
 
             """);
-        foreach (var name in names)
+        script.Append($"complete -c {CliProgram.Name} -f\n");
+        script.Append($"complete -c {CliProgram.Name} -n 'contains -- -- (commandline -opc)' -F\n");
+        foreach (var command in commands)
         {
-            script.Append($"complete -c {name} -f\n");
-            script.Append($"complete -c {name} -n 'contains -- -- (commandline -opc)' -F\n");
-            foreach (var command in commands)
+            var condition = $"{Function} {ShellQuoting.Quote(GetCommandKey(command))}";
+            foreach (var subcommand in command.Subcommands)
             {
-                var condition = $"{function} {ShellQuoting.Quote(GetCommandKey(command))}";
-                foreach (var subcommand in command.Subcommands)
-                {
-                    var description = QuoteForFish(subcommand.Description);
-                    script.Append($"complete -c {name} -n \"{condition}\" -a {subcommand.Name} -d {description}\n");
-                }
+                var description = QuoteForFish(subcommand.Description);
+                script.Append($"complete -c {CliProgram.Name} -n \"{condition}\" -a {subcommand.Name} -d {description}\n");
+            }
 
-                foreach (var (index, argument) in command.Arguments.Index())
-                {
-                    var comparison = argument.IsRepeatable ? "-ge" : "-eq";
-                    script.Append($"complete -c {name} -n \"{condition} {comparison} {index}\"{FormatValues(command, argument)}\n");
-                }
+            foreach (var (index, argument) in command.Arguments.Index())
+            {
+                var comparison = argument.IsRepeatable ? "-ge" : "-eq";
+                var values = FormatValues(command, argument);
+                script.Append($"complete -c {CliProgram.Name} -n \"{condition} {comparison} {index}\"{values}\n");
+            }
 
-                foreach (var option in command.Options)
-                {
-                    var kind = option.Name.StartsWith("--", StringComparison.Ordinal) ? "-l" : "-s";
-                    var value = option.ValueName is null ? "" : $" -r{FormatValues(command, option)}";
-                    script.Append($"complete -c {name} -n \"{condition}\" {kind} {option.Name.TrimStart('-')}{value}"
-                        + $" -d {QuoteForFish(option.Description)}\n");
-                }
+            foreach (var option in command.Options)
+            {
+                var kind = option.Name.StartsWith("--", StringComparison.Ordinal) ? "-l" : "-s";
+                var value = option.ValueName is null ? "" : $" -r{FormatValues(command, option)}";
+                script.Append($"complete -c {CliProgram.Name} -n \"{condition}\" {kind} {option.Name.TrimStart('-')}{value}"
+                    + $" -d {QuoteForFish(option.Description)}\n");
             }
         }
 
@@ -216,12 +213,12 @@ internal static class CompletionScriptGenerator
         string FormatValues(CommandHelp command, ParameterHelp parameter) => FindSource(commands, command, parameter) switch
         {
             CompletionSource.Files => " -F",
-            { } source => $" -f -a '({function}_names {source})'",
+            { } source => $" -f -a '({Function}_names {source})'",
             null => parameter.Choices.Length > 0 ? $" -f -a {QuoteForFish(parameter.Choices)}" : " -f",
         };
     }
 
-    /// <summary>Only <c>clustermonitor</c> with the client commands can ask the seed for names.</summary>
+    /// <summary>Only a program with the client commands can ask the seed for names.</summary>
     private static string? FindSource(IReadOnlyList<CommandHelp> commands, CommandHelp command, ParameterHelp parameter)
     {
         if (parameter.Choices.Length > 0)
@@ -284,8 +281,6 @@ internal static class CompletionScriptGenerator
             null => parameter.Choices.Length > 0 ? $"choices={ShellQuoting.Quote(parameter.Choices)}" : "",
         };
     }
-
-    private static string GetFunctionName(IReadOnlyList<string> names) => "_" + names[^1].Replace('-', '_');
 
     /// <summary>
     /// Returns the key that identifies a command in the completion scripts. Each subcommand name in the key is preceded by a space.

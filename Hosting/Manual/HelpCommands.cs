@@ -4,16 +4,14 @@ using System.CommandLine.Invocation;
 
 namespace ClusterMonitor.Hosting.Manual;
 
-/// <summary>Adds the help features common to all programs: examples, a man page and shell completion.</summary>
+/// <summary>Adds the help features of <c>clustermonitor</c>: examples, a man page and shell completion.</summary>
 internal static class HelpCommands
 {
-    /// <param name="examples">The examples. The list is not copied, so later additions are included.</param>
-    public static void AddTo(Command root, ProgramContext context, IReadOnlyList<CommandExample> examples)
+    public static void AddTo(Command root, ProgramContext context)
     {
-        string[] names = context.IsUnifiedCli ? [context.Name] : [context.Name, context.PackageName];
         foreach (var help in root.Options.OfType<HelpOption>())
         {
-            help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context, examples);
+            help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context);
         }
 
         var shell = new Argument<string>("SHELL")
@@ -28,14 +26,13 @@ internal static class HelpCommands
             shell,
         };
         completion.SetAction(
-            arguments =>
-                context.Out.Write(CompletionScriptGenerator.Generate(arguments.GetValue(shell)!, names, CommandHelp.GetAll(root))));
+            arguments => context.Out.Write(CompletionScriptGenerator.Generate(arguments.GetValue(shell)!, CommandHelp.GetAll(root))));
         root.Add(completion);
 
         // Hidden because this command is only used to generate the man page for packages.
         var manual = new Command("manual", "Generate the man page") { Hidden = true };
         manual.SetAction(_ => context.Out.Write(
-            ManPageRenderer.Render(names, ProgramContext.Version, CommandHelp.GetAll(root), SelectAvailable(root, examples))));
+            ManPageRenderer.Render(ProgramContext.Version, CommandHelp.GetAll(root), SelectAvailable(root, CliExamples.All))));
         root.Add(manual);
     }
 
@@ -48,28 +45,27 @@ internal static class HelpCommands
         || (!subcommand.Hidden && IsAvailable(subcommand, words[1..]));
 
     /// <summary>Prints the standard System.CommandLine help, followed by the examples for the selected command.</summary>
-    private sealed class HelpWithExamplesAction(HelpAction help, ProgramContext context, IReadOnlyList<CommandExample> examples)
-        : SynchronousCommandLineAction
+    private sealed class HelpWithExamplesAction(HelpAction help, ProgramContext context) : SynchronousCommandLineAction
     {
         public override bool ClearsParseErrors => true;
 
         public override int Invoke(ParseResult parseResult)
         {
-            if (context.IsUnifiedCli && parseResult.CommandResult.Parent is null)
+            if (parseResult.CommandResult.Parent is null)
             {
                 RootHelpWriter.Write(new CommandOutput(context), parseResult.CommandResult.Command);
                 return ExitCodes.Success;
             }
 
             var exitCode = help.Invoke(parseResult);
-            var path = context.Name;
+            var path = CliProgram.Name;
             for (var command = parseResult.CommandResult; command.Parent is not null; command =
                 (System.CommandLine.Parsing.CommandResult)command.Parent)
             {
-                path = path.Insert(context.Name.Length, " " + command.Command.Name);
+                path = path.Insert(CliProgram.Name.Length, " " + command.Command.Name);
             }
 
-            var matching = SelectAvailable(parseResult.RootCommandResult.Command, examples)
+            var matching = SelectAvailable(parseResult.RootCommandResult.Command, CliExamples.All)
                 .FindAll(e => (e.CommandLine + " ").StartsWith(path + " ", StringComparison.Ordinal));
             var output = parseResult.InvocationConfiguration.Output;
             if (matching.Count > 0)

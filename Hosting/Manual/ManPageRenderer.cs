@@ -3,23 +3,21 @@ namespace ClusterMonitor.Hosting.Manual;
 /// <summary>Renders a program's help as a man page using the man(7) macros.</summary>
 internal static class ManPageRenderer
 {
-    /// <param name="names">The names of the program. The first is used as the page title.</param>
-    public static string Render(
-        IReadOnlyList<string> names, string version, IReadOnlyList<CommandHelp> commands, IReadOnlyList<CommandExample> examples)
+    public static string Render(string version, IReadOnlyList<CommandHelp> commands, IReadOnlyList<CommandExample> examples)
     {
         var page = new StringBuilder();
         var program = commands[0];
-        AppendLine(page, $".TH {Escape(names[0]).ToUpperInvariant()} 1 \"\" \"ClusterMonitor {Escape(version)}\" \"ClusterMonitor\"");
+        AppendLine(page, $".TH {CliProgram.Name.ToUpperInvariant()} 1 \"\" \"ClusterMonitor {Escape(version)}\" \"ClusterMonitor\"");
 
         // Hyphenation and justification would alter commands and options that readers copy.
         AppendLine(page, ".nh");
         AppendLine(page, ".ad l");
         AppendSection(page, "NAME");
-        AppendLine(page, $"{string.Join(", ", names.Select(Escape))} \\- {Escape(program.Description)}");
+        AppendLine(page, $"{CliProgram.Name} \\- {Escape(program.Description)}");
         AppendSection(page, "SYNOPSIS");
         foreach (var command in commands.Where(c => c.IsRunnable))
         {
-            AppendLine(page, $".B {Escape($"{names[0]} {command.Path}".Trim())}");
+            AppendLine(page, $".B {Escape($"{CliProgram.Name} {command.Path}".Trim())}");
             AppendLine(page, FormatUsage(command));
             AppendLine(page, ".br");
         }

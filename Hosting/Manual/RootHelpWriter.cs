@@ -25,8 +25,8 @@ internal static class RootHelpWriter
 
         output.WriteLine();
         output.WriteLine("Examples:");
-        var firstSteps = HelpCommands.SelectAvailable(root, UnifiedExamples.FirstSteps);
-        foreach (var example in firstSteps.Count > 0 ? firstSteps : HelpCommands.SelectAvailable(root, UnifiedExamples.All))
+        var firstSteps = HelpCommands.SelectAvailable(root, CliExamples.FirstSteps);
+        foreach (var example in firstSteps.Count > 0 ? firstSteps : HelpCommands.SelectAvailable(root, CliExamples.All))
         {
             output.WriteLine($"  {example.CommandLine}");
         }

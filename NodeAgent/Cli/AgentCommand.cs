@@ -24,30 +24,11 @@ namespace ClusterMonitor.NodeAgent.Cli;
 
 internal static class AgentCommand
 {
-    public static ProgramRunner Build(ProgramContext context) => context.IsUnifiedCli ? BuildUnified(context) : BuildNodeAgent(context);
-
-    private static ProgramRunner BuildNodeAgent(ProgramContext context)
+    public static ProgramRunner Build(ProgramContext context)
     {
-        var runner = new ProgramRunner(context, "Collect metrics from this node every second and send them to a ClusterMonitor seed");
-        var root = runner.Root;
-        ConfigureRun(root);
-        AddCommands(root);
-        HelperCommand.AddTo(root);
-
-        runner.AddExample(
-            "NodeAgent join seed.example:4053 --token cm1.…",
-            "Join a cluster and start reporting; get this command from `clustermonitor node add`");
-        runner.AddExample("NodeAgent join seed.example:4053 --token cm1.… --label rack=r12", "Join with a label for filtering");
-        runner.AddExample("NodeAgent", "Start an agent that has already joined");
-        runner.AddExample("NodeAgent job backup -- /usr/local/bin/backup /srv", "Monitor a cron job and alert if it fails or is late");
-        runner.AddExample("NodeAgent sample --json", "Print this node's metrics as JSON");
-        return runner;
-    }
-
-    private static ProgramRunner BuildUnified(ProgramContext context)
-    {
-        var runner = UnifiedCli.CreateRunner(context);
+        var runner = CliProgram.CreateRunner(context, "agent", "run");
         AddAgentGroup(runner.Root);
+        HelperCommand.AddTo(runner.Root);
         return runner;
     }
 

@@ -6,7 +6,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux;
 namespace ClusterMonitor.NodeAgent.Cli;
 
 /// <summary>
-/// Implements <c>NodeAgent hardware</c>, which lists the hardware inventory and drops parts that were intentionally removed.
+/// Implements <c>agent hardware</c>, which lists the hardware inventory and drops parts that were intentionally removed.
 /// </summary>
 internal static class HardwareCommand
 {
@@ -14,10 +14,8 @@ internal static class HardwareCommand
 
     public static void AddTo(ProgramCommand root)
     {
-        const string ListDescription = "List the RAID arrays, disks, GPUs and other hardware expected on this node";
-        var isUnified = root.Context.IsUnifiedCli;
-        var hardware = root.AddCommand("hardware", isUnified ? "Manage the hardware inventory of this node" : ListDescription);
-        var list = isUnified ? hardware.AddCommand("list", ListDescription) : hardware;
+        var hardware = root.AddCommand("hardware", "Manage the hardware inventory of this node");
+        var list = hardware.AddCommand("list", "List the RAID arrays, disks, GPUs and other hardware expected on this node");
         var json = new Option<bool>("--json") { Description = "Output one JSON object per line" };
         list.Add(json);
         list.SetHandler(run =>

@@ -8,9 +8,12 @@ namespace ClusterMonitor.NodeAgent.Cli;
 /// </summary>
 internal static class HelperCommand
 {
-    public static void AddTo(ProgramCommand root) => root
-        .AddCommand("helper", "Handle one privileged request from the agent (started by systemd)")
-        .SetHandlerWithLoader(RunAsync);
+    public static void AddTo(ProgramCommand root)
+    {
+        var command = root.AddCommand("helper", "Handle one privileged request from the agent (started by systemd)", SeedLookup.None);
+        command.Command.Hidden = true;
+        command.SetHandlerWithLoader(RunAsync);
+    }
 
     private static async Task<int> RunAsync(ProgramContext context, Func<Action<string>, MonitorSettings> loadSettings)
     {

@@ -1,8 +1,10 @@
 namespace ClusterMonitor.NodeAgent.Cli;
 
-/// <summary>Separates the arguments of <c>NodeAgent job</c> from the arguments of the wrapped command.</summary>
+/// <summary>Separates the arguments of <c>agent job</c> from the arguments of the wrapped command.</summary>
 internal static class JobArgumentParser
 {
+    private static readonly string[] CommandPath = ["agent", "job"];
+
     private static readonly Dictionary<string, Func<string, string?>> ValidatorsByOption = new(StringComparer.Ordinal)
     {
         ["--config"] = OptionValidators.ValidateNotEmpty,
@@ -14,10 +16,9 @@ internal static class JobArgumentParser
     /// Inserts <c>--</c> before the wrapped command and keeps the last valid value of each option. Otherwise, the parser would consume the
     /// wrapped command's options and reject repeated options. Arguments for other subcommands are returned unchanged.
     /// </summary>
-    /// <param name="isUnifiedCli">Whether the subcommand is <c>agent job</c> instead of <c>job</c>.</param>
-    public static string[] Normalize(string[] args, Action<string> warn, bool isUnifiedCli = false)
+    /// <param name="acceptsShortForm">Whether <c>job</c> stands for <c>agent job</c>, as it does in the agent program.</param>
+    public static string[] Normalize(string[] args, Action<string> warn, bool acceptsShortForm)
     {
-        string[] path = isUnifiedCli ? ["agent", "job"] : ["job"];
         var (options, warnings) = (new Dictionary<string, string>(StringComparer.Ordinal), new List<string>());
         var jobArgs = new List<string>();
         var positionalCount = 0;
@@ -41,9 +42,14 @@ internal static class JobArgumentParser
             {
                 jobArgs.Add(args[index]);
             }
-            else if (IsOption(args[index]) || positionalCount > path.Length)
+            else if (IsOption(args[index]) || positionalCount > CommandPath.Length)
             {
                 break;
+            }
+            else if (acceptsShortForm && jobArgs.Count == 0 && args[index] == "job" && !IsJobList(args[(index + 1)..]))
+            {
+                jobArgs.AddRange(CommandPath);
+                positionalCount = CommandPath.Length;
             }
             else
             {
@@ -53,7 +59,7 @@ internal static class JobArgumentParser
             }
         }
 
-        if (!jobArgs.Take(path.Length).SequenceEqual(path))
+        if (!jobArgs.Take(CommandPath.Length).SequenceEqual(CommandPath))
         {
             return args;
         }
@@ -65,7 +71,7 @@ internal static class JobArgumentParser
 
         string[] separator = index < args.Length && !IsOption(args[index]) ? ["--"] : [];
         var optionArgs = options.SelectMany(o => new[] { o.Key, o.Value });
-        return [.. path, .. optionArgs, .. jobArgs.Skip(path.Length), .. separator, .. args[index..]];
+        return [.. CommandPath, .. optionArgs, .. jobArgs.Skip(CommandPath.Length), .. separator, .. args[index..]];
     }
 
     /// <summary>
@@ -108,6 +114,10 @@ internal static class JobArgumentParser
             return false;
         }
     }
+
+    /// <summary>Tells the client command <c>job list</c> from a job that is named <c>list</c>.</summary>
+    private static bool IsJobList(string[] arguments) =>
+        arguments is ["list"] || (arguments is ["list", var next, ..] && IsOption(next) && next is not ("--" or "--forget"));
 
     private static bool IsOption(string argument) => argument is "-h" or "-?" || argument.StartsWith("--", StringComparison.Ordinal);
 

@@ -10,7 +10,7 @@ using Hocon;
 namespace ClusterMonitor.NodeAgent.Cli;
 
 /// <summary>
-/// Implements <c>NodeAgent job NAME -- COMMAND</c>, which runs a command and reports the result to the local agent. Monitoring and
+/// Implements <c>agent job NAME -- COMMAND</c>, which runs a command and reports the result to the local agent. Monitoring and
 /// configuration errors only produce warnings, so the command always runs.
 /// </summary>
 internal sealed class JobCommand(ProgramContext context)
@@ -78,8 +78,8 @@ internal sealed class JobCommand(ProgramContext context)
     }
 
     /// <inheritdoc cref="JobArgumentParser.Normalize"/>
-    public static string[] NormalizeArguments(ProgramContext context, string[] args) =>
-        JobArgumentParser.Normalize(args, new JobCommand(context).Warn, context.IsUnifiedCli);
+    public static string[] NormalizeArguments(ProgramContext context, string[] args, bool acceptsShortForm) =>
+        JobArgumentParser.Normalize(args, new JobCommand(context).Warn, acceptsShortForm);
 
     // `job -- NAME COMMAND` is valid syntax. However, if $NAME is empty, `job $NAME -- ssh host reboot` must not use `ssh` as the name and
     // run `host reboot`.

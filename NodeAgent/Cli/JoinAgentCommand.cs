@@ -6,7 +6,7 @@ using ClusterMonitor.NodeAgent.Profile;
 namespace ClusterMonitor.NodeAgent.Cli;
 
 /// <summary>
-/// Implements <c>NodeAgent join HOST:PORT --token …</c>, which obtains the node's certificate from the seed, saves the seed address and
+/// Implements <c>agent join HOST:PORT --token …</c>, which obtains the node's certificate from the seed, saves the seed address and
 /// starts the agent.
 /// </summary>
 internal static class JoinAgentCommand

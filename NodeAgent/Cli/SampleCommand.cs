@@ -6,7 +6,7 @@ using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.NodeAgent.Cli;
 
-/// <summary>Implements <c>NodeAgent sample</c>, which prints the node's metrics without connecting to a seed.</summary>
+/// <summary>Implements <c>agent sample</c>, which prints the node's metrics without connecting to a seed.</summary>
 internal static class SampleCommand
 {
     /// <summary>Collects one sample per second and writes each as a table or a line of JSON.</summary>

@@ -5,8 +5,7 @@ namespace ClusterMonitor.Seed.Certificates;
 internal sealed record RemoteAccess(HostPort Address, bool IsPortOpen);
 
 /// <summary>
-/// Stores the address to use in join commands, so that <c>Seed token create</c> can read it from a separate process. The file exists only
-/// while remote agents are enabled by a stored setting.
+/// Stores the address to use in join commands. The file exists only while remote agents are enabled by a stored setting.
 /// </summary>
 internal static class JoinAddressFile
 {

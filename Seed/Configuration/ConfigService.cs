@@ -192,7 +192,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
 
             if (current is null)
             {
-                throw CreateNotFoundError(kind, name, snapshot);
+                return kind.PrepareUnlistedDeletion(name, snapshot) ?? throw CreateNotFoundError(kind, name, snapshot);
             }
 
             throw new ConfigError(

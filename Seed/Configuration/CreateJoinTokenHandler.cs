@@ -67,8 +67,8 @@ internal sealed class CreateJoinTokenHandler(DataFolder folder, MonitorSettings 
         return new CommandSucceeded
         {
             Join = join,
-            Text = string.Join('\n', notes.Prepend(remote.FormatForProgram()).Append(warning).OfType<string>()),
-            LoopbackCommand = loopback?.FormatForProgram() ?? "",
+            Text = string.Join('\n', notes.Prepend(remote.FormatAsWords()).Append(warning).OfType<string>()),
+            LoopbackCommand = loopback?.FormatAsWords() ?? "",
             PublicKeyPin = role == PeerRoles.Agent ? LocalCertificateManager.GetPublicKeyPin(folder) : "",
         };
     }

@@ -9,11 +9,10 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     private const string FileHeader = "# Alert rules and receivers. See docs/alerts.md and docs/notifications.md.\n";
 
     /// <param name="section">The configuration section, such as <c>rules</c> or <c>receivers</c>.</param>
-    /// <param name="secrets">The secrets to save, keyed by file path, or null if the block has none.</param>
     /// <exception cref="UserError">The name is already in use, or the file cannot be written.</exception>
-    public RuleSet Add(string section, string name, HoconObject block, string comment, IReadOnlyDictionary<string, string>? secrets = null)
+    public RuleSet Add(string section, string name, HoconObject block, string comment)
     {
-        return Append(BuildText, secrets);
+        return Append(BuildText);
 
         string BuildText()
         {
@@ -65,19 +64,13 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     }
 
     /// <param name="buildText">Returns the text to append to the file.</param>
-    private RuleSet Append(Func<string> buildText, IReadOnlyDictionary<string, string>? secrets = null)
+    private RuleSet Append(Func<string> buildText)
     {
         try
         {
             using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
-            var rules = ConfigFileEditor.Append(
+            return ConfigFileEditor.Append(
                 path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels, config).Read());
-            foreach (var (file, secret) in secrets ?? ImmutableDictionary<string, string>.Empty)
-            {
-                FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes($"{secret}\n"), FileModes.OwnerFile);
-            }
-
-            return rules;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

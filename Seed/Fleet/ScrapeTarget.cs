@@ -42,7 +42,7 @@ internal sealed class ScrapeTarget
         if (HasSecrets && Nodes.Labels.Keys.FirstOrDefault(key => !agent.AssignedLabels.ContainsKey(key)) is { } label)
         {
             return $"the target has credentials, so the label {label} must be set on the seed; "
-                + $"run `{UnifiedCli.Name} node label NODE {label}=VALUE`, or select autoscaled nodes by a name pattern such as 'prod-*'";
+                + $"run `{CliProgram.Name} node label NODE {label}=VALUE`, or select autoscaled nodes by a name pattern such as 'prod-*'";
         }
 
         return null;

@@ -33,6 +33,12 @@ internal sealed class SeedLock(DataFolder folder, FileStream file) : IDisposable
         }
     }
 
+    public static bool IsHeld(DataFolder folder)
+    {
+        using var seedLock = TryAcquire(folder, out _);
+        return seedLock is null;
+    }
+
     /// <summary>Returns the current or last listen address of the seed, or null if no seed has run in the directory.</summary>
     public static HostPort? ReadAddress(DataFolder folder)
     {

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Storage;
 
 /// <summary>
-/// Records the URL of the shared database in the data directory, so that commands such as <c>Seed web invite</c> find the settings
+/// Records the URL of the shared database in the data directory, so that commands such as <c>user remove</c> find the settings
 /// without <c>--config</c>. The seed itself never reads the file.
 /// </summary>
 internal static class StoreUrlFile

@@ -3,7 +3,7 @@ using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands;
 
-/// <summary>Implements <c>Tui action NODE ACTION TARGET</c>, which runs an action that is allowed on a node.</summary>
+/// <summary>Implements <c>node action NODE ACTION TARGET</c>, which runs an action that is allowed on a node.</summary>
 internal static class ActionCommand
 {
     public static void AddTo(ProgramCommand parent)
@@ -44,7 +44,7 @@ internal static class ActionCommand
                 Lines = run.Arguments.GetValue(lines),
                 Filter = run.Arguments.GetValue(grep) ?? "",
             };
-            await using var link = SeedLink.OpenAsOperator(run);
+            await using var link = SeedLink.Open(run);
             if (rollout.AppliesTo(run, actionRequest.Node))
             {
                 return await rollout.RunAsync(run, link, actionRequest, run.Arguments.GetValue(skipConfirmation)).ConfigureAwait(false);

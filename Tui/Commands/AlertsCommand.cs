@@ -4,9 +4,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class AlertsCommand
 {
-    public static void AddTo(ProgramCommand parent, string name)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = parent.AddCommand(name, "List active alerts by severity, or past alerts with --since or --from");
+        var command = parent.AddCommand("list", "List active alerts by severity, or past alerts with --since or --from");
         var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         var filterOption = new Option<string>("--filter") { HelpName = "WORDS", Description = "Words that each alert must contain" };

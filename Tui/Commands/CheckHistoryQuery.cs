@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui.Commands;
 
-/// <summary>Builds the query for <c>Tui history CHECK</c>, which shows probe durations by location and phase.</summary>
+/// <summary>Builds the query for <c>metric history CHECK</c>, which shows probe durations by location and phase.</summary>
 internal static class CheckHistoryQuery
 {
     private static readonly (string Phase, Func<CheckPhases, long> Microseconds)[] Phases =

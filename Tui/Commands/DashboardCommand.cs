@@ -8,11 +8,9 @@ internal static class DashboardCommand
 {
     public static void ConfigureRoot(ProgramCommand command)
     {
-        var isUnified = command.Context.IsUnifiedCli;
         command.AddOption(
             "--seed", SeedLocator.AddressKey, "HOST:PORT",
-            $"Seed to connect to [default: {(isUnified ? "the login, or the local seed" : "127.0.0.1:4053")}]",
-            OptionValidators.ValidateAddress, recursive: !isUnified);
+            "Seed to connect to [default: the login, or the local seed]", OptionValidators.ValidateAddress);
         ConfigureDashboard(command);
     }
 

@@ -4,9 +4,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class EventsCommand
 {
-    public static void AddTo(ProgramCommand parent, string name)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = parent.AddCommand(name, "List state changes, alerts and node actions in chronological order");
+        var command = parent.AddCommand("list", "List state changes, alerts and node actions in chronological order");
         var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
@@ -17,13 +17,7 @@ internal static class EventsCommand
             Description = "Include acknowledgments, mutes, renames and node removals in JSON output",
         };
         var all = new Option<bool>("--all") { Description = "Include intermediate states, which --json and --follow always do" };
-        var isLegacy = name != "list";
-        if (!isLegacy)
-        {
-            // The options of the legacy command are frozen.
-            command.Add([corrections, operatorEvents, all]);
-        }
-
+        command.Add([corrections, operatorEvents, all]);
         command.SetHandler(async run =>
         {
             var (from, to) = rangeOptions.GetRange(run.Arguments, run.Context.Time);
@@ -97,7 +91,7 @@ internal static class EventsCommand
                 }
                 else
                 {
-                    var rows = isLegacy || run.Arguments.GetValue(all) ? lines : [.. Enumerable.Reverse(log.Summary)];
+                    var rows = run.Arguments.GetValue(all) ? lines : [.. Enumerable.Reverse(log.Summary)];
                     EventTableWriter.WriteTable(run.Output, rows, clock);
                 }
 

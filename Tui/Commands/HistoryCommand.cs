@@ -18,7 +18,6 @@ internal static class HistoryCommand
         var metrics = new Argument<string[]>("METRIC")
         {
             Description = MetricArgument.Describe(
-                parent.Context,
                 "Metric such as system.cpu.utilization or 'system.disk.io{device=sda}' (repeatable; not required for a check)"),
             Arity = ArgumentArity.ZeroOrMore,
         };
@@ -49,7 +48,7 @@ internal static class HistoryCommand
             var query = new HistoryQuery { FromMs = from, ToMs = to, StepMs = (long)stepDuration.TotalMilliseconds };
             foreach (var metric in arguments.GetValue(metrics) ?? [])
             {
-                query.Selectors.Add(MetricArgument.Parse(run.Context, metric, arguments.GetValue(attributes)));
+                query.Selectors.Add(MetricArgument.Parse(metric, arguments.GetValue(attributes)));
             }
 
             await using var link = SeedLink.Open(run);

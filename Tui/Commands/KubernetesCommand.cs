@@ -12,7 +12,7 @@ internal static class KubernetesCommand
         var command = group.AddCommand("list", "List Kubernetes workloads and nodes, failing ones first");
         var namespaceName = new Option<string>("--namespace", "-n") { HelpName = "NAME", Description = "Filter by namespace" };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Filter by the node that reads the cluster" };
-        var json = JsonLinesOutput.CreateListOption(command.Context);
+        var json = JsonLinesOutput.CreateOption();
         command.Add(namespaceName, node, json);
         command.SetHandler(async run =>
         {

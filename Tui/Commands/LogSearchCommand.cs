@@ -58,7 +58,7 @@ internal static class LogSearchCommand
 
     private static async Task<int> RunAsync(CommandInvocation run, LogSearchSession session, bool asJson)
     {
-        await using var link = SeedLink.OpenAsOperator(run);
+        await using var link = SeedLink.Open(run);
         while (session.NextMessage is { } request)
         {
             var added = session.HandleResponse(await SendAsync(link, request, run.Context.Time).ConfigureAwait(false));

@@ -1,13 +1,11 @@
 namespace ClusterMonitor.Tui.Commands;
 
-/// <summary>The <c>METRIC</c> argument. <c>Tui</c> does not expand shorthands, which would hide custom metrics from scripts.</summary>
+/// <summary>The <c>METRIC</c> argument, which accepts the shorthands of the summary columns.</summary>
 internal static class MetricArgument
 {
-    public static string Describe(ProgramContext context, string description) => context.IsUnifiedCli
-        ? $"{description}. Shorthands: {string.Join(", ", SummaryColumn.All.Select(column => column.FilterWord))}"
-        : description;
+    public static string Describe(string description) =>
+        $"{description}. Shorthands: {string.Join(", ", SummaryColumn.All.Select(column => column.FilterWord))}";
 
-    public static MetricSelector Parse(ProgramContext context, string metric, string[]? attributes) => context.IsUnifiedCli
-        ? MetricSelectors.ParseWithShorthands(metric, attributes ?? [])
-        : MetricSelectors.Parse(metric, attributes ?? []);
+    public static MetricSelector Parse(string metric, string[]? attributes) =>
+        MetricSelectors.ParseWithShorthands(metric, attributes ?? []);
 }

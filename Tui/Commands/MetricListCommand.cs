@@ -115,7 +115,7 @@ internal static class MetricListCommand
 
         if (!row.HasCurrentMetrics)
         {
-            run.Output.WriteWarning($"{row.Name} has no current values; use `{UnifiedCli.Name} metric history` for earlier ones");
+            run.Output.WriteWarning($"{row.Name} has no current values; use `{CliProgram.Name} metric history` for earlier ones");
         }
     }
 

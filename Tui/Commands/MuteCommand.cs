@@ -6,28 +6,16 @@ internal static class MuteCommand
 {
     public static void AddTo(ProgramCommand parent)
     {
-        if (!parent.Context.IsUnifiedCli)
-        {
-            AddMute(parent, "silence");
-            return;
-        }
-
-        AddMute(parent, "mute");
-        AddUnmute(parent, "unmute");
-
-        // Hidden aliases for the command names used in version 0.4 and earlier.
-        AddMute(parent, "silence").Command.Hidden = true;
-        AddUnmute(parent, "unsilence").Command.Hidden = true;
+        AddMute(parent);
+        AddUnmute(parent);
     }
 
-    private static ProgramCommand AddMute(ProgramCommand parent, string name)
+    private static void AddMute(ProgramCommand parent)
     {
-        var command = parent.AddCommand(name, "Mute alerts that match all specified options");
+        var command = parent.AddCommand("mute", "Mute alerts that match all specified options");
         var id = new Argument<string?>("ID")
         {
-            Description = parent.Context.IsUnifiedCli
-                ? "Alert ID. The mute also applies if the alert resolves and fires again"
-                : "Alert ID, or mute ID with --end",
+            Description = "Alert ID. The mute also applies if the alert resolves and fires again",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rule name pattern, such as filesystem-*" };
@@ -44,25 +32,13 @@ internal static class MuteCommand
         var reason = new Option<string>(
             "--reason")
         { HelpName = "TEXT", Description = "Reason for muting the alerts", DefaultValueFactory = _ => "" };
-        var end = new Option<bool>("--end") { Description = "Unmute the alerts of the specified mute ID" };
         command.Add(id, rule, node, labels, durationOption, reason);
-        if (!parent.Context.IsUnifiedCli)
-        {
-            command.Add(end);
-        }
-
         command.SetHandler(run =>
         {
             var arguments = run.Arguments;
-            var targetId = arguments.GetValue(id) ?? "";
-            if (arguments.GetValue(end))
-            {
-                return EndAsync(run, targetId);
-            }
-
             var mute = new SetMute
             {
-                AlertId = targetId,
+                AlertId = arguments.GetValue(id) ?? "",
                 Rule = arguments.GetValue(rule) ?? "",
                 Node = arguments.GetValue(node) ?? "",
                 Reason = arguments.GetValue(reason),
@@ -87,16 +63,14 @@ internal static class MuteCommand
                 return mute;
             });
         });
-        return command;
     }
 
-    private static ProgramCommand AddUnmute(ProgramCommand parent, string name)
+    private static void AddUnmute(ProgramCommand parent)
     {
-        var command = parent.AddCommand(name, "Resume notifications for muted alerts");
+        var command = parent.AddCommand("unmute", "Resume notifications for muted alerts");
         var id = new Argument<string>("ID") { Description = "ID of the mute or muted alert, as shown by `clustermonitor alert list`" };
         command.Add(id);
         command.SetHandler(run => EndAsync(run, run.Arguments.GetRequiredValue(id)));
-        return command;
     }
 
     private static Task<int> EndAsync(CommandInvocation run, string id) => OperatorCommandRunner.RunAsync(run, userName => new EndMute

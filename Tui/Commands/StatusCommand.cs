@@ -6,10 +6,10 @@ internal static class StatusCommand
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
 
-    public static void AddTo(ProgramCommand parent, string name)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = parent.AddCommand(name, "Show the current or past status of all nodes");
-        var json = JsonLinesOutput.CreateListOption(parent.Context);
+        var command = parent.AddCommand("list", "Show the current or past status of all nodes");
+        var json = JsonLinesOutput.CreateOption();
         var at = new Option<string>("--at") { Description = $"Point in time to show, such as {TimeParser.Examples}", HelpName = "TIME" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Repeat the output every second (requires --json)" };
         var filter = new Option<string>("--filter")
@@ -99,18 +99,8 @@ internal static class StatusCommand
         }
     }
 
-    private static void WriteJson(CommandInvocation run, FleetState fleet, NodeFilter nodes)
-    {
-        var report = new FleetDto(fleet, nodes);
-        if (run.Context.IsUnifiedCli)
-        {
-            JsonLinesOutput.Write(run, report.Nodes);
-        }
-        else
-        {
-            run.Context.Out.WriteLine(Json.Serialize(report));
-        }
-    }
+    private static void WriteJson(CommandInvocation run, FleetState fleet, NodeFilter nodes) =>
+        JsonLinesOutput.Write(run, new FleetDto(fleet, nodes).Nodes);
 
     private static async Task<FleetState> GetFleetAtAsync(SeedLink link, DateTimeOffset timestamp, bool includeStatus, Clock clock)
     {

@@ -14,7 +14,7 @@ internal static class TopCommand
         var command = parent.AddCommand("top", "List the top nodes by a metric");
         var metric = new Argument<string>("METRIC")
         {
-            Description = MetricArgument.Describe(parent.Context, "Metric name, such as system.cpu.utilization"),
+            Description = MetricArgument.Describe("Metric name, such as system.cpu.utilization"),
         };
         var attributes = new Option<string[]>("--attr")
         {
@@ -47,7 +47,7 @@ internal static class TopCommand
             var (from, to) = rangeOptions.GetRange(arguments, run.Context.Time);
             var query = new TopQuery
             {
-                Selector = MetricArgument.Parse(run.Context, arguments.GetRequiredValue(metric), arguments.GetValue(attributes)),
+                Selector = MetricArgument.Parse(arguments.GetRequiredValue(metric), arguments.GetValue(attributes)),
                 FromMs = from,
                 ToMs = to,
                 Count = arguments.GetValue(count),

@@ -17,17 +17,14 @@ internal static class WorkloadsCommand
     {
         foreach (var (kind, noun, description) in Kinds)
         {
-            var command = root.Context.IsUnifiedCli
-                ? root.GetOrAddGroup(noun).AddCommand("list", description)
-                : root.AddCommand($"{noun}s", description);
-            Configure(command, kind, noun);
+            Configure(root.GetOrAddGroup(noun).AddCommand("list", description), kind, noun);
         }
     }
 
     private static void Configure(ProgramCommand command, WorkloadKind kind, string noun)
     {
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Filter by node" };
-        var json = JsonLinesOutput.CreateListOption(command.Context);
+        var json = JsonLinesOutput.CreateOption();
         command.Add(node, json);
         command.SetHandler(async run =>
         {
@@ -36,7 +33,8 @@ internal static class WorkloadsCommand
             var list = await link.AskAsync<WorkloadList>(query).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                WriteJson(run, list, noun);
+                JsonLinesOutput.Write(run, new WorkloadsDto(list).Workloads);
+                WarnIfIncomplete(run.Context, list, noun);
                 return ExitCodes.Success;
             }
 
@@ -55,19 +53,6 @@ internal static class WorkloadsCommand
             run.Output.WriteLine(FormatSummary(list, noun));
             return ExitCodes.Success;
         });
-    }
-
-    private static void WriteJson(CommandInvocation run, WorkloadList list, string noun)
-    {
-        var report = new WorkloadsDto(list);
-        if (!run.Context.IsUnifiedCli)
-        {
-            run.Context.Out.WriteLine(Json.Serialize(report));
-            return;
-        }
-
-        JsonLinesOutput.Write(run, report.Workloads);
-        WarnIfIncomplete(run.Context, list, noun);
     }
 
     public static void WarnIfIncomplete(ProgramContext context, WorkloadList list, string noun)

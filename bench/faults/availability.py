@@ -49,7 +49,8 @@ class Host:
         config.write_text(f'monitor.agent {{ root = "{self.proc.parent}", discovery = off, helper = off }}')
         self.agent = [*wire.prefix, program("NodeAgent")]
         self.options = ["--config", str(config), "--data", os.path.join(cluster.dir, name), "--name", name]
-        subprocess.check_output([*self.agent, "join", f"{cluster.host}:{cluster.port}", *cluster.token(), "--no-run", *self.options])
+        subprocess.check_output(
+            [*self.agent, "agent", "join", f"{cluster.host}:{cluster.port}", *cluster.token(), "--no-run", *self.options])
         self.uptime = os.open(self.proc / "uptime", os.O_WRONLY | os.O_CREAT)
         self.boot()
         threading.Thread(target=self.update_uptime, daemon=True).start()
@@ -90,8 +91,7 @@ class Scenario:
             seed.start()
 
         cluster.data, cluster.port = str(first.data), first.port
-        create = [program("Seed"), "web", "token", "bench", "--role", "admin", "--data", str(first.data)]
-        self.token = subprocess.check_output(["env", f"MONITOR_SEED_STORE={store}", *create], text=True).split()[-1]
+        self.token = cluster.api_token("--role", "admin")
         self.hosts = [Host(cluster, wire, name) for name in ("web-1", "web-2")]
         self.names = [host.name for host in self.hosts]
         self.settle()

@@ -9,6 +9,7 @@ join, and no other node has an outage. The shared topology needs PostgreSQL's pr
 import copy
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -35,10 +36,10 @@ def start_standby(cluster: Cluster) -> Cluster:
     standby = copy.copy(cluster)
     standby.data, standby.port = os.path.join(cluster.dir, "standby"), free_port()
     words = subprocess.check_output(
-        [program("Seed"), "token", "create", "--role", "seed", "--data", cluster.data, "--port", str(cluster.port)], text=True).split()
+        [program("Seed"), "join-token", "create", "--role", "seed", "--data", cluster.data], text=True).split()
     options = ["--name", "standby", "--data", standby.data, "--host", standby.host, "--port", str(standby.port)]
     token = words[words.index("--token") + 1]
-    subprocess.check_output([program("Seed"), "join", f"{cluster.host}:{cluster.port}", "--token", token, *options, "--no-run"])
+    subprocess.check_output([program("Seed"), "seed", "join", f"{cluster.host}:{cluster.port}", "--token", token, *options, "--no-run"])
     cluster.start(program("Seed"), "--headless", "--no-agent", *options, log="standby.log")
     until("the standby to answer", standby.status, 60, 1)
     return standby
@@ -46,9 +47,10 @@ def start_standby(cluster: Cluster) -> Cluster:
 
 def get_members(cluster: Cluster, prefix: str, state: str) -> list[dict[str, Any]]:
     """Returns the cluster members of the nodes that have the name prefix and the state."""
-    status = cluster.status() or {"nodes": []}
-    addresses = {node["address"] for node in status["nodes"] if node["name"].startswith(prefix) and node["state"] == state}
-    return [member for member in status.get("members", []) if member["address"] in addresses]
+    # Only the table has the members. Its rows start with the name and the state of a node.
+    rows = re.finditer(
+        rf"^{prefix}\S* +{state} .*?\b(?P<status>[a-z]+) agent(?P<unreachable>, unreachable)?", cluster.tui("node", "list").stdout, re.M)
+    return [{"status": row["status"], "reachable": not row["unreachable"]} for row in rows]
 
 
 def wait_until_joined(cluster: Cluster, prefix: str, count: int) -> None:

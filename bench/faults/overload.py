@@ -81,10 +81,11 @@ class Seed:
         self.needed_cores = 0.0
 
     def join(self, first: "Seed") -> None:
-        create = [program("Seed"), "token", "create", "--role", "seed", "--data", str(first.data), "--port", str(first.port)]
+        create = [program("Seed"), "join-token", "create", "--role", "seed", "--data", str(first.data)]
         words = subprocess.check_output(create, text=True).split()
         token = words[words.index("--token") + 1]
-        subprocess.check_output([program("Seed"), "join", f"{self.cluster.host}:{first.port}", "--token", token, *self.options, "--no-run"])
+        subprocess.check_output(
+            [program("Seed"), "seed", "join", f"{self.cluster.host}:{first.port}", "--token", token, *self.options, "--no-run"])
 
     def start(self) -> None:
         environment = [f"MONITOR_SEED_WEB_PORT={self.web_port}", f"MONITOR_SEED_STORE={self.store}", "MONITOR_SEED_MESH=off"]
@@ -129,7 +130,7 @@ class Scenario:
 
     def create_fleet(self) -> list[str]:
         """Returns the options with which agents enroll. The certificate for the seed's own host is not valid in a tunnel."""
-        command = [program("Seed"), "--unified-cli", "node", "add", "--fleet", "--data", self.cluster.data]
+        command = [program("Seed"), "node", "add", "--fleet", "--data", self.cluster.data]
         token = re.findall(r"cm1\.\S+", subprocess.check_output(command, text=True, stderr=subprocess.DEVNULL))[0]
         return ["--data", os.path.join(self.cluster.dir, "hosts"), "--token", token]
 

@@ -16,7 +16,7 @@ def option(name, default):
     return type(default)(sys.argv[sys.argv.index(name) + 1]) if name in sys.argv else default
 
 
-NODES, RANDOM_SEED = option("--nodes", 10), option("--random-seed", option("--dice", 1))
+NODES, RANDOM_SEED = option("--nodes", 10), option("--random-seed", 1)
 ROUNDS, SECONDS = option("--rounds", 0), option("--seconds", 0)
 PATIENCE = 120
 

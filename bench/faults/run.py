@@ -216,12 +216,12 @@ def archive_kill():
         up, late = p.all_up(), p.caught_up()
         until("what is too old to be deleted", lambda: too_old(c) == 0, 120, 1)
         rows = archived(c)
-        for what, ended in (("check", care(c, "check")), ("backup at the end", care(c, "backup", os.path.join(c.dir, "last")))):
+        for what, ended in (("check", care(c, "db", "verify")), ("backup at the end", care(c, "backup", os.path.join(c.dir, "last")))):
             if ended.returncode != 0:
                 p.violations.append("%s: %s" % (what, (ended.stdout + ended.stderr).strip()[:300]))
         other = os.path.join(c.dir, "other")
         for backup in filter(None, (whole, os.path.join(c.dir, "last"))):
-            for what in (("restore", backup), ("check",)):
+            for what in (("restore", backup), ("db", "verify")):
                 ended = care(c, *what, data=other)
                 if ended.returncode != 0:
                     p.violations.append("%s of %s: %s" % (what[0], os.path.basename(backup), (ended.stdout + ended.stderr).strip()[:300]))

@@ -122,7 +122,7 @@ class Store(Cluster):
         self.port, self.data = self.seeds["a"][0], self.folder("a")
         if moves:
             shutil.copytree(moves, self.data)
-            subprocess.run([program("Seed"), "move", "--data", self.data], check=True, stdout=sys.stderr,
+            subprocess.run([program("Seed"), "db", "migrate", "--data", self.data], check=True, stdout=sys.stderr,
                            env=os.environ | {"MONITOR_SEED_STORE": self.postgres.address})
         os.makedirs(self.data, exist_ok=True)
         with open(os.path.join(self.data, "rules.conf"), "w") as f:
@@ -145,9 +145,9 @@ class Store(Cluster):
 
     def join(self, name):
         """By the line that the first seed prints; the database comes with it."""
-        line = subprocess.run([program("Seed"), "token", "create", "--role", "seed", "--data", self.data, "--port", str(self.port)],
+        line = subprocess.run([program("Seed"), "join-token", "create", "--role", "seed", "--data", self.data],
                               check=True, capture_output=True, text=True).stdout.split()
-        joined = subprocess.run([program("Seed"), "join", "127.0.0.1:%d" % self.port, "--token", line[line.index("--token") + 1], "--name", name,
+        joined = subprocess.run([program("Seed"), "seed", "join", "127.0.0.1:%d" % self.port, "--token", line[line.index("--token") + 1], "--name", name,
                                  "--data", self.folder(name), "--host", "127.0.0.1", "--port", str(self.seeds[name][0]), "--no-run"],
                                 capture_output=True, text=True)
         if joined.returncode:
@@ -224,7 +224,7 @@ def fault(store, rng, faults):
         time.sleep(rng.uniform(0, 10))
     else:
         if what == "drained":
-            done = subprocess.run([program("Seed"), "drain", name, "--data", store.folder(name)], capture_output=True, text=True,
+            done = subprocess.run([program("Seed"), "seed", "drain", name, "--data", store.folder(name)], capture_output=True, text=True,
                                   env={**os.environ, "MONITOR_SEED_STORE": store.postgres.address})
             if done.returncode or process.poll() is not None:
                 sys.exit("drain: %s%s, ended with %s" % (done.stdout, done.stderr, process.poll()))

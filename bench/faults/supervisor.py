@@ -64,10 +64,11 @@ class Seed:
                 self.last_watchdog_ping = time.time()
 
     def join(self, first: "Seed") -> None:
-        create = [program("Seed"), "token", "create", "--role", "seed", "--data", str(first.data), "--port", str(first.port)]
+        create = [program("Seed"), "join-token", "create", "--role", "seed", "--data", str(first.data)]
         words = subprocess.check_output(create, text=True).split()
         token = words[words.index("--token") + 1]
-        subprocess.check_output([program("Seed"), "join", f"{self.cluster.host}:{first.port}", "--token", token, *self.options, "--no-run"])
+        subprocess.check_output(
+            [program("Seed"), "seed", "join", f"{self.cluster.host}:{first.port}", "--token", token, *self.options, "--no-run"])
 
     def start(self) -> None:
         config = Path(f"{self.data}.conf")

@@ -45,7 +45,7 @@ class Truth:
 def history(cluster, first, last, step=1):
     """{node: {second: (min, avg, max)}} of all nodes, asked for at once."""
     for again in range(5):
-        r = cluster.tui("history", "*", METRIC, "--from", iso(first), "--to", iso(last + 1), "--step", "%ds" % step, "--json", timeout=300)
+        r = cluster.tui("metric", "history", "*", METRIC, "--from", iso(first), "--to", iso(last + 1), "--step", "%ds" % step, "--json", timeout=300)
         if r.returncode == 0:
             break
         if again == 4:

@@ -14,7 +14,7 @@ if [[ ${program##*/} == Seed.exe ]]; then
     # The seed's clustermonitor command has all subcommands, so it precedes the agent's in PATH.
     path_entry='[INSTALLDIR];[~]'
     cp -r "${program%/*}" "$files"
-    # The seed contains the other two programs. The name of an executable selects its command line.
+    # The seed contains the other two programs. Under the name clustermonitor, its default command is the dashboard.
     rm -f "$files"/{NodeAgent,Tui}.{exe,runtimeconfig.json} "$files"/*.xml
     cp "$program" "$files/clustermonitor.exe"
     cp "$here"/hocon/*.reference.conf "$files/"

@@ -63,7 +63,7 @@ internal static class Program
     private static async Task RunAsync(HostRequest request, CancellationToken stopToken)
     {
         var context = new ProgramContext(
-            request.Program!,
+            CliProgram.Name,
             new ForwardingWriter(text => Send(new HostResponse(request.Id, Out: text))),
             new ForwardingWriter(text => Send(new HostResponse(request.Id, Error: text))),
             TimeProvider.System,
@@ -74,11 +74,9 @@ internal static class Program
             ReadLine = _ => null,
             StopToken = stopToken,
         };
-        var arguments = request.Arguments!;
-        var runner = UnifiedCli.IsRequested(ref arguments, executablePath: null) ? UnifiedCommand.Build(context)
-            : request.Program == "Seed" ? SeedCommand.Build(context)
-            : TuiCommand.Build(context);
-        var exitCode = await runner.RunAsync(arguments);
+        var runner = request.Program == "Seed" ? SeedCommands.Build(context) : ClientCommands.Build(context);
+        FleetCommand.AddTo(runner.Root);
+        var exitCode = await runner.RunAsync(request.Arguments!);
         StopSources.TryRemove(request.Id, out _);
         Send(new HostResponse(request.Id, ExitCode: exitCode));
     }

@@ -48,9 +48,9 @@ public sealed class ActionAuthorizationTests : IAsyncLifetime
         await machine.StartServiceAsync("web", "ExecStart=sh -c 'echo ready; exec sleep 600'");
         var laptop = Path.Combine(_fleet.Folder, "laptop");
         var token = await _fleet.CreateTokenAsync("operator");
-        string[] join = ["join", _fleet.Address, "--token", token, "--data", laptop, "--name", "laptop"];
+        string[] join = ["login", _fleet.Address, "--token", token, "--data", laptop, "--name", "laptop"];
         (await RunningProgram.RunAsync(Programs.Tui, _fleet.Folder, join)).GetOutputOrThrow();
-        var log = _fleet.Start(Programs.Tui, "do", Node, "log", "web", "--follow", "--data", laptop);
+        var log = _fleet.Start(Programs.Tui, "node", "action", Node, "log", "web", "--follow", "--data", laptop);
         await log.WaitForOutputAsync("ready");
 
         await _fleet.RunSeedCommandAsync("cert", "revoke", "laptop");
@@ -65,5 +65,5 @@ public sealed class ActionAuthorizationTests : IAsyncLifetime
         return await SystemdContainer.JoinAsync(_fleet, Node, Policy, _fleet.Port);
     }
 
-    private Task<ProgramResult> RunActionAsync() => _fleet.RunTuiAsync("do", Node, "run", "hello", "--yes");
+    private Task<ProgramResult> RunActionAsync() => _fleet.RunTuiAsync("node", "action", Node, "run", "hello", "--yes");
 }

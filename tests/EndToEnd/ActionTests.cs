@@ -83,7 +83,7 @@ public sealed class ActionTests : WebUiTestBase
         await AssertActionFailsAsync(1, "unit app@root.service not found on this node", "restart", "app@root");
         await AssertActionFailsAsync(1, "terminating process 1 is not allowed", "end", "1");
         var changes = await Fleet.Start(
-            Programs.Seed, "--unified-cli", "node", "changes", Node, "--seed", Fleet.Address, "--data", Fleet.Data).WaitForExitAsync();
+            Programs.Seed, "node", "changes", Node, "--seed", Fleet.Address, "--data", Fleet.Data).WaitForExitAsync();
         Assert.Contains("restart dbus (rejected)", changes.Out);
         Assert.Contains("restart gone (failed)", changes.Out);
 
@@ -99,11 +99,12 @@ public sealed class ActionTests : WebUiTestBase
         await Wait.ForAsync("the event has the exit code", GetActionsAsync, all => GetString(all[^2], "text").EndsWith("exit code 3"));
 
         // A read-only dashboard cannot run actions.
-        var token = await Fleet.CreateTokenAsync("dashboard");
+        var token = await Fleet.CreateTokenAsync("viewer");
         var data = Path.Combine(Fleet.Folder, "viewer");
         (await RunningProgram.RunAsync(
-            Programs.Tui, Fleet.Folder, "join", Fleet.Address, "--token", token, "--data", data)).GetOutputOrThrow();
-        var viewer = await RunningProgram.RunAsync(Programs.Tui, Fleet.Folder, "do", Node, "run", "count", "--yes", "--data", data);
+            Programs.Tui, Fleet.Folder, "login", Fleet.Address, "--token", token, "--data", data)).GetOutputOrThrow();
+        var viewer = await RunningProgram.RunAsync(
+            Programs.Tui, Fleet.Folder, "node", "action", Node, "run", "count", "--yes", "--data", data);
         Assert.Equal((1, true), (viewer.ExitCode, viewer.Error.Contains("an operator certificate is required")));
         await Wait.ForAsync(
             "the denial is recorded",
@@ -171,7 +172,7 @@ public sealed class ActionTests : WebUiTestBase
     private Task WriteConfigAsync(string file, string text) => File.WriteAllTextAsync(Path.Combine(Fleet.Data, file), text);
 
     private RunningProgram StartAction(params string[] args) =>
-        Fleet.Start(Programs.Tui, ["do", Node, .. args, "--yes", "--seed", Fleet.Address, "--data", Fleet.Data]);
+        Fleet.Start(Programs.Tui, ["node", "action", Node, .. args, "--yes", "--seed", Fleet.Address, "--data", Fleet.Data]);
 
     private Task<ProgramResult> RunActionAsync(params string[] args) => StartAction(args).WaitForExitAsync();
 
@@ -193,14 +194,14 @@ public sealed class ActionTests : WebUiTestBase
         [.. (await Fleet.GetEventsAsync(Node)).Where(e => GetString(e, "to") == "action").Select(e => e.GetProperty("action"))];
 
     private async Task<IReadOnlyList<JsonElement>> GetAlertsAsync(params string[] options) =>
-        [.. (await Wait.ForSuccessAsync(() => Fleet.QueryAsync(["alerts", "--json", .. options])))
+        [.. (await Wait.ForSuccessAsync(() => Fleet.QueryAsync(["alert", "list", "--json", .. options])))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)];
 
     /// <returns>The ID of the resulting alert.</returns>
     private async Task<string> HangWebServerAsync(SystemdContainer machine)
     {
-        await Wait.ForAsync("the check is up", () => Fleet.QueryAsync("checks"), checks => Regex.IsMatch(checks.Out, @"web +up"));
+        await Wait.ForAsync("the check is up", () => Fleet.QueryAsync("check", "list"), checks => Regex.IsMatch(checks.Out, @"web +up"));
         await machine.RunAsync("systemctl kill --signal STOP web");
         return GetString((await Wait.ForAsync("the alert is firing", () => GetAlertsAsync(), all => all.Any(IsHung))).First(IsHung), "id");
 

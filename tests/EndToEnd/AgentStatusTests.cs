@@ -32,7 +32,7 @@ public sealed class AgentStatusTests
         Assert.Equal(5, (await RunStatusAsync()).ExitCode);
 
         Task<ProgramResult> RunAsync(params string[] args) => RunningProgram.RunAsync(
-            Programs.NodeAgent, fleet.Folder, ["--unified-cli", "agent", "status", "--data", fleet.Data, .. args]);
+            Programs.NodeAgent, fleet.Folder, ["agent", "status", "--data", fleet.Data, .. args]);
 
         Task<ProgramResult> RunStatusAsync() => RunAsync("--name", "web-1", "--json");
 

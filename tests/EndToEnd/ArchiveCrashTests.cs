@@ -35,7 +35,7 @@ public sealed class ArchiveCrashTests
         var endTime = DateTimeOffset.UtcNow;
 
         // On a busy host, only the last seed process may run long enough to compact anything.
-        Task<ProgramResult> CheckAsync() => fleet.RunHostedAsync(Programs.Seed, "check", "--data", fleet.Data);
+        Task<ProgramResult> CheckAsync() => fleet.RunHostedAsync(Programs.Seed, "db", "verify", "--data", fleet.Data);
         await Wait.ForAsync(
             "at least one row is archived",
             CheckAsync,
@@ -67,7 +67,7 @@ public sealed class ArchiveCrashTests
         MonitoredFleet fleet, DateTimeOffset from, DateTimeOffset to, int step)
     {
         var history = await fleet.QueryAsync(
-            "history", "a", "system.uptime",
+            "metric", "history", "a", "system.uptime",
             "--from", from.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
             "--to", to.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
             "--step", step.ToString(CultureInfo.InvariantCulture) + "s",

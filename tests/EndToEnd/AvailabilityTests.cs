@@ -144,19 +144,14 @@ public sealed class AvailabilityTests
         await fleet.StartHostedSeedAsync();
         var a = fleet.StartAgent("a");
         await fleet.WaitForStateAsync("a", "up");
-        var missingEvery = await RunningProgram.RunAsync(
-            Programs.Seed, fleet.Folder, "maintenance", "a", "--at", "23:00", "--for", "1h", "--data", fleet.Data);
-        Assert.Equal((2, true), (missingEvery.ExitCode, missingEvery.Error.Contains("--at requires --every")));
-        var missingUnit = await RunningProgram.RunAsync(
-            Programs.Seed, fleet.Folder, "maintenance", "a", "--for", "2", "--data", fleet.Data);
+        var missingUnit = await fleet.RunCommandAsync("maintenance", "start", "a", "--for", "2");
         Assert.Equal((2, true), (missingUnit.ExitCode, missingUnit.Error.Contains("must include a unit")));
-        await fleet.RunSeedCommandAsync("maintenance", "a", "--for", "2h", "--why", "new disk", "--port", $"{fleet.Port}");
+        await fleet.RunSeedCommandAsync("maintenance", "start", "a", "--for", "2h", "--reason", "new disk");
 
         a.Signal(RunningProgram.SigTerm);
         var status = await fleet.WaitForStateAsync("a", "expected-off");
         Assert.Contains("new disk", status.Find("a")!.Value.GetProperty("reason").GetString(), StringComparison.Ordinal);
-        var listed = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "maintenance", "--data", fleet.Data);
-        Assert.Contains("(alerts suppressed): a", listed.Out, StringComparison.Ordinal);
+        Assert.Matches(" a +active .* new disk", await fleet.RunSeedCommandAsync("maintenance", "list"));
     }
 
     [Slow]
@@ -185,5 +180,5 @@ public sealed class AvailabilityTests
 
     private static async Task<IEnumerable<long>> GetHistoryTimestampsAsync(MonitoredFleet fleet) =>
         (await fleet.QueryAsync(
-            "history", "a", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
+            "metric", "history", "a", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
 }

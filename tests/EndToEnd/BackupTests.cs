@@ -46,11 +46,11 @@ public sealed class BackupTests
         var seed = await fleet.StartSeedAsync(settings);
         fleet.StartAgent("web-1");
         await fleet.WaitForAsync("both nodes report metrics", s => s.GetCpu("seed") is >= 0 && s.GetCpu("web-1") is >= 0);
-        await AssertSucceedsAsync(fleet, fleet.Data, "token", "create");
-        await AssertSucceedsAsync(fleet, fleet.Data, ["web", "invite", "ann", .. settings]);
-        await AssertSucceedsAsync(fleet, fleet.Data, ["web", "token", "script", .. settings]);
+        await AssertSucceedsAsync(fleet, fleet.Data, "join-token", "create");
+        await AssertSucceedsAsync(fleet, fleet.Data, ["user", "invite", "ann", .. settings]);
+        await AssertSucceedsAsync(fleet, fleet.Data, ["token", "create", "script", .. settings]);
         await AssertSucceedsAsync(
-            fleet, fleet.Data, ["web", "incident", "open", "Orders are slow", "--text", "We look into it.", .. settings]);
+            fleet, fleet.Data, ["incident", "open", "Orders are slow", "--text", "We look into it.", .. settings]);
 
         var file = Path.Combine(fleet.Folder, "backup");
         await AssertSucceedsAsync(fleet, fleet.Data, "backup", file);
@@ -72,7 +72,7 @@ public sealed class BackupTests
                 await File.ReadAllBytesAsync(Path.Combine(restoredData, relativePath)));
         }
 
-        await AssertSucceedsAsync(fleet, restoredData, "check");
+        await AssertSucceedsAsync(fleet, restoredData, "db", "verify");
         var restoredSeed = fleet.Start(
             Programs.Seed,
             [
@@ -88,8 +88,8 @@ public sealed class BackupTests
             ]);
         await fleet.WaitForAsync("both nodes are up again", s => s.GetState("seed") == "up" && s.GetState("web-1") == "up");
         await Wait.ForAsync(
-            "the check is up", () => fleet.QueryAsync("checks", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);
-        Assert.Contains("ann", await AssertSucceedsAsync(fleet, restoredData, "web", "list"), StringComparison.Ordinal);
+            "the check is up", () => fleet.QueryAsync("check", "show", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);
+        Assert.Contains("ann", await AssertSucceedsAsync(fleet, restoredData, "user", "list"), StringComparison.Ordinal);
 
         var corruptBackup = Path.Combine(fleet.Folder, "damaged");
         await File.WriteAllBytesAsync(corruptBackup, (await File.ReadAllBytesAsync(file))[..8192]);

@@ -93,7 +93,7 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await ClickButtonAsync("What changed");
         await WaitForTextAsync("dialog", "What changed");
 
-        Assert.Matches(@"(?s)<i>Answer</i>.*\b42\b", await Fleet.RunSeedCommandAsync("--unified-cli", "board", "show", "mine"));
+        Assert.Matches(@"(?s)<i>Answer</i>.*\b42\b", await Fleet.RunSeedCommandAsync("board", "show", "mine"));
 
         await NavigateAsync("board?name=@endpoint&var=node=a&var=application=b");
         await WaitForTextAsync("h1", "Prometheus endpoint");

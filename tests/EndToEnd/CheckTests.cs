@@ -30,9 +30,9 @@ public sealed class CheckTests
         await WaitForAsync("three locations succeed", s => s.State == "up" && s.LocationResults.Count(p => p.Value == "good") == 3);
 
         // A check can be added with a single command.
-        await network.QueryAsync(Programs.Seed, "checks", "add", "http://10.77.3.2:8080/", "--name", "again");
+        await network.QueryAsync(Programs.Seed, "check", "add", "http://10.77.3.2:8080/", "--name", "again");
         await WaitForAsync("the added check is up", s => s.State == "up", "again");
-        Assert.Equal(4, (await network.QueryAsync(Programs.Seed, "checks", "test", "shop")).Split(" OK ").Length);
+        Assert.Equal(4, (await network.QueryAsync(Programs.Seed, "check", "test", "shop")).Split(" OK ").Length);
 
         await File.WriteAllTextAsync(checks, CheckConfig);
         await network.BlockRouteAsync(2, targetHost: ShopHost);
@@ -47,10 +47,11 @@ public sealed class CheckTests
         var notifications = await Wait.ForAsync("a notification is sent", ReadNotifications, m => m.Length > 0);
         Assert.Contains("shop is down: ", notifications[0], StringComparison.Ordinal);
 
-        Assert.Contains("\"node\":\"shop\",\"from\":\"up\",\"to\":\"down\"", await network.QueryAsync(Programs.Tui, "events", "--json"));
-        var replayed = await network.QueryAsync(Programs.Seed, "rules", "test", "service-down", "--since", "1h");
+        Assert.Contains(
+            "\"node\":\"shop\",\"from\":\"up\",\"to\":\"down\"", await network.QueryAsync(Programs.Tui, "event", "list", "--json"));
+        var replayed = await network.QueryAsync(Programs.Seed, "rule", "test", "service-down", "--since", "1h");
         Assert.Contains("service-down would have fired once on 1 check", replayed, StringComparison.Ordinal);
-        var history = ParseJsonLines(await network.QueryAsync(Programs.Tui, "history", "shop", "--json"));
+        var history = ParseJsonLines(await network.QueryAsync(Programs.Tui, "metric", "history", "shop", "--json"));
         Assert.Equal(3, history.Select(l => l.GetProperty("node").GetString()).Distinct().Count());
 
         await seed.KillAsync();
@@ -78,7 +79,7 @@ public sealed class CheckTests
         Task<CheckStatus> WaitForAsync(string description, Func<CheckStatus, bool> predicate, string checkName = "shop") =>
             Wait.ForAsync(
                 description,
-                async () => new CheckStatus((await network.RunAsync(Programs.Tui, "checks", checkName, "--json")).Out),
+                async () => new CheckStatus((await network.RunAsync(Programs.Tui, "check", "show", checkName, "--json")).Out),
                 predicate,
                 () => seed.Transcript);
     }
@@ -113,13 +114,13 @@ public sealed class CheckTests
                 : null;
 
         Task<List<JsonElement>> WaitForAsync(string description, Func<List<JsonElement>, bool> predicate) => Wait.ForAsync(
-            description, async () => ParseJsonLines((await network.RunAsync(Programs.Tui, "mesh", "--json")).Out), predicate);
+            description, async () => ParseJsonLines((await network.RunAsync(Programs.Tui, "node", "mesh", "--json")).Out), predicate);
     }
 
     private static List<JsonElement> ParseJsonLines(string output) =>
         [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonDocument.Parse(l).RootElement)];
 
-    /// <summary>Parses the output of <c>Tui checks NAME --json</c>. Empty output is treated as an empty status.</summary>
+    /// <summary>Parses the output of <c>check show NAME --json</c>. Empty output is treated as an empty status.</summary>
     private sealed record CheckStatus(string Json)
     {
         private readonly JsonElement _root = JsonDocument.Parse(Json.Length > 0

@@ -80,7 +80,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
     /// <param name="initScript">A script to run before the page's own scripts.</param>
     protected async Task SignInAsync(string role, string initScript = "")
     {
-        var inviteLink = await Fleet.RunSeedCommandAsync("web", "invite", "ann", "--role", role, "--config", _configPath);
+        var inviteLink = await Fleet.RunSeedCommandAsync("user", "invite", "ann", "--role", role);
         Page = await OpenPageAsync(initScript);
         await Page.GoToAsync(inviteLink.Trim());
         await Page.ClickAsync("button");

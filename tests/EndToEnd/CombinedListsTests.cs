@@ -58,7 +58,8 @@ public sealed class CombinedListsTests : WebUiTestBase
         await SignInAsync("operator");
         var token = await Fleet.CreateTokenAsync("agent");
         var agent = Fleet.Start(
-            Programs.NodeAgent, "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "db"), "--name", "db");
+            Programs.NodeAgent,
+            ["agent", "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "db"), "--name", "db"]);
         await SendAsync("PUT", "config/checks/db", """{"push": true, "every": "1d", "title": "Nightly dump"}""");
         await Fleet.WaitForStateAsync("db", "up");
 

@@ -56,17 +56,17 @@ public sealed class ContainerTests : IAsyncLifetime
 
     private static async Task<JsonElement?> FindContainerAsync(MonitoredFleet fleet, string name)
     {
-        var list = JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.QueryAsync("containers", "--json"))).RootElement;
-        return list.GetProperty("workloads").EnumerateArray()
+        var list = await Wait.ForSuccessAsync(() => fleet.QueryAsync("container", "list", "--json"));
+        return list.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line))
             .Where(c => GetString(c, "name") == name)
             .Select(c => (JsonElement?)c)
             .FirstOrDefault();
     }
 
-    /// <summary>Returns the container's mean CPU usage from <c>Tui top</c>, or null if the container is not listed.</summary>
+    /// <summary>Returns the container's mean CPU usage from <c>metric top</c>, or null if the container is not listed.</summary>
     private static async Task<double?> GetMeanCpuAsync(MonitoredFleet fleet, string name, string since = "1m")
     {
-        var result = await fleet.QueryAsync("top", "container.cpu.time", "--since", since, "--count", "1000", "--json");
+        var result = await fleet.QueryAsync("metric", "top", "container.cpu.time", "--since", since, "--count", "1000", "--json");
         return result.ExitCode != 0
             ? null
             : JsonDocument.Parse(result.GetOutputOrThrow()).RootElement.GetProperty("entries").EnumerateArray()
@@ -76,7 +76,8 @@ public sealed class ContainerTests : IAsyncLifetime
     }
 
     private static async Task<string[]> GetAlertRulesAsync(MonitoredFleet fleet, string name) =>
-        [.. (await Wait.ForSuccessAsync(() => fleet.QueryAsync("alerts", "--json"))).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        [.. (await Wait.ForSuccessAsync(() => fleet.QueryAsync("alert", "list", "--json")))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)
             .Where(a => a.GetProperty("attributes").TryGetProperty("container", out var container) && container.GetString() == name)
             .Select(a => GetString(a, "rule"))];

@@ -21,7 +21,7 @@ public sealed class DeliveryTests : WebUiTestBase
         // Wait for this alert first, because the page's filter can also match the alert about the failing receiver.
         await Wait.ForAsync(
             "both deliveries",
-            () => Fleet.RunSeedCommandAsync("--unified-cli", "alert", "list"),
+            () => Fleet.RunSeedCommandAsync("alert", "list"),
             alerts => Regex.IsMatch(alerts, @"db is down.* \[pager: retrying since .*; chat: delivered at "));
 
         // The host's own alerts depend on the machine that runs the test.
@@ -40,9 +40,9 @@ public sealed class DeliveryTests : WebUiTestBase
         var metrics = await Page.EvaluateExpressionAsync<string>("fetch('metrics').then(response => response.text())");
         Assert.Contains("clustermonitor_receiver_failing{receiver=\"chat\"} 0\n", metrics, StringComparison.Ordinal);
         Assert.Contains("clustermonitor_receiver_failing{receiver=\"pager\"} 1\n", metrics, StringComparison.Ordinal);
-        var receivers = await Fleet.RunSeedCommandAsync("--unified-cli", "receiver", "list");
+        var receivers = await Fleet.RunSeedCommandAsync("receiver", "list");
         Assert.Matches(@"chat +enabled .* delivered [\d:]+.*\npager +failing .* failing since [\d:]+; owed: \d+ alert", receivers);
-        var json = await Fleet.RunSeedCommandAsync("--unified-cli", "receiver", "list", "--json");
+        var json = await Fleet.RunSeedCommandAsync("receiver", "list", "--json");
         Assert.Matches("\"delivery\":.\"name\":\"pager\",\"last_delivery\":null,\"error\":\"[^\"]*HTTP 500", json);
 
         _isPagerDown = false;
@@ -53,7 +53,7 @@ public sealed class DeliveryTests : WebUiTestBase
         await SendAsync("DELETE", "config/checks/db");
         await Wait.ForAsync(
             "the delivery of the recovery",
-            () => Fleet.RunSeedCommandAsync("--unified-cli", "alert", "list", "--since", "1h"),
+            () => Fleet.RunSeedCommandAsync("alert", "list", "--since", "1h"),
             alerts => Regex.IsMatch(alerts, @"db is down.*chat: resolution delivered at "));
         await NavigateAsync($"{AlertsPage}&state=resolved");
         await WaitForTextAsync("#alerts .status.ok", "chat: resolution delivered at");

@@ -33,7 +33,7 @@ public sealed class DeviceTests
         await WaitForSampleAsync(fleet);
 
         using var client = new HttpClient(new HttpClientHandler { UseProxy = false });
-        client.DefaultRequestHeaders.Authorization = new("Bearer", (await fleet.RunSeedCommandAsync("web", "token", "test")).Trim());
+        client.DefaultRequestHeaders.Authorization = new("Bearer", (await fleet.RunSeedCommandAsync("token", "create", "test")).Trim());
         var node = await client.GetFromJsonAsync<JsonElement>($"http://127.0.0.1:{webPort}/api/v1/nodes/{Name}");
         Assert.Equal($"\"{node.GetProperty("os").GetString()}\"", await device.QueryAsync("snmpwalk", ".1.3.6.1.2.1.1.1.0"));
         Assert.Equal(await WalkAsync(SnmpDevice.UplinkInOctets), GetUplinkMetric("system.network.io", "total"));
@@ -148,7 +148,7 @@ public sealed class DeviceTests
 
     /// <summary>Returns the result text of each location at which the check succeeds.</summary>
     private static async Task<Dictionary<string, string>> GetLocationsAsync(MonitoredFleet fleet) =>
-        JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.QueryAsync("checks", Name, "--json"))).RootElement
+        JsonDocument.Parse(await Wait.ForSuccessAsync(() => fleet.QueryAsync("check", "show", Name, "--json"))).RootElement
             .GetProperty("places").EnumerateArray()
             .Where(place => place.GetProperty("says").GetString() == "good")
             .ToDictionary(place => place.GetProperty("node").GetString()!, place => place.GetProperty("reason").GetString() ?? "");

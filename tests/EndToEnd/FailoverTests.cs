@@ -90,7 +90,7 @@ public sealed class FailoverTests : IAsyncLifetime
         _seeds.Add(await _fleet.JoinSeedAsync("seed-c", CreateConfig(_webPorts[2], $"port = {MonitoredFleet.GetFreePort()}")));
         await Task.WhenAll(_seeds.Select(seed => seed.WaitForOutputAsync("Web UI at")));
 
-        var link = new Uri((await _fleet.RunSeedCommandAsync("web", "invite", "ada", "--role", "admin")).Trim());
+        var link = new Uri((await _fleet.RunSeedCommandAsync("user", "invite", "ada", "--role", "admin")).Trim());
         foreach (var port in _webPorts)
         {
             await WaitForResponseAsync(_admin, port, $"signin{link.Query}", _ => true);

@@ -25,7 +25,7 @@ public sealed partial class FirstHourTests : WebUiTestBase
         await WaitForTextAsync(".command pre", "clustermonitor agent join ");
         var command = (await Page.EvaluateExpressionAsync<string>("document.querySelector('.command pre').textContent")).Split(' ');
         Fleet.Start(
-            Programs.NodeAgent, ["--unified-cli", .. command[1..], "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1"]);
+            Programs.NodeAgent, [.. command[1..], "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1"]);
         await WaitForTextAsync(".step.done", "web-1 connected");
 
         // Other tests share the mailbox.

@@ -12,7 +12,8 @@ public sealed class ForgetTests
         await fleet.StartHostedSeedAsync();
         var token = await fleet.CreateTokenAsync("agent");
         var agent = fleet.Start(
-            Programs.NodeAgent, "join", fleet.Address, "--token", token, "--name", "old-1", "--data", Path.Combine(fleet.Folder, "old"));
+            Programs.NodeAgent,
+            ["agent", "join", fleet.Address, "--token", token, "--name", "old-1", "--data", Path.Combine(fleet.Folder, "old")]);
         await fleet.WaitForStateAsync("old-1", "up");
         await agent.StopAsync();
         await fleet.WaitForStateAsync("old-1", "left");
@@ -21,7 +22,7 @@ public sealed class ForgetTests
             await fleet.RunSeedCommandAsync("cert", "revoke", "old-1");
         }
 
-        var output = await fleet.RunSeedCommandAsync("forget", "old-1");
+        var output = await fleet.RunSeedCommandAsync("node", "remove", "old-1", "--yes");
 
         Assert.Equal(isRevoked ? "Removed old-1" : "Removed old-1 and revoked its certificate", output.TrimEnd());
         Assert.Matches("old-1 +agent +revoked ", await fleet.RunSeedCommandAsync("cert", "list"));

@@ -53,7 +53,7 @@ public sealed class GettingStartedTests
                 line = line.Replace(example, actual, StringComparison.Ordinal);
             }
 
-            return ["sh", "-c", $"exec \"$@\" --unified-cli{line["clustermonitor".Length..]}", "sh", .. Programs.GetCommand(Programs.Seed)];
+            return ["sh", "-c", $"exec \"$@\"{line["clustermonitor".Length..]}", "sh", .. Programs.GetCommand(Programs.Seed)];
         }
 
         async Task<string> RunAsync(string[] command) => (await RunningProgram.RunAsync("env", fleet.Folder, command)).GetOutputOrThrow();

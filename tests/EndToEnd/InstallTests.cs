@@ -18,7 +18,7 @@ public sealed class InstallTests : IDisposable
         done
         for round in first again; do
             bash "$2/packaging/install.sh" --prefix /opt/cm --programs "$1/programs" >"$1/said"
-            echo "$round: $(/opt/cm/bin/Seed), $(/opt/cm/bin/NodeAgent), $(/opt/cm/bin/Tui)"
+            echo "$round: $(/opt/cm/bin/clustermonitor node list), $(/opt/cm/bin/NodeAgent job), $(/opt/cm/bin/clustermonitor)"
             echo "# mine" >>/etc/clustermonitor/seed.conf
         done
         mount -t tmpfs tmpfs /run
@@ -111,7 +111,6 @@ public sealed class InstallTests : IDisposable
         cp /given/clustermonitor-seed.service /usr/lib/systemd/system
         install -D /dev/null "${program%/*}/cli/clustermonitor"
         touch "$program"
-        ln -s "$program" /usr/bin/Seed
         upgrade() {
             sh /given/prerm upgrade 2
             sh /given/postinst configure 1
@@ -190,7 +189,8 @@ public sealed class InstallTests : IDisposable
         Assert.Contains("linked file of root", output, StringComparison.Ordinal);
         const string state = "/var/lib/clustermonitor";
         Assert.Contains(
-            $"ExecStart=/opt/cm/lib/clustermonitor/Seed/sbin/Seed --headless --data {state} --config /etc/clustermonitor/seed.conf",
+            $"ExecStart=/opt/cm/lib/clustermonitor/Seed/sbin/Seed seed run --headless --data {state} "
+                + "--config /etc/clustermonitor/seed.conf",
             output);
         Assert.Contains($"removed; configuration stays in /etc/clustermonitor, history and keys in {state}", output);
         Assert.Contains("left: 0 files, 2 own lines, state /var/lib/clustermonitor", output, StringComparison.Ordinal);
@@ -212,6 +212,29 @@ public sealed class InstallTests : IDisposable
             await StageAsync(arguments);
             Assert.Equal("/dev/null", new FileInfo(mask).LinkTarget);
         }
+    }
+
+    [Fact]
+    public async Task An_upgrade_removes_the_commands_and_help_files_of_the_individual_programs()
+    {
+        var prefix = Path.Combine(_folder, "root/usr/local");
+        string[] formerFiles =
+        [
+            "bin/Seed", "bin/clustermonitor-tui", "bin/NodeAgent", "share/man/man1/NodeAgent.1", "share/bash-completion/completions/Tui",
+            "share/fish/vendor_completions.d/clustermonitor-agent.fish", "share/zsh/site-functions/_clustermonitor-seed",
+        ];
+        foreach (var file in formerFiles.Select(name => Path.Combine(prefix, name)))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+            await File.WriteAllTextAsync(file, "");
+        }
+
+        await StageAsync();
+
+        Assert.Equal(["bin/NodeAgent"], formerFiles.Where(name => File.Exists(Path.Combine(prefix, name))));
+        Assert.Equal(
+            ["NodeAgent", "clustermonitor", "clustermonitor-agent"],
+            Directory.GetFileSystemEntries(Path.Combine(prefix, "bin")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 
     [Theory]

@@ -23,7 +23,7 @@ public sealed class JoinTests
         CopyDirectory(network.GetDataDirectory(1), copiedData);
         var impostor = network.Start(2, Programs.NodeAgent, "--data", copiedData, "--name", "machine1", "--seed", "10.77.2.1:4053");
         await impostor.WaitForOutputAsync("the key may have been copied");
-        Assert.Contains("the key may have been copied", await network.QueryAsync(Programs.Tui, "events"), StringComparison.Ordinal);
+        Assert.Contains("the key may have been copied", await network.QueryAsync(Programs.Tui, "event", "list"), StringComparison.Ordinal);
         await network.WaitForAsync("machine1 is up", s => s.GetState("machine1") == "up");
 
         // The key for the seed's local agents is rejected from other hosts.

@@ -55,7 +55,7 @@ public sealed class LanAccessTests : WebUiTestBase
         await seed.WaitForOutputAsync("set monitor.seed.web.host to an address of this host");
         await Wait.ForAsync(
             "the warning",
-            () => Fleet.RunSeedCommandAsync("--unified-cli", "dashboard", "frame"),
+            () => Fleet.RunSeedCommandAsync("dashboard", "frame"),
             output => output.Contains("the web UI is unavailable", StringComparison.Ordinal));
     }
 

@@ -43,7 +43,7 @@ public sealed class LauncherTests : IDisposable
     public async Task Selects_the_program_for_the_command(string installed, string arguments, string expected)
     {
         Install(installed);
-        Assert.Equal($"{expected} --unified-cli {arguments}".TrimEnd(), await RunAsync($"clustermonitor {arguments}"));
+        Assert.Equal($"{expected} {arguments}".TrimEnd(), await RunAsync($"clustermonitor {arguments}"));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class LauncherTests : IDisposable
     {
         Install("NodeAgent", prefix: "local");
         Install("Seed");
-        Assert.Equal("NodeAgent --unified-cli agent sample", await RunAsync("clustermonitor agent sample"));
+        Assert.Equal("NodeAgent agent sample", await RunAsync("clustermonitor agent sample"));
     }
 
     [Fact]
@@ -59,7 +59,37 @@ public sealed class LauncherTests : IDisposable
     {
         Install("Seed");
         WriteScript("usr/lib/clustermonitor/Tui/Tui", ProgramStub);
-        Assert.Equal("Seed --unified-cli", await RunAsync("clustermonitor"));
+        Assert.Equal("Seed", await RunAsync("clustermonitor"));
+    }
+
+    [Fact]
+    public async Task Skips_a_program_of_a_release_that_parses_other_commands()
+    {
+        Install("Seed NodeAgent");
+        WriteScript("usr/lib/clustermonitor/NodeAgent/cli/service.sh", "");
+        Assert.Equal("Seed agent sample", await RunAsync("clustermonitor agent sample"));
+    }
+
+    [Theory]
+    [InlineData("Seed")]
+    [InlineData("NodeAgent")]
+    public async Task Tells_the_program_not_to_run_its_own_default_command(string program)
+    {
+        Install(program);
+        WriteScript($"usr/lib/clustermonitor/{program}/{program}", "#!/bin/sh\necho \"$CLUSTERMONITOR_LAUNCHER\"\n");
+        Assert.Equal("clustermonitor", await RunAsync("clustermonitor --data dir"));
+    }
+
+    [Theory]
+    [InlineData("job backup -- true", "NodeAgent --config etc/agent.conf agent job backup -- true\n0")]
+    [InlineData("--config mine job backup true", "NodeAgent --config etc/agent.conf agent --config mine job backup true\n0")]
+    [InlineData("join host", "clustermonitor-agent: this name provides only the job command (see clustermonitor --help)\n2")]
+    [InlineData("", "clustermonitor-agent: this name provides only the job command (see clustermonitor --help)\n2")]
+    public async Task The_name_of_the_agent_runs_only_jobs(string arguments, string expected)
+    {
+        Install("NodeAgent");
+        CreateService();
+        Assert.Equal(expected, await RunAsync($"clustermonitor-agent {arguments} 2>&1; echo $?"));
     }
 
     [Fact]
@@ -68,22 +98,20 @@ public sealed class LauncherTests : IDisposable
         Install("Seed");
         WriteScript("usr/lib/clustermonitor/Seed/Seed", "#!/bin/sh\nprintf '[%s]' \"$@\"\ncat\nexit 7\n");
         Assert.Equal(
-            "[--unified-cli][rule][a b][][*][$HOME]input\n7",
+            "[rule][a b][][*][$HOME]input\n7",
             await RunAsync("echo input | clustermonitor rule 'a b' '' '*' '$HOME'; echo $?"));
     }
 
     [Theory]
-    [InlineData(AllPrograms, "clustermonitor", "Tui (etc/tui.conf) --unified-cli")]
-    [InlineData(AllPrograms, "clustermonitor backup file", "Seed (etc/seed.conf) --unified-cli backup file")]
-    [InlineData(AllPrograms, "clustermonitor job list", "Seed (etc/seed.conf) --unified-cli job list")]
-    [InlineData(AllPrograms, "clustermonitor agent run", "NodeAgent [etc/agent.conf] --unified-cli agent run")]
-    [InlineData(AllPrograms, "MONITOR_CONFIG=mine clustermonitor backup file", "Seed [mine] --unified-cli backup file")]
-    [InlineData(AllPrograms, "MONITOR_CONFIG= clustermonitor seed run", "Seed [] --unified-cli seed run")]
-    [InlineData("Seed", "clustermonitor agent hardware list", "Seed [etc/seed.conf] --unified-cli agent hardware list")]
-    [InlineData("Seed", "clustermonitor agent join host", "Seed --unified-cli agent join host")]
-    [InlineData("Tui", "clustermonitor seed join host", "Tui (etc/tui.conf) --unified-cli seed join host")]
-    [InlineData(AllPrograms, "clustermonitor-tui status", "Tui [etc/tui.conf] status")]
-    [InlineData(AllPrograms, "MONITOR_CONFIG=mine clustermonitor-seed list", "Seed [mine] list")]
+    [InlineData(AllPrograms, "clustermonitor", "Tui (etc/tui.conf)")]
+    [InlineData(AllPrograms, "clustermonitor backup file", "Seed (etc/seed.conf) backup file")]
+    [InlineData(AllPrograms, "clustermonitor job list", "Seed (etc/seed.conf) job list")]
+    [InlineData(AllPrograms, "clustermonitor agent run", "NodeAgent [etc/agent.conf] agent run")]
+    [InlineData(AllPrograms, "MONITOR_CONFIG=mine clustermonitor backup file", "Seed [mine] backup file")]
+    [InlineData(AllPrograms, "MONITOR_CONFIG= clustermonitor seed run", "Seed [] seed run")]
+    [InlineData("Seed", "clustermonitor agent hardware list", "Seed [etc/seed.conf] agent hardware list")]
+    [InlineData("Seed", "clustermonitor agent join host", "Seed agent join host")]
+    [InlineData("Tui", "clustermonitor seed join host", "Tui (etc/tui.conf) seed join host")]
     public async Task Uses_the_service_config_unless_the_user_selects_one(string installed, string command, string expected)
     {
         Install(installed);
@@ -92,14 +120,12 @@ public sealed class LauncherTests : IDisposable
     }
 
     [Theory]
-    [InlineData("clustermonitor agent join host", "NodeAgent [etc/agent.conf] --unified-cli agent join host", "agent")]
-    [InlineData("clustermonitor seed join --token t host", "Seed [etc/seed.conf] --unified-cli seed join --token t host", "seed")]
+    [InlineData("clustermonitor agent join host", "NodeAgent [etc/agent.conf] agent join host", "agent")]
+    [InlineData("clustermonitor seed join --token t host", "Seed [etc/seed.conf] seed join --token t host", "seed")]
     [InlineData(
         "clustermonitor --log-level debug agent join host",
-        "NodeAgent [etc/agent.conf] --unified-cli --log-level debug agent join host",
+        "NodeAgent [etc/agent.conf] --log-level debug agent join host",
         "agent")]
-    [InlineData("clustermonitor-agent join host", "NodeAgent [etc/agent.conf] join host", "agent")]
-    [InlineData("clustermonitor-seed join host", "Seed [etc/seed.conf] join host", "seed")]
     public async Task Join_starts_the_service(string command, string expected, string service)
     {
         Install(AllPrograms);
@@ -118,7 +144,7 @@ public sealed class LauncherTests : IDisposable
     {
         Install(AllPrograms);
         CreateService();
-        Assert.Equal($"NodeAgent [etc/agent.conf] --unified-cli {arguments}", await RunAsync($"{setup} clustermonitor {arguments}"));
+        Assert.Equal($"NodeAgent [etc/agent.conf] {arguments}", await RunAsync($"{setup} clustermonitor {arguments}"));
     }
 
     [Fact]
@@ -127,7 +153,7 @@ public sealed class LauncherTests : IDisposable
         Install("NodeAgent");
         CreateService();
         Assert.Equal(
-            "NodeAgent [etc/agent.conf] --unified-cli agent join host --no-run\n2",
+            "NodeAgent [etc/agent.conf] agent join host --no-run\n2",
             await RunAsync("STUB_EXIT_CODE=2 clustermonitor agent join host; echo $?"));
     }
 
@@ -139,7 +165,7 @@ public sealed class LauncherTests : IDisposable
     {
         Install(program);
         CreateService();
-        Assert.Equal($"{program} --unified-cli --config etc/{config} {arguments}", await RunAsync($"clustermonitor {arguments}"));
+        Assert.Equal($"{program} --config etc/{config} {arguments}", await RunAsync($"clustermonitor {arguments}"));
     }
 
     [Theory]
@@ -166,16 +192,14 @@ public sealed class LauncherTests : IDisposable
     {
         foreach (var program in programs.Split(' '))
         {
-            var part = program == "NodeAgent" ? "agent" : program.ToLowerInvariant();
             var directory = $"{prefix}/lib/clustermonitor/{program}";
             WriteScript($"{directory}/{program}", ProgramStub);
-            WriteScript($"{directory}/cli/service.sh", Fill("service.sh"));
             WriteScript($"{directory}/cli/clustermonitor", Fill("launcher.sh"));
             WriteScript("bin/clustermonitor", Fill("launcher.sh"));
-            WriteScript($"bin/clustermonitor-{part}", Fill("command.sh"));
+            WriteScript("bin/clustermonitor-agent", Fill("job.sh"));
 
             string Fill(string template) => File.ReadAllText(Path.Combine(RepositoryPaths.Root, "packaging", template))
-                .Replace("@PREFIX@", prefix).Replace("@OTHER_PREFIX@", "local").Replace("@PROGRAM@", program).Replace("@PART@", part)
+                .Replace("@PREFIX@", prefix).Replace("@OTHER_PREFIX@", "local")
                 .Replace("@STATE@", "state").Replace("@CONFIG@", "etc").Replace("/run/systemd/system", "systemd");
         }
     }

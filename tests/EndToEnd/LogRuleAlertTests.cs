@@ -49,13 +49,14 @@ public sealed class LogRuleAlertTests
         await WaitForAlertAsync("web-2: log rule upstream cannot be evaluated: journald dropped lines");
 
         Task WaitForAlertAsync(string text) =>
-            Wait.ForAsync(text, () => fleet.QueryAsync("alerts", "--json"), result => result.Out.Contains(text, StringComparison.Ordinal));
+            Wait.ForAsync(
+                text, () => fleet.QueryAsync("alert", "list", "--json"), result => result.Out.Contains(text, StringComparison.Ordinal));
 
         async Task AssertCountAsync(string node, int expected)
         {
             var result = await Wait.ForAsync(
                 $"{node} counts {expected} lines",
-                () => fleet.QueryAsync("history", node, "log.matches", "--since", "1m", "--step", "1s", "--json"),
+                () => fleet.QueryAsync("metric", "history", node, "log.matches", "--since", "1m", "--step", "1s", "--json"),
                 history => history.MeansByTimestamp.Values.Any(count => count >= expected));
             Assert.Equal(expected, result.MeansByTimestamp.Values.Max());
         }
@@ -82,15 +83,15 @@ public sealed class LogRuleAlertTests
         await Wait.ForAsync("both lines are counted", ReadCountsAsync, counts => counts.MeansByTimestamp.Values.Any(count => count == 2));
         await WaitForAlertsAsync("only the rule fires", alerts => alerts.Contains("matching") && !alerts.Contains("cannot be evaluated"));
         var search = await fleet
-            .Start(Programs.Seed, ["--unified-cli", "log", "search", "hello", "--seed", fleet.Address, "--data", fleet.Data])
+            .Start(Programs.Seed, ["log", "search", "hello", "--seed", fleet.Address, "--data", fleet.Data])
             .WaitForExitAsync();
         Assert.Equal(2, search.GetOutputOrThrow().Split('\n').Count(line => line.EndsWith(": hello", StringComparison.Ordinal)));
 
         Task WaitForAlertsAsync(string description, Func<string, bool> predicate) =>
-            Wait.ForAsync(description, () => fleet.QueryAsync("alerts", "--json"), result => predicate(result.Out));
+            Wait.ForAsync(description, () => fleet.QueryAsync("alert", "list", "--json"), result => predicate(result.Out));
 
         Task<ProgramResult> ReadCountsAsync() =>
-            fleet.QueryAsync("history", "web-1", "log.matches", "--since", "1m", "--step", "1s", "--json");
+            fleet.QueryAsync("metric", "history", "web-1", "log.matches", "--since", "1m", "--step", "1s", "--json");
     }
 
     // The writer stays alive until its lines are stored, because journald looks up the unit of the sending process.

@@ -72,6 +72,6 @@ public sealed class LogSearchTests : WebUiTestBase
     }
 
     private Task<ProgramResult> SearchAsync(params string[] arguments) => Fleet
-        .Start(Programs.Seed, ["--unified-cli", "log", "search", .. arguments, "--seed", Fleet.Address, "--data", Fleet.Data])
+        .Start(Programs.Seed, ["log", "search", .. arguments, "--seed", Fleet.Address, "--data", Fleet.Data])
         .WaitForExitAsync();
 }

@@ -87,7 +87,7 @@ internal sealed class MonitoredFleet : IAsyncDisposable
         var result = await Wait.ForAsync(
             $"seed {name} joins",
             async () => await RunHostedAsync(
-                Programs.Seed, ["join", Address, "--token", await CreateTokenAsync("seed"), "--no-run", .. options]),
+                Programs.Seed, ["seed", "join", Address, "--token", await CreateTokenAsync("seed"), "--no-run", .. options]),
             attempt => !attempt.Error.Contains("no response from seed", StringComparison.Ordinal));
         Assert.True(result.ExitCode == 0, result.Error + string.Join('\n', _programs.Select(p => p.Transcript)));
         var seed = Start(Programs.Seed, ["--headless", .. options, .. extraArgs]);
@@ -137,14 +137,13 @@ internal sealed class MonitoredFleet : IAsyncDisposable
 
     /// <summary>Runs a <c>clustermonitor</c> command in the <see cref="SharedProcess"/>.</summary>
     public Task<ProgramResult> RunCommandAsync(params string[] args) =>
-        RunHostedAsync(Programs.Seed, ["--unified-cli", .. args, "--data", Data]);
+        RunHostedAsync(Programs.Seed, [.. args, "--data", Data]);
 
-    /// <summary>Runs a <c>Seed</c> command, retrying until it succeeds, and returns its standard output.</summary>
-    public Task<string> RunSeedCommandAsync(params string[] args) =>
-        Wait.ForSuccessAsync(() => RunHostedAsync(Programs.Seed, [.. args, "--data", Data]));
+    /// <summary>Runs a <c>clustermonitor</c> command, retrying until it succeeds, and returns its standard output.</summary>
+    public Task<string> RunSeedCommandAsync(params string[] args) => Wait.ForSuccessAsync(() => RunCommandAsync(args));
 
     public async Task<string> CreateTokenAsync(string role) =>
-        (await RunSeedCommandAsync("token", "create", "--role", role)).Split()
+        (await RunSeedCommandAsync("join-token", "create", "--role", role)).Split()
             .First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
 
     /// <summary>Runs a <c>Tui</c> command in the <see cref="SharedProcess"/>, which is cheap enough for polling.</summary>
@@ -155,8 +154,8 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     public Task<ProgramResult> RunTuiAsync(params string[] args) =>
         RunningProgram.RunAsync(Programs.Tui, Folder, [.. args, "--seed", Address, "--data", Data]);
 
-    /// <summary>Returns the parsed output of <c>Tui status --json</c>.</summary>
-    public async Task<FleetStatus> GetStatusAsync() => new(await QueryJsonAsync("status"));
+    /// <summary>Returns a snapshot of the fleet.</summary>
+    public async Task<FleetStatus> GetStatusAsync() => new(await Wait.ForSuccessAsync(() => QueryAsync("fleet")));
 
     /// <summary>Waits until the fleet status satisfies the predicate.</summary>
     public Task<FleetStatus> WaitForAsync(string description, Func<FleetStatus, bool> predicate)
@@ -169,9 +168,9 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     public Task<FleetStatus> WaitForStateAsync(string node, string state) =>
         WaitForAsync($"{node} is {state}", s => s.GetState(node) == state);
 
-    /// <summary>Returns the events from <c>Tui events --json</c>, oldest first, optionally filtered by node.</summary>
+    /// <summary>Returns the events from <c>event list --json</c>, oldest first, optionally filtered by node.</summary>
     public async Task<IReadOnlyList<JsonElement>> GetEventsAsync(string? node = null) =>
-        [.. (await QueryJsonAsync("events"))
+        [.. (await Wait.ForSuccessAsync(() => QueryAsync("event", "list", "--json")))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(l => JsonDocument.Parse(l).RootElement)
             .Where(e => node is null || e.GetProperty("node").GetString() == node)];
@@ -191,8 +190,6 @@ internal sealed class MonitoredFleet : IAsyncDisposable
 
         Directory.Delete(Folder, recursive: true);
     }
-
-    private Task<string> QueryJsonAsync(string command) => Wait.ForSuccessAsync(() => QueryAsync(command, "--json"));
 
     private string[] GetSeedArguments(string[] extraArgs) =>
         ["--headless", "--port", Port.ToString(CultureInfo.InvariantCulture), "--data", Data, "--name", "seed", .. extraArgs];

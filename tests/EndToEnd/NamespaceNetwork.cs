@@ -81,17 +81,17 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
         RunIpAsync("-n", GetNamespaceName(0), "link", "set", $"{_prefix}s{host}", isUp ? "up" : "down");
 
     /// <summary>
-    /// Joins an agent using the command printed by <c>Seed token create</c>. The address is replaced because the seed has a different
+    /// Joins an agent using the command printed by <c>join-token create</c>. The address is replaced because the seed has a different
     /// address on each link.
     /// </summary>
     public async Task<RunningProgram> JoinAsync(int host)
     {
-        var joinCommand = (await QueryAsync(Programs.Seed, "token", "create")).Trim().Split(' ');
-        Assert.Equal(["NodeAgent", "join"], joinCommand[..2]);
+        var joinCommand = (await QueryAsync(Programs.Seed, "join-token", "create")).Trim().Split(' ');
+        Assert.Equal(["clustermonitor", "agent", "join"], joinCommand[..3]);
         return Start(
             host,
             Programs.NodeAgent,
-            ["join", $"10.77.{host}.1:4053", .. joinCommand[3..], "--data", GetDataDirectory(host), "--name", $"machine{host}"]);
+            ["agent", "join", $"10.77.{host}.1:4053", .. joinCommand[4..], "--data", GetDataDirectory(host), "--name", $"machine{host}"]);
     }
 
     /// <summary>Starts a seed that listens on all interfaces.</summary>

@@ -19,7 +19,7 @@ public sealed class OidcTests : ChromiumTestBase
         await page.Client.SendAsync("Network.clearBrowserCookies");
         await SignInAsync(page, address, "bob");
         await WaitForExpressionAsync("document.querySelector('#avatar')?.textContent", page);
-        Assert.Matches("bob +operator", await Fleet.RunSeedCommandAsync("web", "list"));
+        Assert.Matches("bob +operator", await Fleet.RunSeedCommandAsync("user", "list"));
 
         await page.EvaluateExpressionAsync("document.querySelector('form[action=signout]').submit()");
         await WaitForExpressionAsync("document.querySelector('a[href=signin-sso]')", page);

@@ -25,15 +25,11 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
     [Fact]
     public async Task Status_JSON_contains_all_documented_fields()
     {
-        var status = await _fleet.WaitForAsync(
+        await _fleet.WaitForAsync(
             "availability is known",
             s => s.Find("web-1") is { } n && n.GetProperty("availability").GetProperty("1h").ValueKind == JsonValueKind.Number);
-        Assert.Equal(["time", "seed", "nodes"], status.Root.EnumerateObject().Select(p => p.Name).Take(3));
-        Assert.Equal("seed", status.Root.GetProperty("seed").GetProperty("name").GetString());
-        Assert.Contains(_fleet.Address, status.Root.GetProperty("seed").GetProperty("address").GetString(), StringComparison.Ordinal);
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$", status.Root.GetProperty("time").GetString());
 
-        var node = status.Find("web-1")!.Value;
+        var node = JsonElement.Parse((await QueryAsync("node", "list", "--json", "--filter", "web-1")).GetOutputOrThrow());
         string[] fields =
         [
             "name", "id", "address", "state", "since", "reason", "last_sample", "incarnation", "labels", "agent_version", "os", "metrics",
@@ -55,7 +51,7 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
     [Fact]
     public async Task Status_prints_a_table_by_default()
     {
-        var result = await QueryAsync("status");
+        var result = await QueryAsync("node", "list");
         Assert.Equal(0, result.ExitCode);
         Assert.Contains("web-1", result.Out, StringComparison.Ordinal);
         Assert.Contains("up", result.Out, StringComparison.Ordinal);
@@ -70,7 +66,7 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
     {
         var result = await Wait.ForAsync(
             "points of " + metric,
-            () => _fleet.QueryAsync("history", "web-1", metric, "--since", "5m", "--step", "1s", "--json"),
+            () => _fleet.QueryAsync("metric", "history", "web-1", metric, "--since", "5m", "--step", "1s", "--json"),
             e => e.ExitCode == 0 && JsonDocument.Parse(e.Out).RootElement.GetProperty("points").GetArrayLength() > 1);
         var root = JsonDocument.Parse(result.Out).RootElement;
         Assert.Equal("web-1", root.GetProperty("node").GetString());
@@ -91,7 +87,7 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
     [InlineData("web-1", "no.such.metric")]
     public async Task History_reports_a_single_line_error_for_an_unknown_node_or_metric(string node, string metric)
     {
-        var result = await QueryAsync("history", node, metric, "--since", "5m");
+        var result = await QueryAsync("metric", "history", node, metric, "--since", "5m");
         Assert.NotEqual(0, result.ExitCode);
         Assert.Contains(node == "nobody" ? node : metric, Assert.Single(result.ErrorLines), StringComparison.Ordinal);
     }
@@ -109,7 +105,7 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
     [InlineData("80x24")]
     public async Task Frame_fits_the_requested_height_and_lists_the_nodes(string size)
     {
-        var result = await QueryAsync("frame", "--size", size);
+        var result = await QueryAsync("dashboard", "frame", "--size", size);
         Assert.Equal(0, result.ExitCode);
         var lines = result.Out.TrimEnd('\n').Split('\n');
         Assert.True(lines.Length <= int.Parse(size.Split('x')[1], System.Globalization.CultureInfo.InvariantCulture));
@@ -120,14 +116,14 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
     [Fact]
     public async Task Frame_succeeds_at_a_size_of_10x5()
     {
-        var result = await QueryAsync("frame", "--size", "10x5");
+        var result = await QueryAsync("dashboard", "frame", "--size", "10x5");
         Assert.Equal(0, result.ExitCode);
     }
 
     [Fact]
     public async Task Sample_command_does_not_require_a_seed()
     {
-        var result = await RunningProgram.RunAsync(Programs.NodeAgent, _fleet.Folder, "sample", "--count", "1", "--json");
+        var result = await RunningProgram.RunAsync(Programs.NodeAgent, _fleet.Folder, "agent", "sample", "--count", "1", "--json");
         Assert.Equal(0, result.ExitCode);
         Assert.Contains("system.cpu.utilization", result.Out, StringComparison.Ordinal);
     }

@@ -98,7 +98,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         var token = (await Page.EvaluateExpressionAsync<string>("document.querySelector('.command pre').textContent")).Split(' ')[^1];
         var data = Path.Combine(Fleet.Folder, "b");
         var agent = Fleet.Start(
-            Programs.NodeAgent, "join", Fleet.Address, "--token", token, "--data", data, "--name", "b", "--label", "rack=a5");
+            Programs.NodeAgent, "agent", "join", Fleet.Address, "--token", token, "--data", data, "--name", "b", "--label", "rack=a5");
         await WaitForExpressionAsync("document.querySelector('.step.done')?.textContent.includes('b connected')");
         await ClickButtonAsync("Skip");
 
@@ -159,7 +159,8 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await SignInAsync("admin");
         var token = await Fleet.CreateTokenAsync("agent");
         var agent = Fleet.Start(
-            Programs.NodeAgent, "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1");
+            Programs.NodeAgent,
+            ["agent", "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1"]);
         await Fleet.WaitForStateAsync("web-1", "up");
         await NavigateAsync("node?name=web-1");
         await agent.KillAsync();
@@ -183,7 +184,8 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await SignInAsync("admin");
         var token = await Fleet.CreateTokenAsync("agent");
         Fleet.Start(
-            Programs.NodeAgent, "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1");
+            Programs.NodeAgent,
+            ["agent", "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1"]);
         await Fleet.WaitForStateAsync("web-1", "up");
         await NavigateAsync("./");
         await WaitForExpressionAsync($"{Names}.length === 2");

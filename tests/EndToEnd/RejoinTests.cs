@@ -32,7 +32,7 @@ public sealed class RejoinTests
         do
         {
             await seed.KillAsync();
-            var status = fleet.RunTuiAsync("status", "--json");
+            var status = fleet.RunTuiAsync("node", "list", "--json");
             var stopwatch = Stopwatch.StartNew();
             seed = await fleet.StartSeedAsync();
             startupTime = stopwatch.Elapsed;
@@ -40,7 +40,7 @@ public sealed class RejoinTests
         }
         while (result.ExitCode != 0 && startupTime > TimeSpan.FromSeconds(4));
 
-        Assert.Equal("seed", new FleetStatus(result.GetOutputOrThrow()).Seed);
+        Assert.Contains("\"name\":\"seed\"", result.GetOutputOrThrow(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class RejoinTests
         // closed.
         var frame = await Wait.ForAsync(
             "the outage and its reason are shown",
-            () => fleet.QueryAsync("frame", "--view", "node", "--node", "a", "--size", "140x50"),
+            () => fleet.QueryAsync("dashboard", "frame", "--view", "node", "--node", "a", "--size", "140x50"),
             frame => frame.Out.Contains("outages", StringComparison.Ordinal)
                 && (frame.Out.Contains("connection closed by peer", StringComparison.Ordinal)
                     || frame.Out.Contains("connection lost: ", StringComparison.Ordinal)));
@@ -134,5 +134,5 @@ public sealed class RejoinTests
 
     private static async Task<IEnumerable<long>> GetHistoryTimestampsAsync(MonitoredFleet fleet, string node) =>
         (await fleet.QueryAsync(
-            "history", node, "system.cpu.load_average.1m", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
+            "metric", "history", node, "system.cpu.load_average.1m", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
 }

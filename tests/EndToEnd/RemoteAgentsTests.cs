@@ -7,15 +7,15 @@ public sealed class RemoteAgentsTests
     {
         await using var network = await NamespaceNetwork.CreateAsync(agentHostCount: 1);
         var seed = await StartSeedAsync();
-        Assert.Contains("config set listeners remote-agents", (await network.RunAsync(Programs.Seed, "token", "create")).Error);
+        Assert.Contains("again with --address HOST", (await network.RunAsync(Programs.Seed, "join-token", "create")).Error);
 
         await network.QueryAsync(Programs.Seed, "config", "set", "listeners", "remote-agents", "address = \"10.77.1.1\"");
         await seed.WaitForOutputAsync("Accepting remote agents");
-        var joinCommand = (await network.QueryAsync(Programs.Seed, "token", "create")).Trim().Split(' ');
-        Assert.Equal(["NodeAgent", "join", "10.77.1.1:4053"], joinCommand[..3]);
+        var joinCommand = (await network.QueryAsync(Programs.Seed, "join-token", "create")).Trim().Split(' ');
+        Assert.Equal(["clustermonitor", "agent", "join", "10.77.1.1:4053"], joinCommand[..4]);
         var agent = network.Start(1, Programs.NodeAgent, [.. joinCommand[1..], "--data", network.GetDataDirectory(1), "--name", "web-1"]);
         await WaitForAsync("the remote node is up", status => status.GetState("web-1") == "up");
-        Assert.Contains("listeners/remote-agents", await network.QueryAsync(Programs.Seed, "audit"));
+        Assert.Contains("listeners/remote-agents", await network.QueryAsync(Programs.Seed, "audit", "list"));
 
         await seed.KillAsync();
         seed = await StartSeedAsync();
@@ -31,7 +31,7 @@ public sealed class RemoteAgentsTests
         Assert.DoesNotContain("127.0.0.1", agent.Transcript);
 
         Task WaitForAsync(string description, Func<FleetStatus, bool> predicate) => Wait.ForAsync(
-            description, async () => new FleetStatus(await network.QueryAsync(Programs.Tui, "status", "--json")), predicate);
+            description, async () => new FleetStatus(await network.QueryAsync(Programs.Tui, "fleet")), predicate);
 
         async Task<RunningProgram> StartSeedAsync()
         {

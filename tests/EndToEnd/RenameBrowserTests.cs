@@ -9,7 +9,7 @@ public sealed class RenameBrowserTests : WebUiTestBase
         Fleet.StartAgent("web-1");
         await Fleet.WaitForStateAsync("web-1", "up");
         await Fleet.RunSeedCommandAsync(
-            "--unified-cli", "maintenance", "schedule", "web-*", "--every", "sunday", "--at", "02:00", "--for", "1h");
+            "maintenance", "schedule", "web-*", "--every", "sunday", "--at", "02:00", "--for", "1h");
         await SignInAsync("admin");
         await NavigateAsync("node?name=web-1");
         await WaitForExpressionAsync("document.title.includes('web-1')");
@@ -33,7 +33,7 @@ public sealed class RenameBrowserTests : WebUiTestBase
         await Fleet.WaitForStateAsync("shop", "up");
 
         // The open page follows a rename by another user.
-        await Task.WhenAll(Page.WaitForNavigationAsync(), Fleet.RunSeedCommandAsync("--unified-cli", "node", "rename", "shop", "store"));
+        await Task.WhenAll(Page.WaitForNavigationAsync(), Fleet.RunSeedCommandAsync("node", "rename", "shop", "store"));
         await WaitForExpressionAsync("location.search === '?name=store' && document.title.includes('store')");
     }
 }

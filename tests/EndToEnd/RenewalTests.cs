@@ -34,7 +34,7 @@ public sealed class RenewalTests
     private static async Task<X509Certificate2> QueryAndLoadCertificateAsync(MonitoredFleet fleet, string dashboardDirectory)
     {
         await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
-            Programs.Tui, fleet.Folder, "status", "--json", "--data", Path.Combine(fleet.Folder, "workstation")));
+            Programs.Tui, fleet.Folder, "node", "list", "--json", "--data", Path.Combine(fleet.Folder, "workstation")));
         return X509CertificateLoader.LoadPkcs12FromFile(Path.Combine(dashboardDirectory, "dashboard.pfx"), "");
     }
 

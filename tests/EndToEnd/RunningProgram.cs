@@ -11,7 +11,7 @@ internal sealed record ProgramResult(int ExitCode, string Out, string Error)
     public string GetOutputOrThrow() => ExitCode == 0 ? Out : throw new InvalidOperationException($"exit code {ExitCode}: {Error}{Out}");
 
     /// <summary>
-    /// The mean values in the output of <c>Tui history --json</c>, keyed by Unix time in seconds. Empty if the command failed.
+    /// The mean values in the output of <c>metric history --json</c>, keyed by Unix time in seconds. Empty if the command failed.
     /// </summary>
     public IReadOnlyDictionary<long, double> MeansByTimestamp =>
         ExitCode != 0 ? new Dictionary<long, double>() : JsonDocument.Parse(Out).RootElement

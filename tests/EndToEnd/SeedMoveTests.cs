@@ -20,7 +20,7 @@ public sealed class SeedMoveTests
         await off.StopAsync();
         await fleet.WaitForStateAsync("off", "left");
 
-        await fleet.RunSeedCommandAsync("--unified-cli", "seed", "announce", newAddress);
+        await fleet.RunSeedCommandAsync("seed", "announce", newAddress);
         var report = await WaitForConfirmationsAsync(fleet, $"1 of 3 agents received {newAddress}");
         Assert.Matches("(?s)configured +the address is configured.*off +not connected", report);
 
@@ -52,7 +52,7 @@ public sealed class SeedMoveTests
             .WaitForOutputAsync("Listening on");
         await Wait.ForAsync("the new host is up", () => GetUpNodesAsync(fleet), names => names == "moved");
 
-        var lines = (await fleet.RunSeedCommandAsync("--unified-cli", "node", "list")).Split('\n');
+        var lines = (await fleet.RunSeedCommandAsync("node", "list")).Split('\n');
         Assert.StartsWith("moved ", Assert.Single(lines, line => line.Contains(" up seed ", StringComparison.Ordinal)));
     }
 
@@ -60,19 +60,20 @@ public sealed class SeedMoveTests
     {
         var token = await fleet.CreateTokenAsync("agent");
         var agent = fleet.Start(
-            Programs.NodeAgent, "join", fleet.Address, "--token", token, "--name", name, "--data", Path.Combine(fleet.Folder, name));
+            Programs.NodeAgent,
+            ["agent", "join", fleet.Address, "--token", token, "--name", name, "--data", Path.Combine(fleet.Folder, name)]);
         await fleet.WaitForStateAsync(name, "up");
         return agent;
     }
 
     private static Task<string> WaitForConfirmationsAsync(MonitoredFleet fleet, string summary) => Wait.ForAsync(
         summary,
-        () => fleet.RunSeedCommandAsync("--unified-cli", "seed", "announce"),
+        () => fleet.RunSeedCommandAsync("seed", "announce"),
         report => report.StartsWith(summary, StringComparison.Ordinal));
 
     private static async Task<string> GetUpNodesAsync(MonitoredFleet fleet) => string.Join(
         ' ',
-        (await fleet.RunSeedCommandAsync("--unified-cli", "node", "list", "--json"))
+        (await fleet.RunSeedCommandAsync("node", "list", "--json"))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)
             .Where(node => node.GetProperty("state").GetString() == "up")

@@ -46,7 +46,7 @@ public sealed class ServiceAccountTests : IAsyncLifetime
         Assert.Equal("root-only\n", await ShellAsync("cat private/secret"));
 
         var command = string.Join(' ', Programs.GetCommand(Programs.Seed).Select(word => $"'{word}'"));
-        var validation = await ShellAsync($"echo 'rules.a {{ metric = a, above = 1 }}' | {command} rules check /dev/stdin --data data");
+        var validation = await ShellAsync($"echo 'rules.a {{ metric = a, above = 1 }}' | {command} rule validate /dev/stdin --data data");
         Assert.StartsWith("/dev/stdin: ", validation, StringComparison.Ordinal);
         (await RunAsync("seed", "stop", "--data", _fleet.Data)).GetOutputOrThrow();
         await seed.WaitForExitAsync();
@@ -63,13 +63,13 @@ public sealed class ServiceAccountTests : IAsyncLifetime
     }
 
     [FactRequires("root")]
-    public async Task A_command_receiver_from_the_data_directory_cannot_regain_root()
+    public async Task The_test_of_a_command_receiver_cannot_regain_root()
     {
-        await File.WriteAllTextAsync(
-            Path.Combine(_fleet.Data, "rules.conf"),
-            $$"""receivers.ids { type = command, command = ["/bin/sh", "-c", "grep ^Uid: /proc/self/status >{{_fleet.Data}}/ids"] }""");
+        var script = Path.Combine(_fleet.Folder, "write-ids");
+        TestScript.Write(script, $"#!/bin/sh\ngrep ^Uid: /proc/self/status >{_fleet.Data}/ids\n");
+        await ShellAsync($"chmod 755 {script}");
 
-        (await RunningProgram.RunAsync(Programs.Seed, _fleet.Folder, "notify", "test", "ids", "--data", _fleet.Data)).GetOutputOrThrow();
+        (await RunAsync("receiver", "add", "command", "--command", script, "--data", _fleet.Data)).GetOutputOrThrow();
 
         Assert.Equal("Uid:\t65534\t65534\t65534\t65534\n", await ShellAsync("cat data/ids"));
     }
@@ -81,13 +81,13 @@ public sealed class ServiceAccountTests : IAsyncLifetime
         await ShellAsync($"cp -r '{Path.GetDirectoryName(Programs.Seed)}' private/program");
         var program = Path.Combine(PrivateDirectory, "program", Path.GetFileName(Programs.Seed));
 
-        var result = await RunningProgram.RunAsync(program, _fleet.Folder, "--unified-cli", "db", "verify", "--data", _fleet.Data);
+        var result = await RunningProgram.RunAsync(program, _fleet.Folder, "db", "verify", "--data", _fleet.Data);
 
         Assert.Contains("no problems found", result.GetOutputOrThrow(), StringComparison.Ordinal);
     }
 
     private Task<ProgramResult> RunAsync(params string[] args) =>
-        RunningProgram.RunAsync(Programs.Seed, _fleet.Folder, ["--unified-cli", .. args]);
+        RunningProgram.RunAsync(Programs.Seed, _fleet.Folder, args);
 
     private async Task<string> ShellAsync(string script) =>
         (await RunningProgram.RunAsync("sh", _fleet.Folder, "-c", script)).GetOutputOrThrow();

@@ -20,7 +20,7 @@ public sealed class SharedDatabaseTests
         var data = await StartSeedsAsync(fleet, schema);
         await fleet.WaitForAsync("both seeds are sampled", s => s.GetCpu("seed") is not null && s.GetCpu("b") is not null);
         var token = await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
-            Programs.Seed, fleet.Folder, "web", "token", "script", "--role", "operator", "--data", data));
+            Programs.Seed, fleet.Folder, "token", "create", "script", "--role", "operator", "--data", data));
         using var client = new HttpClient(new HttpClientHandler { UseProxy = false });
         client.DefaultRequestHeaders.Authorization = new("Bearer", token.Trim());
 
@@ -28,10 +28,10 @@ public sealed class SharedDatabaseTests
 
         var jobs = await Wait.ForAsync(
             "the job is listed",
-            () => Wait.ForSuccessAsync(() => fleet.QueryAsync("jobs", "--json")),
+            () => Wait.ForSuccessAsync(() => fleet.QueryAsync("job", "list", "--json")),
             json => json.Contains("\"nightly-export\"", StringComparison.Ordinal));
         var job = Assert.Single(
-            JsonDocument.Parse(jobs).RootElement.GetProperty("workloads").EnumerateArray(),
+            jobs.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line)),
             j => j.GetProperty("name").GetString() == "nightly-export");
         Assert.Equal("b", job.GetProperty("node").GetString());
 
@@ -62,7 +62,7 @@ public sealed class SharedDatabaseTests
         await Wait.ForAsync("each node has one cluster member", fleet.GetStatusAsync, s => CountAgentMembers(s) == nodes.Length);
 
         // The warning comes from the agents, so the search and its results must have passed between the seeds.
-        var logs = await fleet.Start(Programs.Seed, "--unified-cli", "log", "search", "--seed", fleet.Address, "--data", fleet.Data)
+        var logs = await fleet.Start(Programs.Seed, "log", "search", "--seed", fleet.Address, "--data", fleet.Data)
             .WaitForExitAsync();
         Assert.Contains("refused: web-1, web-2, web-3: log access is not enabled", logs.Error);
     }

@@ -44,7 +44,7 @@ public sealed class StartupErrorTests : IDisposable
     {
         AssertSingleLineError(await RunningProgram.RunAsync(Programs.NodeAgent, _folder, "--seed", address, "--data", Data), 2, address);
         AssertSingleLineError(
-            await RunningProgram.RunAsync(Programs.Tui, _folder, "status", "--seed", address, "--data", Data), 2, address);
+            await RunningProgram.RunAsync(Programs.Tui, _folder, "node", "list", "--seed", address, "--data", Data), 2, address);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class StartupErrorTests : IDisposable
         var seed = await fleet.StartSeedAsync();
         await fleet.WaitForStateAsync("seed", "up");
         await seed.KillAsync();
-        AssertSingleLineError(await fleet.RunTuiAsync("status", "--json"), 1, fleet.Address);
+        AssertSingleLineError(await fleet.RunTuiAsync("node", "list", "--json"), 1, fleet.Address);
 
         var agent = fleet.StartAgent("a");
         await agent.WaitForOutputAsync(fleet.Address);

@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Streams the fleet status from one long-running <c>Tui</c> command to avoid connecting for each poll.</summary>
+/// <summary>Streams the fleet status from one long-running <c>fleet</c> command to avoid connecting for each poll.</summary>
 internal sealed class StatusFeed(ProgramRun program) : IAsyncDisposable
 {
-    public static readonly string[] Arguments = ["status", "--json", "--follow"];
+    public static readonly string[] Arguments = ["fleet", "--follow"];
 
     /// <summary>Waits for a status that was produced after this call and satisfies the predicate.</summary>
     public async Task<FleetStatus> WaitForAsync(string description, Func<FleetStatus, bool> predicate, Func<string> transcript)
@@ -22,7 +22,7 @@ internal sealed class StatusFeed(ProgramRun program) : IAsyncDisposable
     public ValueTask DisposeAsync() => program.DisposeAsync();
 }
 
-/// <summary>The parsed output of <c>Tui status --json</c>.</summary>
+/// <summary>The parsed output of the <c>fleet</c> command of the <see cref="SharedProcess"/>.</summary>
 internal sealed class FleetStatus(string json)
 {
     public JsonElement Root { get; } = JsonDocument.Parse(json).RootElement;

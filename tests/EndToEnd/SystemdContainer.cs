@@ -36,7 +36,7 @@ internal sealed class SystemdContainer : IAsyncDisposable
             await container.RunAsync($"""
                 install -d -o clustermonitor /var/lib/clustermonitor
                 setpriv --reuid clustermonitor --regid clustermonitor --clear-groups /usr/lib/clustermonitor/NodeAgent/NodeAgent \
-                    join 127.0.0.1:{port} --token {token} --name {name} --data /var/lib/clustermonitor --no-run
+                    agent join 127.0.0.1:{port} --token {token} --name {name} --data /var/lib/clustermonitor --no-run
                 systemctl start clustermonitor-agent
                 """);
             await fleet.WaitForStateAsync(name, "up");

@@ -8,7 +8,7 @@ public sealed class TerminalTests
     private static string[] SeedArgs(MonitoredFleet fleet) => ["--port", $"{fleet.Port}", "--data", fleet.Data, "--name", "seed"];
 
     [FactRequires("script")]
-    public async Task Seed_on_a_terminal_shows_its_local_node_and_exits_on_q()
+    public async Task Seed_on_a_terminal_shows_its_local_node_and_stops_after_a_confirmation()
     {
         await using var fleet = new MonitoredFleet();
         var seed = fleet.StartOnTerminal(Programs.Seed, SeedArgs(fleet));
@@ -16,6 +16,8 @@ public sealed class TerminalTests
         Assert.DoesNotContain(" INFO ", seed.Output, StringComparison.Ordinal);
 
         seed.SendKeys("q");
+        await seed.WaitForOutputAsync("background");
+        seed.SendKeys("y");
         Assert.Equal(0, (await seed.WaitForExitAsync()).ExitCode);
         Assert.Contains(ExitAlternateScreen, seed.Output, StringComparison.Ordinal);
         Assert.Contains("Listening on", await File.ReadAllTextAsync(Path.Combine(fleet.Data, "seed.log")), StringComparison.Ordinal);
@@ -42,7 +44,7 @@ public sealed class TerminalTests
     public async Task Seed_moves_to_the_background_until_it_is_stopped()
     {
         await using var fleet = new MonitoredFleet();
-        var seed = fleet.StartOnTerminal(Programs.Seed, ["--unified-cli", "seed", "run", .. SeedArgs(fleet)]);
+        var seed = fleet.StartOnTerminal(Programs.Seed, ["seed", "run", .. SeedArgs(fleet)]);
         await seed.WaitForOutputAsync("starting the seed");
         await seed.WaitForOutputAsync("1/1");
         seed.SendKeys("q");
@@ -54,7 +56,7 @@ public sealed class TerminalTests
         var link = Directory.CreateSymbolicLink(Path.Combine(fleet.Folder, "link"), fleet.Data).FullName;
         foreach (var expected in new[] { "Stopped the seed", "No seed is running" })
         {
-            var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "--unified-cli", "seed", "stop", "--data", link);
+            var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "seed", "stop", "--data", link);
             Assert.StartsWith(expected, result.GetOutputOrThrow(), StringComparison.Ordinal);
         }
 
@@ -69,7 +71,7 @@ public sealed class TerminalTests
         await using var holder = RunningProgram.Start("flock", directory, ["--no-fork", "lock", "sh", "-c", "echo locked; exec sleep 600"]);
         await holder.WaitForOutputAsync("locked");
 
-        var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "--unified-cli", "seed", "stop", "--data", fleet.Data);
+        var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "seed", "stop", "--data", fleet.Data);
 
         Assert.Contains("which is not a seed", result.Error, StringComparison.Ordinal);
         Assert.Equal(1, (await RunningProgram.RunAsync("flock", directory, "--nonblock", "lock", "true")).ExitCode);

@@ -13,13 +13,13 @@ public sealed class TunnelTests
         await using var fleet = new MonitoredFleet();
         var (url, config) = await ConfigureHttpsAsync(fleet);
         var seed = await fleet.StartHostedSeedAsync("--config", config, "--no-agent");
-        var token = (await fleet.RunSeedCommandAsync("token", "create")).Trim().Split(' ')[^1];
-        var agent = fleet.Start(Programs.NodeAgent, "join", url, "--token", token, "--wait", "--name", "web-1", "--data", "web-1");
+        var token = (await fleet.RunSeedCommandAsync("join-token", "create")).Trim().Split(' ')[^1];
+        var agent = fleet.Start(Programs.NodeAgent, "agent", "join", url, "--token", token, "--wait", "--name", "web-1", "--data", "web-1");
         await agent.WaitForOutputAsync("allow remote agents");
 
         await fleet.RunSeedCommandAsync("config", "set", "listeners", "remote-agents", "address = \"https://monitor.example/a/\"");
         await fleet.WaitForStateAsync("web-1", "up");
-        Assert.Contains("join https://monitor.example/a --token", await fleet.RunSeedCommandAsync("token", "create"));
+        Assert.Contains("join https://monitor.example/a --token", await fleet.RunSeedCommandAsync("join-token", "create"));
         var listener = Assert.Single(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), l => l.Port == fleet.Port);
         Assert.Equal(IPAddress.Loopback, listener.Address);
 
@@ -44,8 +44,8 @@ public sealed class TunnelTests
         var (url, config) = await ConfigureHttpsAsync(fleet);
         var seed = await fleet.StartSeedAsync("--config", config, "--no-agent");
         await fleet.RunSeedCommandAsync("config", "set", "listeners", "remote-agents", "address = \"https://monitor.example\"");
-        var token = (await fleet.RunSeedCommandAsync("token", "create")).Trim().Split(' ')[^1];
-        var agent = fleet.Start(Programs.NodeAgent, "join", url, "--token", token, "--wait", "--name", "web-1", "--data", "web-1");
+        var token = (await fleet.RunSeedCommandAsync("join-token", "create")).Trim().Split(' ')[^1];
+        var agent = fleet.Start(Programs.NodeAgent, "agent", "join", url, "--token", token, "--wait", "--name", "web-1", "--data", "web-1");
         await agent.WaitForOutputAsync($"Connected to seed at {url}");
 
         await seed.KillAsync();

@@ -23,7 +23,7 @@ public sealed class TwoSeedsTests
         await b.WaitForOutputAsync("Listening on");
         string[] seedBArgs = ["--seed", addressOfB, "--data", GetDataDirectory("b")];
         await using var seedBFeed = new StatusFeed(
-            RunningProgram.Start(Programs.Tui, fleet.Folder, [.. StatusFeed.Arguments, .. seedBArgs]));
+            SharedProcess.Default.Start(Programs.Tui, fleet.Folder, [.. StatusFeed.Arguments, .. seedBArgs]));
         await seedBFeed.WaitForAsync(
             "seed b lists all three nodes",
             s => s.GetCpu("web") is not null && s.GetCpu("seed") is not null && s.GetCpu("b") is not null,
@@ -46,11 +46,13 @@ public sealed class TwoSeedsTests
         await a.KillAsync();
         var from = DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1;
         await seedBFeed.WaitForAsync("seed b receives five seconds of samples", s => GetLastSampleTime(s) > from + 5, () => b.Transcript);
-        var failoverStatus = await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
-            Programs.Tui, fleet.Folder, "status", "--json", "--data", GetDataDirectory("b"), "--seed", fleet.Address));
+        var failoverStatus = await Wait.ForSuccessAsync(() => fleet.RunHostedAsync(
+            Programs.Tui, "fleet", "--data", GetDataDirectory("b"), "--seed", fleet.Address));
         Assert.Equal("b", new FleetStatus(failoverStatus).Seed);
         await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
-            Programs.Seed, fleet.Folder, "maintenance", "web", "--for", "1h", "--why", "new disk", "--data", GetDataDirectory("b")));
+            Programs.Seed,
+            fleet.Folder,
+            ["maintenance", "start", "web", "--for", "1h", "--reason", "new disk", "--data", GetDataDirectory("b")]));
 
         // After a restart, the first seed catches up on missed samples and operator commands. The second seed provides the expected
         // timestamps because a busy agent may skip a sample.
@@ -69,21 +71,21 @@ public sealed class TwoSeedsTests
         string GetDataDirectory(string name) => Path.Combine(fleet.Folder, name);
 
         async Task<string> ListChecksOnSeedBAsync() =>
-            (await fleet.RunHostedAsync(Programs.Tui, ["checks", .. seedBArgs])).Out;
+            (await fleet.RunHostedAsync(Programs.Tui, ["check", "list", .. seedBArgs])).Out;
 
-        // A seed bound to loopback prints an external address that it does not listen on, so replace the address.
         async Task<string[]> CreateJoinArgsAsync(string address, string role, string name)
         {
-            var joinCommand = (await fleet.RunSeedCommandAsync("token", "create", "--role", role)).Trim().Split(' ');
-            Assert.Equal([role == "seed" ? "Seed" : "NodeAgent", "join", "--token"], [.. joinCommand[..2], joinCommand[3]]);
-            return ["join", address, "--token", joinCommand[4], "--name", name, "--data", GetDataDirectory(name)];
+            var joinCommand = (await fleet.RunSeedCommandAsync("join-token", "create", "--role", role)).Trim().Split(' ');
+            Assert.Equal(["clustermonitor", role, "join", "--token"], [.. joinCommand[..3], joinCommand[4]]);
+            return [role, "join", address, "--token", joinCommand[5], "--name", name, "--data", GetDataDirectory(name)];
         }
 
         // Returns the agent's sample timestamps that a seed has for the five-second window. Results are discarded if the query failed over
         // to the other seed.
         async Task<List<long>> GetOutageTimestampsAsync(params string[] seedArgs)
         {
-            string[] queryArgs = ["history", "web", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json", .. seedArgs];
+            string[] queryArgs =
+                ["metric", "history", "web", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json", .. seedArgs];
             var result = await fleet.RunHostedAsync(Programs.Tui, queryArgs);
             return [.. result.MeansByTimestamp.Keys.Where(s => s >= from && s < from + 5 && !result.Error.Contains("is not responding"))];
         }

@@ -32,7 +32,7 @@ public sealed class WallScreenBrowserTests : WebUiTestBase
         await ClickButtonAsync("Create link");
         await WaitForTextAsync("dialog pre", "wall#");
         var url = await Page.EvaluateExpressionAsync<string>("document.querySelector('dialog pre').textContent");
-        Assert.Matches(@"lobby +shop +5m", await Fleet.RunSeedCommandAsync("--unified-cli", "wall", "list"));
+        Assert.Matches(@"lobby +shop +5m", await Fleet.RunSeedCommandAsync("wall", "list"));
         await ClearSessionAsync();
 
         Page = await OpenPageAsync(FaultScript);
@@ -53,7 +53,7 @@ public sealed class WallScreenBrowserTests : WebUiTestBase
         await Task.WhenAll(Page.WaitForNavigationAsync(), Page.EvaluateExpressionAsync("isUpgraded = true"));
         await WaitForTextAsync(".values", "42");
 
-        await Fleet.RunSeedCommandAsync("--unified-cli", "wall", "revoke", "lobby");
+        await Fleet.RunSeedCommandAsync("wall", "revoke", "lobby");
         await WaitForTextAsync("#outage", "has been revoked");
         Assert.Equal(0, await Page.EvaluateExpressionAsync<int>("document.querySelector('#panels').childElementCount"));
     }
@@ -74,7 +74,7 @@ public sealed class WallScreenBrowserTests : WebUiTestBase
         await WaitForTextAsync(".import-report", "dropped links: <img src=x> javascript:alert(1)");
         await WaitForTextAsync(".import-report", "1 metric that no node reports");
         await AssertAccessibleAsync();
-        Assert.DoesNotContain("shop", await Fleet.RunSeedCommandAsync("--unified-cli", "board", "list"), StringComparison.Ordinal);
+        Assert.DoesNotContain("shop", await Fleet.RunSeedCommandAsync("board", "list"), StringComparison.Ordinal);
 
         await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
         await WaitForTextAsync("#panels", "<i>Answer</i>");

@@ -63,7 +63,7 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
             """);
         var jobs = await Wait.ForAsync(
             "the job's output is listed",
-            () => Wait.ForSuccessAsync(() => _fleet.QueryAsync("jobs", "--json")),
+            () => Wait.ForSuccessAsync(() => _fleet.QueryAsync("job", "list", "--json")),
             json => json.Contains("cannot reach", StringComparison.Ordinal));
 
         Assert.DoesNotContain("Swordfish", jobs, StringComparison.Ordinal);
@@ -84,11 +84,11 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
 
         var jobs = await Wait.ForAsync(
             "the active timer is listed",
-            () => Wait.ForSuccessAsync(() => _fleet.QueryAsync("jobs", "--json")),
+            () => Wait.ForSuccessAsync(() => _fleet.QueryAsync("job", "list", "--json")),
             json => json.Contains("\"report\"", StringComparison.Ordinal));
 
         var backup = Assert.Single(
-            JsonDocument.Parse(jobs).RootElement.GetProperty("workloads").EnumerateArray(),
+            jobs.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line)),
             job => job.GetProperty("name").GetString() == "backup");
         Assert.Equal("stopped", backup.GetProperty("state").GetString());
     }
@@ -173,7 +173,7 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
         Wait.ForAsync($"{rule} fires", () => GetFiringAlertsAsync(rule), alerts => alerts.Count > 0);
 
     private async Task<List<JsonElement>> GetFiringAlertsAsync(string rule) =>
-        [.. (await Wait.ForSuccessAsync(() => _fleet.QueryAsync("alerts", "--json")))
+        [.. (await Wait.ForSuccessAsync(() => _fleet.QueryAsync("alert", "list", "--json")))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonDocument.Parse(line).RootElement)
             .Where(a => a.GetProperty("rule").GetString() == rule && a.GetProperty("state").GetString() == "firing")];

@@ -18,7 +18,10 @@ public sealed class WrongClockTests
         await Wait.ForSuccessAsync(async () => await RunningProgram.RunAsync(
             Programs.NodeAgent,
             fleet.Folder,
-            ["join", fleet.Address, "--token", await fleet.CreateTokenAsync("agent"), "--name", "a", "--data", agentData, "--no-run"]));
+            [
+                "agent", "join", fleet.Address, "--token", await fleet.CreateTokenAsync("agent"),
+                "--name", "a", "--data", agentData, "--no-run",
+            ]));
         await fleet.RunSeedCommandAsync("cert", "revoke", "a");
         await Wait.ForAsync("samples are archived", GetArchivedRowCountAsync, count => count > 0);
         var before = await GetSampleTimesAsync();
@@ -31,7 +34,7 @@ public sealed class WrongClockTests
         await seed.KillAsync();
         await StartWithFakeClockAsync();
         await Wait.ForAsync("compaction adds rows with the wrong time", GetArchivedRowCountAsync, count => count > rowCount);
-        var status = await Wait.ForAsync("the client connects", () => fleet.QueryAsync("status"), result => result.ExitCode == 0);
+        var status = await Wait.ForAsync("the client connects", () => fleet.QueryAsync("node", "list"), result => result.ExitCode == 0);
         Assert.Contains("expired data is kept", status.Error, StringComparison.Ordinal);
 
         var correctedAt = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
@@ -57,13 +60,15 @@ public sealed class WrongClockTests
         }
 
         async Task<int> GetArchivedRowCountAsync() =>
-            int.Parse(Regex.Match(await fleet.RunSeedCommandAsync("check"), "[0-9]+(?= archived row)").Value, CultureInfo.InvariantCulture);
+            int.Parse(
+                Regex.Match(await fleet.RunSeedCommandAsync("db", "verify"), "[0-9]+(?= archived row)").Value,
+                CultureInfo.InvariantCulture);
 
         async Task<HashSet<long>> GetSampleTimesAsync()
         {
             var history = await Wait.ForAsync(
                 "the history is read",
-                () => fleet.QueryAsync("history", "seed", "system.uptime", "--step", "1s", "--json"),
+                () => fleet.QueryAsync("metric", "history", "seed", "system.uptime", "--step", "1s", "--json"),
                 result => result.ExitCode == 0);
             return [.. history.MeansByTimestamp.Keys];
         }

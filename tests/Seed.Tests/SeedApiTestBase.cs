@@ -20,6 +20,7 @@ public abstract class SeedApiTestBase : DataFolderTestBase
         var context = TestCli.CreateContext();
         await using var seed = await TestSeed.StartAsync(
             SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
+        seedLock!.WriteAddress(seed.Address);
         await WaitUntilAsync(() => new WebUrlFile(Folder).Read() is not null);
         _baseUrl = new Uri(new WebUrlFile(Folder).Read() + "api/v1/");
         await test(seed);

@@ -5,8 +5,8 @@ namespace ClusterMonitor.Seed.Tests;
 
 internal static class TestCli
 {
-    public static ProgramContext CreateContext(string program = "Seed", TextWriter? error = null) => new(
-        program,
+    public static ProgramContext CreateContext(TextWriter? error = null) => new(
+        CliProgram.Name,
         TextWriter.Null,
         error ?? TextWriter.Null,
         TimeProvider.System,
@@ -14,17 +14,11 @@ internal static class TestCli
         new Dictionary<string, string>(),
         TerminalStatus.None);
 
-    /// <summary>Runs a seed command in process and captures its output.</summary>
-    /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
-    public static Task<(int Code, string Output, string Error)> RunSeedAsync(
-        string[] args, Queue<string>? terminalInput = null, Dictionary<string, string>? environment = null) =>
-        RunAsync(SeedCommand.Build, args, terminalInput, environment);
-
     /// <summary>Runs a <c>clustermonitor</c> command in process and captures its output.</summary>
     /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
-    public static Task<(int Code, string Output, string Error)> RunUnifiedAsync(
+    public static Task<(int Code, string Output, string Error)> RunAsync(
         string[] args, Queue<string>? terminalInput = null, Dictionary<string, string>? environment = null) =>
-        RunAsync(UnifiedCommand.Build, args, terminalInput, environment);
+        RunAsync(SeedCommands.Build, args, terminalInput, environment);
 
     public static async Task<(int Code, string Output, string Error)> RunAsync(
         Func<ProgramContext, ProgramRunner> build, string[] args, Queue<string>? terminalInput, Dictionary<string, string>? environment)
@@ -33,17 +27,18 @@ internal static class TestCli
         using var error = new ConcurrentStringWriter { NewLine = "\n" };
         var terminals = TerminalStatus.None with { IsInputTerminal = terminalInput?.Count > 0 };
         var context = new ProgramContext(
-            "Seed", output, error, TimeProvider.System, new Random(1), DiscoveryOptOut.CreateEnvironment(environment), terminals)
+            CliProgram.Name, output, error, TimeProvider.System, new Random(1), DiscoveryOptOut.CreateEnvironment(environment), terminals)
         {
             ReadLine = _ => terminalInput!.Dequeue(),
         };
         return (await build(context).RunAsync(args), output.ToString(), error.ToString());
     }
 
+    /// <summary>Runs a subcommand of <c>agent</c> in the agent program.</summary>
     public static async Task<(int Code, string Error)> RunAgentAsync(params string[] args)
     {
         using var error = new ConcurrentStringWriter();
-        var code = await AgentCommand.Build(CreateContext("NodeAgent", error)).RunAsync(args);
+        var code = await AgentCommand.Build(CreateContext(error)).RunAsync(["agent", .. args]);
         return (code, error.ToString());
     }
 }

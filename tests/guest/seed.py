@@ -29,7 +29,7 @@ class Notification:
 class Seed:
     def __init__(self, program: Path, directory: Path) -> None:
         self.notifications: list[Notification] = []
-        self._command = [str(program), "--unified-cli"]
+        self._command = [str(program)]
         self._data = directory / "seed"
         self._environment = {**os.environ, "MONITOR_DATA": str(self._data)}
         self._process: subprocess.Popen[bytes] | None = None

@@ -17,7 +17,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-CLI = [str(Path(sys.argv[1]).resolve()), "--unified-cli"]
+CLI = [str(Path(sys.argv[1]).resolve())]
 DATA = Path(tempfile.mkdtemp(prefix="seed-", dir=Path(os.environ["KUBECONFIG"]).parent))
 TIMEOUT_SECONDS = 15 * 60
 

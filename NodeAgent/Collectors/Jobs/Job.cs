@@ -10,7 +10,7 @@ internal sealed record JobRun(long StartedMs, long EndedMs, int ExitCode, string
 /// <summary>Specifies the source of job reports. Each source has a separate job limit.</summary>
 internal enum JobSource
 {
-    /// <summary>Runs are reported by <c>NodeAgent job</c> or another local program.</summary>
+    /// <summary>Runs are reported by <c>agent job</c> or another local program.</summary>
     Local,
 
     /// <summary>Runs are reported through the seed's HTTP API.</summary>

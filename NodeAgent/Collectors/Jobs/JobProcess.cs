@@ -6,7 +6,7 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
-/// Runs the command of <c>NodeAgent job</c> on Linux like env(1), but pipes its standard error through this process. Intercepts this
+/// Runs the command of <c>agent job</c> on Linux like env(1), but pipes its standard error through this process. Intercepts this
 /// process's signals until it is disposed.
 /// </summary>
 internal sealed unsafe partial class JobProcess : IDisposable

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
-/// Carries run reports from <c>NodeAgent job</c> to the local agent, as one JSON object per message. Any local user can send reports.
+/// Carries run reports from <c>agent job</c> to the local agent, as one JSON object per message. Any local user can send reports.
 /// </summary>
 /// <param name="socketPath">The socket path, which identifies a named pipe on Windows.</param>
 internal sealed class JobReportSocket(IProgramRunner programs, string socketPath)

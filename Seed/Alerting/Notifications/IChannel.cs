@@ -61,12 +61,6 @@ internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, stri
     /// <summary>The egress policy for the current receiver, or null if it is unrestricted.</summary>
     public EgressPolicy? ActiveEgressPolicy { get; init; }
 
-    /// <summary>
-    /// The labels of secrets that a user has entered but that are not saved yet. Each label is a valid secret reference and is resolved by
-    /// <see cref="GetEnvironmentVariable"/>.
-    /// </summary>
-    public IReadOnlyCollection<string> UnsavedSecretLabels { get; init; } = [];
-
     /// <summary>Called with the name or address of each host that has accepted a notification or heartbeat.</summary>
     public Action<string>? OnDelivered { get; init; }
 

@@ -11,9 +11,6 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
 
     public string Name => name;
 
-    /// <summary>The labels of secrets that have been entered but not yet saved. Each label is accepted as a secret reference.</summary>
-    public IReadOnlyCollection<string> UnsavedSecretLabels { get; init; } = [];
-
     /// <summary>
     /// Whether the block comes from the configuration store. Blocks in files must use secret references. Stored blocks contain secrets
     /// inline and must not reference files or environment variables, because the author may not have access to the seed host.
@@ -177,7 +174,7 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
 
     private Secret? ParseSecretReference(string text)
     {
-        var secret = UnsavedSecretLabels.Contains(text) ? new Secret(text) : Secret.TryParse(text);
+        var secret = Secret.TryParse(text);
         if (secret?.FilePath is { } file)
         {
             _secretFiles.Add(file);

@@ -56,7 +56,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
             throw ConfigBlock.CreateInvalidNameError(block.Origin, $"invalid receiver name \"{name}\":", NodeName.ExpectedFormat);
         }
 
-        var fields = new ReceiverConfigReader(name, block) { UnsavedSecretLabels = dependencies.UnsavedSecretLabels, IsStored = isStored };
+        var fields = new ReceiverConfigReader(name, block) { IsStored = isStored };
         var type = fields.GetString(TypeKey);
         if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))
         {

@@ -175,7 +175,7 @@ internal sealed class OutputRunner
         await loop.RunAsync(iteration, timer, stoppingToken).ConfigureAwait(false);
     }
 
-    /// <summary>Saves the dropped sample count so that <c>Seed output list</c> stays current during an outage.</summary>
+    /// <summary>Saves the dropped sample count so that <c>output list</c> stays current during an outage.</summary>
     private void SaveDroppedCount()
     {
         if (Samples.DroppedCount != Interlocked.Read(ref _savedDroppedCount))

@@ -227,7 +227,7 @@ download_agent() {
     [ "$(sha256sum <"$work/agent.tar.gz")" = "$checksum" ] ||
         fail 'the download does not match its checksum; run this command again, and reinstall the seed if the error persists'
     tar -xzf "$work/agent.tar.gz" -C "$work" --no-same-owner || fail "cannot extract the agent to $work; check the free disk space"
-    version=$("$work/programs/NodeAgent/NodeAgent" --unified-cli --version) ||
+    version=$("$work/programs/NodeAgent/NodeAgent" --version) ||
         fail 'the agent does not run on this host; it requires glibc 2.27 or later, libstdc++ and OpenSSL'
 }
 
@@ -264,7 +264,7 @@ join_cluster() {
         done <"$work/previous/joined"
     fi
     echo 'Joining the cluster'
-    if ! output=$("$prefix/lib/clustermonitor/NodeAgent/NodeAgent" --unified-cli agent join "$seed" --token "$token" \
+    if ! output=$("$prefix/lib/clustermonitor/NodeAgent/cli/clustermonitor" agent join "$seed" --token "$token" \
         --data "$state" --config "$config/agent.conf" --no-run "$@" 2>&1); then
         printf '%s\n' "$output" >&2
         fail 'failed to join; to pass an option, end the command with: | sh -s -- --name NODE'

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.ControlPlane.SharedConfig;
 /// <summary>The monitor-wide settings that this process was started with.</summary>
 /// <param name="Explicit">The values that are set explicitly, which this seed shares with the other seeds.</param>
 /// <param name="Defaults">The default of each setting that is not set explicitly.</param>
-/// <param name="IsJoined">Whether this seed was added with <c>Seed join</c>, and so receives its settings from another seed.</param>
+/// <param name="IsJoined">Whether this seed was added with <c>seed join</c>, and so receives its settings from another seed.</param>
 internal sealed record LocalSettings(SeedSettings Explicit, ImmutableDictionary<SettingDefinition, object> Defaults, bool IsJoined)
 {
     private const string StatusPagePath = "monitor.seed.web.status-page";

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.ControlPlane.Store;
 
-/// <summary>A kind of entry that is managed through <c>/api/v1/config/KIND</c>, <c>Seed config</c> and the dashboard.</summary>
+/// <summary>A kind of entry that is managed through <c>/api/v1/config/KIND</c>, <c>clustermonitor config</c> and the dashboard.</summary>
 internal interface IConfigKind
 {
     /// <summary>Gets the plural name that is used in routes and as <see cref="ConfigEntry.Kind"/>, such as <c>checks</c>.</summary>
@@ -33,6 +33,9 @@ internal interface IConfigKind
     /// <exception cref="HoconException">The change is invalid.</exception>
     /// <exception cref="ConfigError">The change is rejected for another reason, such as a conflict with another entry.</exception>
     PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
+
+    /// <summary>Prepares the deletion of what is stored under a name that has no entry. Returns null if there is nothing.</summary>
+    PreparedChange? PrepareUnlistedDeletion(string name, ConfigSnapshot snapshot) => null;
 
     /// <summary>Returns the reasons why stored entries are fully or partially ignored, keyed by entry name.</summary>
     IReadOnlyDictionary<string, string> GetProblems(ConfigSnapshot snapshot) => ImmutableDictionary<string, string>.Empty;

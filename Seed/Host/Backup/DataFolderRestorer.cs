@@ -211,7 +211,7 @@ internal sealed partial class DataFolderRestorer
         return relocated == text ? data : Encoding.UTF8.GetBytes(relocated);
     }
 
-    // Paths that still exist are kept, except for secrets that `Seed notify add` stored next to the rules file. The backup does not record
+    // Paths that still exist are kept, except for secrets that `receiver add` stored next to the rules file. The backup does not record
     // its source directory, so those secrets are identified by content.
     private bool IsStillValid(string original, string restored, string configPath)
     {

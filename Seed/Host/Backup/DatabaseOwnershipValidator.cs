@@ -26,7 +26,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
 
     /// <summary>
     /// Validates the data directory against the database. Must run before the seed creates a CA, so that a rejected directory can still be
-    /// used with <c>Seed join</c>.
+    /// used with <c>seed join</c>.
     /// </summary>
     /// <exception cref="UserError">The directory and database belong to different clusters, or the database is unusable.</exception>
     public void Validate(string seedName)
@@ -90,7 +90,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
         var metadata = new DatabaseMetadataStore(database);
         if (ComputeCaFingerprint() is not { } fingerprint)
         {
-            // `Seed move` can run on a directory without a CA. In that case, the first start creates the CA and records the fingerprint.
+            // `db migrate` can run on a directory without a CA. In that case, the first start creates the CA and records the fingerprint.
             return;
         }
 

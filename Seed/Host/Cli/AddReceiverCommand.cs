@@ -1,103 +1,66 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Tui.Commands.Entries;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
 /// <summary>
-/// Implements <c>Seed notify add TYPE</c>. Prompts for settings not given as options, sends a test notification, and adds the receiver to
-/// the rules file. Secrets are saved in separate files in the same directory.
+/// Implements <c>receiver add TYPE</c> for the types that access the seed host, which the store refuses. Sends a test notification, and
+/// adds the receiver to the rules file.
 /// </summary>
-internal sealed class AddReceiverCommand
+internal static class AddReceiverCommand
 {
-    private readonly CommandInvocation _run;
-    private readonly string _type;
-    private readonly string _name;
-    private readonly ChannelDependencies _dependencies;
-    private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
-    private readonly List<(FieldDefinition Field, string Value)> _fieldValues = [];
-
-    private AddReceiverCommand(CommandInvocation run, string type, string name)
+    public static async Task<int> RunAsync(CommandInvocation run, ReceiverOptions options)
     {
-        _run = run;
-        _type = type;
-        _name = name;
+        var (name, path) = (options.GetName(run), run.GetRulesFilePath());
+        Func<string, string?> environment = run.Context.Environment.GetValueOrDefault;
+        var dependencies = new ChannelDependencies(run.Context.Time, environment).WithSettings(run.Settings);
+        var writer = new RulesFileWriter(path, environment, dependencies, run.ReadStoredConfig());
+        writer.EnsureNameAvailable("receivers", name);
 
-        // Entered secrets stay in memory until the test notification has been delivered.
-        _dependencies = new ChannelDependencies(run.Context.Time, ResolveVariable).WithSettings(run.Settings);
-    }
+        var values = await options.ReadAsync(run, findChat: null).ConfigureAwait(false);
+        var block = new HoconObject(
+            [CreateField("type", options.Type), .. values.Select(entry => CreateField(entry.Field.Key, entry.Value))],
+            CreateOrigin("type"));
+        var receiver = ReceiverSet.Read(new HoconObject([new(name, block)], block.Origin), dependencies).ByName[name];
+        await SendTestNotificationAsync(run, receiver, dependencies).ConfigureAwait(false);
 
-    public static void AddTo(ProgramCommand notify)
-    {
-        var add = notify.AddCommand("add", "Add a receiver to the rules file after sending a test notification");
-        foreach (var type in ChannelCatalog.Types.Keys.Order(StringComparer.Ordinal))
-        {
-            var options = new ReceiverOptions(add, type, isStored: false);
-            options.Command.SetHandler(run => RunAsync(run, options));
-        }
-    }
-
-    public static Task<int> RunAsync(CommandInvocation run, ReceiverOptions options) =>
-        new AddReceiverCommand(run, options.Type, options.GetName(run)).AddAsync(options);
-
-    private async Task<int> AddAsync(ReceiverOptions options)
-    {
-        var writer = new RulesFileWriter(_run.GetRulesFilePath(), GetEnvironmentVariable, _dependencies, _run.ReadStoredConfig());
-        writer.EnsureNameAvailable("receivers", _name);
-        _fieldValues.AddRange(await options.ReadAsync(_run, TelegramChat.DiscoverIdAsync).ConfigureAwait(false));
-        foreach (var (field, value) in _fieldValues.Where(entry => entry.Field.IsSecret && Secret.TryParse(entry.Value) is null))
-        {
-            _secrets.Add(field.Key, value);
-        }
-
-        var existingFile = _secrets.Keys.Select(GetSecretPath).FirstOrDefault(PathProbe.FileExists);
-        if (existingFile is not null)
-        {
-            throw new UserError($"{existingFile} already exists; delete it or choose a different --name");
-        }
-
-        var receivers = new HoconObject([new(_name, BuildConfigBlock(GetSecretLabel))], CreateOrigin("type"));
-        var receiver = ReceiverSet.Read(receivers, _dependencies with { UnsavedSecretLabels = [.. _secrets.Keys.Select(GetSecretLabel)] })
-            .ByName[_name];
-        await NotifyCommand.SendAsync(_run, receiver, _dependencies).ConfigureAwait(false);
-        var rules = SaveReceiver(writer);
-        var isRouted = rules.Routes.Any(route => route.Steps.Any(step => step.Receivers.Contains(_name)));
-        var message =
-            $"Added receiver {_name} to {_run.GetRulesFilePath()}; {(isRouted ? "it will receive alerts" : "no route uses it yet")}";
-        await _run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(message)).ConfigureAwait(false);
+        var comment = $"{run.Context.Time.GetUtcNow():yyyy-MM-dd HH:mm'Z'}, added by `clustermonitor receiver add`";
+        var rules = writer.Add("receivers", name, block, comment);
+        var isRouted = rules.Routes.Any(route => route.Steps.Any(step => step.Receivers.Contains(name)));
+        var message = $"Added receiver {name} to {path}; {(isRouted ? "it will receive alerts" : "no route uses it yet")}";
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(message)).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 
-    private RuleSet SaveReceiver(RulesFileWriter writer)
+    /// <summary>Sends a notification without retries and prints its destination.</summary>
+    /// <exception cref="UserError">Delivery failed.</exception>
+    private static async Task SendTestNotificationAsync(CommandInvocation run, Receiver receiver, ChannelDependencies dependencies)
     {
-        var comment = $"{_run.Context.Time.GetUtcNow():yyyy-MM-dd HH:mm'Z'}, added by `clustermonitor receiver add`";
-        var secrets = _secrets.ToDictionary(s => GetSecretPath(s.Key), s => s.Value, StringComparer.Ordinal);
-        return writer.Add("receivers", _name, BuildConfigBlock(key => $"file:{GetSecretPath(key)}"), comment, secrets);
+        var (context, settings) = (run.Context, run.Settings);
+        var web = WebSettings.From(settings, run.GetDataFolder(), context.Time);
+        var notification = TestNotificationFactory.Create(
+            receiver.Name,
+            settings.GetNodeName("monitor.name", Environment.MachineName),
+            context.Time,
+            context.Random,
+            WebSettings.GetExternalUrl(web, run.ReadSharedSettings().ExternalUrl));
+        var startTimestamp = context.Time.GetTimestamp();
+        var summary = await receiver.TrySendToAllAsync(notification, dependencies).ConfigureAwait(false);
+        var elapsedSeconds = context.Time.GetElapsedTime(startTimestamp).TotalSeconds;
+        if (!summary.IsDelivered)
+        {
+            throw new UserError(
+                $"failed to notify {receiver.Name} ({receiver.Channel.Destination}): {summary.FormatFailure(hideResponses: false)}");
+        }
+
+        var line = $"Notification {summary.SuccessWord} in {elapsedSeconds:0.0}s: {receiver.Channel.Destination}{summary.FormatDetails()}";
+        await context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
     }
 
-    /// <param name="getSecretReference">Maps a field key to the reference that replaces the entered secret.</param>
-    private HoconObject BuildConfigBlock(Func<string, string> getSecretReference) => new(
-        [
-            new("type", new HoconScalar(_type, quoted: true, CreateOrigin("type"))),
-            .. from entry in _fieldValues
-            let key = entry.Field.Key
-            let text = _secrets.ContainsKey(key) ? getSecretReference(key) : entry.Value
-            select KeyValuePair.Create<string, HoconValue>(key, new HoconScalar(text, quoted: true, CreateOrigin(key))),
-        ],
-        CreateOrigin("type"));
-
-    /// <summary>Returns the placeholder used in messages for a secret that has not been saved yet.</summary>
-    private static string GetSecretLabel(string key) => $"the provided {key}";
-
-    private string? ResolveVariable(string name) =>
-        _secrets.FirstOrDefault(s => GetSecretLabel(s.Key) == name).Value ?? GetEnvironmentVariable(name);
-
-    private string? GetEnvironmentVariable(string key) => _run.Context.Environment.GetValueOrDefault(key);
-
-    /// <summary>Returns the path of a secret file in the directory of the rules file, for example <c>ops.token</c>.</summary>
-    private string GetSecretPath(string key) =>
-        Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_run.GetRulesFilePath()))!, $"{_name}.{key}");
+    private static KeyValuePair<string, HoconValue> CreateField(string key, string value) =>
+        new(key, new HoconScalar(value, quoted: true, CreateOrigin(key)));
 
     private static HoconOrigin CreateOrigin(string key) => new($"--{key}", 0, 0);
 }

@@ -49,8 +49,8 @@ internal static class BackgroundSeed
 
     public static async Task<int> PrintHintsAsync(CommandInvocation run)
     {
-        var program = UnifiedCli.Invocation;
-        await run.PrintAsync(UnifiedCli.CanInstallService
+        var program = CliProgram.Invocation;
+        await run.PrintAsync(CliProgram.CanInstallService
             ? $"It will not start again after a reboot, unless you run `{program} seed install`."
             : "It will not start again after a reboot.").ConfigureAwait(false);
         return await run.PrintAsync($"Run `{program}` to open the dashboard, or `{program} seed stop` to stop the seed.")

@@ -36,8 +36,8 @@ internal static class ConfirmAccessCommand
             return await run.PrintAsync("No restored users or tokens are waiting for confirmation").ConfigureAwait(false);
         }
 
-        var accounts = WebCommand.OpenAccounts(run);
-        var enrollment = TrustCommand.OpenEnrollmentStore(run);
+        var accounts = run.OpenAccounts();
+        var enrollment = run.OpenEnrollmentStore();
         var now = run.Context.Time.GetUtcNow();
         var rows = GetRows(accounts.GetSnapshot(accounts.Store.Refresh())).Concat(GetRows(enrollment.Read(), now))
             .Where(row => unconfirmed.Contains(row.Id))

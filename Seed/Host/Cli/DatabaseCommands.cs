@@ -7,9 +7,7 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
-/// <summary>
-/// Implements the <c>backup</c>, <c>restore</c>, <c>check</c>, <c>move</c> and <c>forget</c> commands, which manage the data of a seed.
-/// </summary>
+/// <summary>Implements <c>backup</c>, <c>restore</c> and <c>db</c>, which manage the data of a seed.</summary>
 internal static class DatabaseCommands
 {
     /// <summary>Rejected as file names so that a mistaken subcommand does not write private keys to an unintended file.</summary>
@@ -18,54 +16,39 @@ internal static class DatabaseCommands
 
     public static void AddTo(ProgramCommand root)
     {
-        AddBackupCommands(root, SeedLookup.None, SeedLookup.None);
-        AddDatabaseCommands(root, "check", "move");
-
-        var forget = root.AddCommand("forget", "Remove a node, revoke its certificate and permanently delete its history");
-        var node = new Argument<string>("NODE") { Description = "Node name or ID" };
-        forget.Command.Add(node);
-        forget.SetHandler(run => RunForgetAsync(run, run.Arguments.GetValue(node)!));
+        AddBackupCommands(root);
+        AddDatabaseCommands(root.GetOrAddGroup("db", SeedLookup.Local));
     }
 
-    public static void AddUnifiedTo(ProgramCommand root)
-    {
-        // A restore must target the directory in which `seed run` would start, and never overwrite a seed that was found elsewhere.
-        AddBackupCommands(root, SeedLookup.Local, SeedLookup.RecordedConfig);
-        AddDatabaseCommands(root.GetOrAddGroup("db", SeedLookup.Local), "verify", "migrate");
-    }
-
-    private static void AddBackupCommands(ProgramCommand root, SeedLookup backupLookup, SeedLookup restoreLookup)
+    private static void AddBackupCommands(ProgramCommand root)
     {
         var backup = root.AddCommand(
             "backup",
             "Back up the history, keys, users and settings to a single file. You do not need to stop the seed. "
                 + "The file contains private keys, so store it securely",
-            backupLookup);
+            SeedLookup.Local);
         var backupFile = new Argument<string>("FILE") { Description = "Path of the backup file to create (must not exist)" };
         backup.Command.Add(backupFile);
         backup.SetHandler(run => RunBackupAsync(ApplyJoinSettings(run), run.Arguments.GetValue(backupFile)!));
 
+        // A restore must target the directory in which `seed run` would start, and never overwrite a seed that was found elsewhere.
         var restore = root.AddCommand(
-            "restore", "Restore the database, keys and settings from a backup (stop the seed first)", restoreLookup);
+            "restore", "Restore the database, keys and settings from a backup (stop the seed first)", SeedLookup.RecordedConfig);
         var restoreFile = new Argument<string>("FILE") { Description = "Path to a file created by `clustermonitor backup`" };
         restore.Command.Add(restoreFile);
         var keepHistory = new Option<bool>("--keep-history") { Description = "Restore only missing and damaged files, not the history" };
-        if (root.Context.IsUnifiedCli)
-        {
-            restore.Command.Add(keepHistory);
-        }
-
+        restore.Command.Add(keepHistory);
         restore.SetHandler(
             run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!, run.Arguments.GetValue(keepHistory)));
     }
 
-    private static void AddDatabaseCommands(ProgramCommand parent, string verifyName, string migrateName)
+    private static void AddDatabaseCommands(ProgramCommand parent)
     {
         parent.AddCommand(
-            verifyName, "Verify database checksums, sequence numbers and availability history. You do not need to stop the seed")
+            "verify", "Verify database checksums, sequence numbers and availability history. You do not need to stop the seed")
             .SetHandler(run => RunCheckAsync(ApplyJoinSettings(run)));
         parent.AddCommand(
-            migrateName,
+            "migrate",
             "Migrate the history, users and settings to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
             .SetHandler(run => Task.FromResult(RunMove(ApplyJoinSettings(run))));
     }
@@ -73,12 +56,9 @@ internal static class DatabaseCommands
     private static CommandInvocation ApplyJoinSettings(CommandInvocation run) =>
         run with { Settings = JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings) };
 
-    private static Task<int> RunForgetAsync(CommandInvocation run, string node) =>
-        run.SendCommandAsync(user => new ForgetNode { Node = node, User = user });
-
     private static Task<int> RunBackupAsync(CommandInvocation run, string file)
     {
-        if (run.Context.IsUnifiedCli && BackupVerbs.Contains(file))
+        if (BackupVerbs.Contains(file))
         {
             throw new UsageError(
                 "backup has no subcommands; run `clustermonitor backup FILE` or `clustermonitor restore FILE` "

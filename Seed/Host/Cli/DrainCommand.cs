@@ -7,7 +7,7 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Host.Cli;
 
 /// <summary>
-/// Implements <c>Seed drain</c>, which hands all work over to the other seeds that share the database. The drained process keeps running
+/// Implements <c>seed drain</c>, which hands all work over to the other seeds that share the database. The drained process keeps running
 /// until it is stopped.
 /// </summary>
 internal static class DrainCommand
@@ -15,10 +15,10 @@ internal static class DrainCommand
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
-    public static void AddTo(ProgramCommand root, SeedLookup? lookup = null)
+    public static void AddTo(ProgramCommand root)
     {
         var drain = root.AddCommand(
-            "drain", "Move a seed's nodes to other seeds before a shutdown or upgrade. Requires a shared database", lookup);
+            "drain", "Move a seed's nodes to other seeds before a shutdown or upgrade. Requires a shared database", SeedLookup.Local);
         var name = new Argument<string?>("SEED")
         {
             Description = "Seed name [default: the seed using this data directory]",

@@ -7,8 +7,8 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Host.Cli;
 
 /// <summary>
-/// Implements <c>Seed join HOST:PORT --token TOKEN</c>, which adds this host to a cluster as an additional seed. Keys are generated
-/// locally, and the first seed issues the certificates. After joining, the seed can be started by running <c>Seed</c> without arguments.
+/// Implements <c>seed join HOST:PORT --token TOKEN</c>, which adds this host to a cluster as an additional seed. Keys are generated
+/// locally, and the first seed issues the certificates. After joining, the seed can be started with <c>seed run</c>.
 /// </summary>
 internal static class JoinSeedCommand
 {

@@ -1,5 +1,7 @@
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.ControlPlane.Audit;
+using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Host.Backup;
@@ -7,15 +9,15 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
-/// <summary>Provides helpers shared by the <c>Seed</c> commands.</summary>
+/// <summary>Provides helpers shared by the commands that access a seed's data directory.</summary>
 internal static class SeedCommandExtensions
 {
     public static DataFolder GetDataFolder(this CommandInvocation run) => new(run.Settings.GetString("monitor.data"));
 
-    /// <exception cref="UserError">The data directory contains no seed data (<c>clustermonitor</c> only).</exception>
+    /// <exception cref="UserError">The data directory contains no seed data.</exception>
     public static void EnsureLocalSeed(this CommandInvocation run)
     {
-        if (run.Context.IsUnifiedCli && run.GetDataFolder() is var folder && !PathProbe.DirectoryExists(folder.SeedDirectory))
+        if (run.GetDataFolder() is var folder && !PathProbe.DirectoryExists(folder.SeedDirectory))
         {
             throw new UserError(
                 $"no seed data found in {folder.Path}; run this command on the seed host "
@@ -35,6 +37,17 @@ internal static class SeedCommandExtensions
 
     public static ConfigStore OpenConfigStore(this CommandInvocation run) =>
         ConfigStore.Create(run.OpenControlDatabase(), run.GetDataFolder(), new ClockMonitor(run.Context.Time));
+
+    public static AccountStore OpenAccounts(this CommandInvocation run)
+    {
+        var store = run.OpenConfigStore();
+        WebJsonImporter.Import(run.GetDataFolder(), store, run.Context.Time);
+        return new AccountStore(store, run.Context.Time, text => run.Context.Error.WriteLine(ControlCharEscaper.Escape(text)));
+    }
+
+    /// <summary>Uses the saved state of the seed's clock, so that a system clock that is ahead cannot prune valid entries.</summary>
+    public static EnrollmentStore OpenEnrollmentStore(this CommandInvocation run) =>
+        new(run.GetDataFolder(), ClockFile.Load(run.GetDataFolder(), run.Context.Time));
 
     /// <summary>
     /// Reads the stored entries for a file-based command, without creating the database. Prints a warning if the database is unavailable.
@@ -101,15 +114,6 @@ internal static class SeedCommandExtensions
 
     public static SeedLink OpenLink(this CommandInvocation run) =>
         SeedLink.Open(run, GetSeedAddress(run), run.GetDataFolder().OperatorCertificate, "specify its data directory with --data");
-
-    /// <summary>Sends a command to the running seed and prints the response.</summary>
-    public static async Task<int> SendCommandAsync(this CommandInvocation run, Func<string, object> createRequest)
-    {
-        await using var link = run.OpenLink();
-        var response = await link.AskAsync<CommandSucceeded>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault)))
-            .ConfigureAwait(false);
-        return await run.PrintAsync(response.Text).ConfigureAwait(false);
-    }
 
     private static bool IsStoreUnavailable(Exception e) =>
         e is DatabaseUnavailableError or UnauthorizedAccessException or UserError { InnerException: UnauthorizedAccessException };

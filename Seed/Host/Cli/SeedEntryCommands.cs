@@ -7,10 +7,8 @@ internal sealed class SeedEntryCommands : ISeedHostReceivers
 {
     public static void AddTo(ProgramCommand root)
     {
-        RulesCommand.AddValidateCommand(root.GetOrAddGroup("rule"), "validate", SeedLookup.Local);
-        root.GetOrAddGroup("receiver")
-            .AddCommand("test-heartbeat", "Send a test request to the heartbeat URL in the rules file", SeedLookup.Local)
-            .SetHandler(NotifyCommand.SendHeartbeatAsync);
+        ValidateRulesCommand.AddTo(root.GetOrAddGroup("rule"));
+        TestHeartbeatCommand.AddTo(root.GetOrAddGroup("receiver"));
     }
 
     public Task<int> AddToRulesFileAsync(CommandInvocation run, ReceiverOptions options) => AddReceiverCommand.RunAsync(run, options);

@@ -6,9 +6,7 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
-/// <summary>
-/// Implements the default <c>Seed</c> command, which runs the service and shows the dashboard when attached to a terminal.
-/// </summary>
+/// <summary>Implements <c>seed run</c>, which runs the service and shows the dashboard when attached to a terminal.</summary>
 internal static class SeedRunCommand
 {
     private const string LogSource = "seed";
@@ -92,7 +90,7 @@ internal static class SeedRunCommand
         using var shutdownRegistration = ProgramShutdown.Get(host.System)
             .ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
         using var memoryTrimmer = new IdleMemoryTrimmer(context.Time);
-        var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(context, dashboard, host, log, stopRequested);
+        var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(dashboard, host, log, stopRequested);
         BackgroundSeed.NotifyReady(context);
 
         systemd.IsHealthy = () => host.Watchdog.IsAlive;
@@ -161,11 +159,14 @@ internal static class SeedRunCommand
         {
             var configFile = settings.GetOptionalString(SettingsLoader.ConfigKey);
             folder.RecordedConfig.Write(configFile);
-            if (context.IsUnifiedCli)
+            var configNote = configFile is null ? "" : $" and config file {Path.GetFullPath(configFile)}";
+            log.Info(LogSource, $"Using data directory {folder.Path}{configNote}");
+
+            // The home directory of the service account is the data directory, and nobody runs commands from there.
+            if (UserStateFolder.Locate(context.Environment.GetValueOrDefault) is { } state
+                && !BackupFileSet.IsInside(folder.Path, state.Path))
             {
-                var configNote = configFile is null ? "" : $" and config file {Path.GetFullPath(configFile)}";
-                log.Info(LogSource, $"Using data directory {folder.Path}{configNote}");
-                UserStateFolder.Locate(context.Environment.GetValueOrDefault)?.LastSeed.Write(folder.Path);
+                state.LastSeed.Write(folder.Path);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -176,9 +177,9 @@ internal static class SeedRunCommand
 
     /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>
     private static async Task RunDashboardAsync(
-        ProgramContext context, DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
+        DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
     {
-        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(context, host, userName), () => host.FirstAdminLink)
+        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName), () => host.FirstAdminLink)
             .ConfigureAwait(false))
         {
             stopRequested.TrySetResult("quit from dashboard");
@@ -189,15 +190,14 @@ internal static class SeedRunCommand
         }
     }
 
-    /// <summary>Returns the quit prompt. For compatibility, <c>Seed</c> has none if the user is the only connected peer.</summary>
-    private static async Task<string?> GetQuitPromptAsync(ProgramContext context, SeedHost host, string userName)
+    private static async Task<string> GetQuitPromptAsync(SeedHost host, string userName)
     {
         try
         {
             var peers = await host.GetConnectedPeersAsync().ConfigureAwait(false);
             var otherViewers = peers.Viewers.ToList();
             otherViewers.Remove(userName);
-            return QuitPromptBuilder.Create(peers with { Viewers = otherViewers }) ?? (context.IsUnifiedCli ? "Stop the seed?" : null);
+            return QuitPromptBuilder.Create(peers with { Viewers = otherViewers }) ?? "Stop the seed?";
         }
         catch (AskTimeoutException)
         {
@@ -209,10 +209,10 @@ internal static class SeedRunCommand
     {
         var connect = runningAddress is { } address
             ? $" at {address}; connect with "
-                + $"`{UnifiedCli.Invocation} --seed {ShellQuoting.QuoteIfNeeded(address.ToString())} {folder.CommandLineOption}`,"
+                + $"`{CliProgram.Invocation} --seed {ShellQuoting.QuoteIfNeeded(address.ToString())} {folder.CommandLineOption}`,"
             : ";";
         return new UserError(
             $"a seed is already running with data directory {folder.Path}{connect} stop it with "
-                + $"`{UnifiedCli.Invocation} seed stop {folder.CommandLineOption}`, or use a different --data directory");
+                + $"`{CliProgram.Invocation} seed stop {folder.CommandLineOption}`, or use a different --data directory");
     }
 }

@@ -21,7 +21,7 @@ internal static class WindowsSeedProgram
         var clone = SourceClone.Find(AppContext.BaseDirectory);
         if (args is ["--check-build"] && clone is not null)
         {
-            return CheckBuild(context with { Name = UnifiedCli.Name }, clone);
+            return CheckBuild(context, clone);
         }
 
         context = WindowsEnvironment.Apply(context);
@@ -29,7 +29,7 @@ internal static class WindowsSeedProgram
         {
             if (args is ["--service"])
             {
-                string[] serviceArgs = [UnifiedCli.ModeArgument, "seed", "run", "--config", PrepareConfig()];
+                string[] serviceArgs = ["seed", "run", "--config", PrepareConfig()];
                 return WindowsServiceHost.Run(Check, "seed.log", context, hosted => run(hosted, serviceArgs));
             }
 
@@ -44,7 +44,7 @@ internal static class WindowsSeedProgram
         }
         catch (UserError e)
         {
-            (context with { Name = UnifiedCli.Name }).WriteError(e.Message);
+            context.WriteError(e.Message);
             return e.ExitCode;
         }
 

@@ -30,7 +30,7 @@ internal static class AccountServiceCollectionExtensions
             }
             catch (UserError e)
             {
-                // A failed import must not stop monitoring. It is retried on the next start or `Seed web` command.
+                // A failed import must not stop monitoring. It is retried on the next start.
                 provider.GetLogger<AccountStore>().LogError("Failed to import web users and tokens: {Error}", e.Message);
             }
         });

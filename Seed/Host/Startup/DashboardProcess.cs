@@ -44,9 +44,9 @@ internal sealed class DashboardProcess : IDisposable
         : [Environment.ProcessPath!];
 
     /// <summary>Shows the dashboard until the user quits or the terminal is closed.</summary>
-    /// <param name="getQuitPrompt">Returns the confirmation prompt for the given user, or null if no confirmation is needed.</param>
+    /// <param name="getQuitPrompt">Returns the confirmation prompt for the given user.</param>
     /// <returns>True if the user quit, in which case this seed process must stop.</returns>
-    public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string?>> getQuitPrompt, Func<string> getFirstAdminLink)
+    public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string>> getQuitPrompt, Func<string> getFirstAdminLink)
     {
         try
         {
@@ -73,7 +73,7 @@ internal sealed class DashboardProcess : IDisposable
                     break;
                 }
 
-                await _writer.WriteLineAsync(await getQuitPrompt(userName).ConfigureAwait(false) ?? "").ConfigureAwait(false);
+                await _writer.WriteLineAsync(await getQuitPrompt(userName).ConfigureAwait(false)).ConfigureAwait(false);
                 request = reader.ReadLineAsync();
             }
         }
@@ -109,7 +109,7 @@ internal sealed class DashboardProcess : IDisposable
     private static ProcessStartInfo CreateStartInfo(MonitorSettings settings, string pipes)
     {
         var command = GetProgramCommand();
-        var startInfo = new ProcessStartInfo(command[0], command[1..]);
+        var startInfo = new ProcessStartInfo(command[0], [.. command[1..], "seed", "run"]);
         startInfo.Environment[PipesEnvironmentVariable] = pipes;
         startInfo.Environment["MONITOR_DATA"] = Path.GetFullPath(settings.GetString("monitor.data"));
         if (settings.GetString(SettingsLoader.ConfigKey) is { Length: > 0 } file)

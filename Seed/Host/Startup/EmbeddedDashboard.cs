@@ -73,9 +73,7 @@ internal sealed class EmbeddedDashboard : IDisposable
 
         // Blocking between frames is acceptable because the response comes from a local process.
         return new QuitDecision(
-            !response.Wait(ResponseTimeout) ? "Stop the seed? The list of connected peers is unavailable."
-            : response.Result.Length > 0 ? response.Result
-            : null,
+            response.Wait(ResponseTimeout) ? response.Result : "Stop the seed? The list of connected peers is unavailable.",
             () => _choice = QuitChoice.RunInBackground,
             CanInstallService() ? () => _choice = QuitChoice.InstallService : null);
     }

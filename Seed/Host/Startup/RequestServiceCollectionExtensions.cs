@@ -57,7 +57,7 @@ internal static class RequestServiceCollectionExtensions
             var handler = new CreateJoinTokenHandler(options.Folder, options.Settings, options.Time)
             {
                 // Tests and benchmarks run the build output without the launcher, and must not start a compiler with each token.
-                PrepareAgent = () => UnifiedCli.IsRunFromClone ? provider.GetRequiredService<AgentArchiveProvider>().StartBuild() : null,
+                PrepareAgent = () => CliProgram.IsRunFromClone ? provider.GetRequiredService<AgentArchiveProvider>().StartBuild() : null,
             };
             return handler.CreateAsync(request, caller);
         });

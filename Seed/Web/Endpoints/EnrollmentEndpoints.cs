@@ -48,14 +48,14 @@ internal static class EnrollmentEndpoints
         }).ConfigureAwait(false);
         var result = JoinResponse.Read(response) ?? throw new UserError(JoinCommand.InvalidMessage);
         var join = result.Command;
-        var loopback = result.IsLoopback ? new LoopbackJoinDto(join.FormatForProgram(), result.LoopbackWarning) : null;
+        var loopback = result.IsLoopback ? new LoopbackJoinDto(join.FormatAsWords(), result.LoopbackWarning) : null;
         KubernetesSetupDto? setup = null;
         if (body.Kubernetes is { } cluster)
         {
             setup = new KubernetesSetupDto(KubernetesSetup.ImageNotice, KubernetesSetup.FormatCommands(cluster, join));
         }
 
-        // Populate the existing fields from the response text for backward compatibility.
+        // The first line is the command for other hosts, which the join details lack if the seed listens only on loopback.
         var lines = response.Text.Split('\n');
         return new JoinTokenDto(lines[0], lines[1..], loopback, setup, InstallCommand.Format(response, join), join.FormatForShell());
     }

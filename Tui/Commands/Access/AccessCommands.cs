@@ -9,16 +9,16 @@ internal static class AccessCommands
     /// <summary>Must exceed the database timeout so that database errors are reported instead of a request timeout.</summary>
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
-    public static void AddTo(ProgramCommand root)
+    public static void AddTo(ProgramCommand root, AccessClient client)
     {
         NodeCommands.AddTo(root.GetOrAddGroup("node"));
         MaintenanceCommands.AddTo(root.GetOrAddGroup("maintenance"));
-        AccountCommands.AddTo(root);
-        EnrollmentCommands.AddTo(root);
+        AccountCommands.AddTo(root, client);
+        EnrollmentCommands.AddTo(root, client);
         IncidentCommands.AddTo(root.GetOrAddGroup("incident"));
         StatusListCommands.AddTo(root);
         AnnounceCommand.AddTo(root.GetOrAddGroup("seed"));
-        AuditCommands.AddTo(root.GetOrAddGroup("audit"));
+        AuditCommands.AddTo(root.GetOrAddGroup("audit"), client);
         ReportOptions.ConfigureCommand(root.GetOrAddGroup("report"));
     }
 

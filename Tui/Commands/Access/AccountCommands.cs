@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ClusterMonitor.Tui.Commands.Entries;
 using static ClusterMonitor.Hosting.Output.OutputColumn;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
@@ -11,7 +12,7 @@ internal static class AccountCommands
     private const string UsersKind = "users";
     private const string TokensKind = AccountEntry.TokensKind;
 
-    public static void AddTo(ProgramCommand root)
+    public static void AddTo(ProgramCommand root, AccessClient client)
     {
         var user = root.GetOrAddGroup("user");
         ConfigureInvite(user.AddCommand("invite", "Print a single-use link that adds a user or resets a forgotten password"));
@@ -19,32 +20,33 @@ internal static class AccountCommands
             user,
             "List users",
             "no users",
-            run => ReadAsync(run, UsersKind),
+            run => ReadAsync(run, client, UsersKind),
             [Value("NAME"), Value("ROLE"), Value("SIGN-IN", 2), Value("2FA", 2), Value("EXPIRES", 3), Text("SCOPE", 1)],
             u => [u.Name, u.Role, u.SignIn!, AccountEntry.FormatTwoFactor(u), FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
         ConfigureEdit(user.AddCommand("edit", "Change the role, scope or expiration date of a user"));
-        ConfigureRemove(user.AddCommand("remove", "Remove a user and end their sessions"));
-        ConfigureRequireTwoFactor(user.AddCommand("require-2fa", "Require two-factor authentication for a role, or show the requirement"));
+        ConfigureRemove(user.AddCommand("remove", "Remove a user or guest, and end their sessions"), client);
+        ConfigureRequireTwoFactor(
+            user.AddCommand("require-2fa", "Require two-factor authentication for a role, or show the requirement"), client);
         AddWithArgument(
             user.AddCommand("reset-2fa", "Delete a user's second factor and recovery codes, and end their sessions"),
             "NAME",
             "User name",
-            ResetTwoFactorAsync);
+            (run, name) => ResetTwoFactorAsync(run, client, name));
 
         var token = root.GetOrAddGroup("token");
-        ConfigureCreateToken(token.AddCommand("create", ApiTokenOptions.CommandDescription));
+        ConfigureCreateToken(token.AddCommand("create", "Create a bearer token for the HTTP API"));
         AddList(
             token,
             "List API tokens",
             "no API tokens",
-            run => ReadAsync(run, TokensKind),
+            run => ReadAsync(run, client, TokensKind),
             [Value("NAME"), Value("ROLE"), Text("PURPOSE", 3), Value("EXPIRES", 2), Text("SCOPE", 1)],
             t => [t.Name, t.Role, t.Purpose ?? "-", FormatTime(t.Expires), AccountEntry.FormatScope(t.Scope)]);
         AddWithArgument(
             token.AddCommand("revoke", "Revoke an API token immediately"),
             "NAME",
             "Name, as shown by `clustermonitor token list`",
-            (run, name) => DeleteAsync(run, TokensKind, name, $"Revoked token {name}"));
+            (run, name) => DeleteAsync(run, client, TokensKind, name, $"Revoked token {name}"));
     }
 
     private static void ConfigureInvite(ProgramCommand command)
@@ -110,7 +112,7 @@ internal static class AccountCommands
         });
     }
 
-    private static void ConfigureRemove(ProgramCommand command)
+    private static void ConfigureRemove(ProgramCommand command, AccessClient client)
     {
         var revoke = new Option<bool>("--revoke-tokens") { Description = "Also revoke the API tokens that the user created" };
         var keep = new Option<bool>("--keep-tokens") { Description = "Keep those tokens without asking, as when input is not a terminal" };
@@ -125,18 +127,19 @@ internal static class AccountCommands
             var asks = !run.Arguments.GetValue(revoke) && !run.Arguments.GetValue(keep) && run.Context.Terminals.IsInputTerminal;
             if (asks || run.Arguments.GetValue(revoke))
             {
-                await RevokeTokensAsync(run, name, asks).ConfigureAwait(false);
+                await RevokeTokensAsync(run, client, name, asks).ConfigureAwait(false);
             }
 
-            return await DeleteAsync(run, UsersKind, name, $"Removed user {name}").ConfigureAwait(false);
+            return await DeleteAsync(run, client, UsersKind, name, $"Removed user {name}").ConfigureAwait(false);
         });
     }
 
-    private static async Task RevokeTokensAsync(CommandInvocation run, string userName, bool asks)
+    private static async Task RevokeTokensAsync(CommandInvocation run, AccessClient client, string userName, bool asks)
     {
         // Nothing is revoked if the user cannot be removed.
-        await AskAsync<ConfigResult>(run, new DeleteConfig { Kind = UsersKind, Name = userName, DryRun = true }).ConfigureAwait(false);
-        var tokens = await AskAsync<ConfigList>(run, new ListConfig { Kind = TokensKind }).ConfigureAwait(false);
+        var removal = new DeleteConfig { Kind = UsersKind, Name = userName, DryRun = true };
+        await client.AskAsync<ConfigResult>(run, removal).ConfigureAwait(false);
+        var tokens = await client.AskAsync<ConfigList>(run, new ListConfig { Kind = TokensKind }).ConfigureAwait(false);
         var names = AccountEntry.FindTokensCreatedBy(tokens, userName);
         if (asks && names.Count > 0)
         {
@@ -150,11 +153,11 @@ internal static class AccountCommands
 
         foreach (var name in names)
         {
-            await DeleteAsync(run, TokensKind, name, $"Revoked token {name}").ConfigureAwait(false);
+            await DeleteAsync(run, client, TokensKind, name, $"Revoked token {name}").ConfigureAwait(false);
         }
     }
 
-    private static void ConfigureRequireTwoFactor(ProgramCommand command)
+    private static void ConfigureRequireTwoFactor(ProgramCommand command, AccessClient client)
     {
         var argument = new Argument<string?>("ROLE")
         {
@@ -180,7 +183,7 @@ internal static class AccountCommands
             request.User = GetUserName(run);
             await ChangeAsync(run, request).ConfigureAwait(false);
             await run.PrintAsync(TwoFactorPolicy.Describe(role)).ConfigureAwait(false);
-            foreach (var user in await ReadAsync(run, UsersKind).ConfigureAwait(false))
+            foreach (var user in await ReadAsync(run, client, UsersKind).ConfigureAwait(false))
             {
                 if (user.TwoFactor is false && TwoFactorPolicy.Applies(role, user.Role))
                 {
@@ -193,13 +196,14 @@ internal static class AccountCommands
         });
     }
 
-    private static async Task<int> ResetTwoFactorAsync(CommandInvocation run, string name)
+    private static async Task<int> ResetTwoFactorAsync(CommandInvocation run, AccessClient client, string name)
     {
-        var factors = await AskAsync<ConfigList>(run, new ListConfig { Kind = AccountEntry.SecondFactorsKind }).ConfigureAwait(false);
+        const string Kind = AccountEntry.SecondFactorsKind;
+        var factors = await client.AskAsync<ConfigList>(run, new ListConfig { Kind = Kind }).ConfigureAwait(false);
         var factor = factors.Items.FirstOrDefault(item => item.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
             ?? throw new UserError(
                 $"no user named \"{ControlCharEscaper.Escape(name)}\" has a second factor; see `clustermonitor user list`");
-        return await DeleteAsync(run, AccountEntry.SecondFactorsKind, factor.Name, $"Reset two-factor authentication for {factor.Name}")
+        return await DeleteAsync(run, client, Kind, factor.Name, $"Reset two-factor authentication for {factor.Name}")
             .ConfigureAwait(false);
     }
 
@@ -252,13 +256,14 @@ internal static class AccountCommands
         ChangeAsync(
             run, new PutConfig { Kind = kind, Name = name, Body = body.ToJsonString(), Precondition = when, User = GetUserName(run) });
 
-    private static async Task<int> DeleteAsync(CommandInvocation run, string kind, string name, string message)
+    private static async Task<int> DeleteAsync(CommandInvocation run, AccessClient client, string kind, string name, string message)
     {
-        await ChangeAsync(run, new DeleteConfig { Kind = kind, Name = name, User = GetUserName(run) }).ConfigureAwait(false);
+        var request = new DeleteConfig { Kind = kind, Name = name, User = GetUserName(run) };
+        EntrySession.PrintWarnings(run, await client.AskAsync<ConfigResult>(run, request).ConfigureAwait(false));
         return run.Report(message);
     }
 
-    private static async Task<IEnumerable<AccountDto>> ReadAsync(CommandInvocation run, string kind) =>
-        (await AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items
+    private static async Task<IEnumerable<AccountDto>> ReadAsync(CommandInvocation run, AccessClient client, string kind) =>
+        (await client.AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items
         .Select(item => AccountEntry.Read(item, isToken: kind == TokensKind));
 }

@@ -27,7 +27,7 @@ internal static class AnnounceCommand
         var announcement = await AskAsync<AddressAnnouncement>(run, request).ConfigureAwait(false);
         if (announcement.Address.Length == 0)
         {
-            throw new UserError($"no address has been announced; run `{UnifiedCli.Name} seed announce ADDRESS`");
+            throw new UserError($"no address has been announced; run `{CliProgram.Name} seed announce ADDRESS`");
         }
 
         if (json)
@@ -53,7 +53,7 @@ internal static class AnnounceCommand
         {
             run.Output.WriteTable(
                 [Value("NODE"), Text("REASON")], announcement.Unconfirmed.Select(node => new[] { node.Name, node.Reason }));
-            run.Context.WriteRemark($"These nodes still need the old address. To check again, run `{UnifiedCli.Name} seed announce`.");
+            run.Context.WriteRemark($"These nodes still need the old address. To check again, run `{CliProgram.Name} seed announce`.");
         }
 
         return ExitCodes.Success;

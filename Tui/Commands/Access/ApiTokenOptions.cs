@@ -4,8 +4,6 @@ namespace ClusterMonitor.Tui.Commands.Access;
 
 internal sealed class ApiTokenOptions : CredentialOptions
 {
-    public const string CommandDescription = "Create a bearer token for the HTTP API";
-
     private readonly Option<string> _purpose = new Option<string>("--purpose")
     {
         HelpName = "PURPOSE",

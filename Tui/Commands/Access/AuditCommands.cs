@@ -8,40 +8,10 @@ internal static class AuditCommands
 {
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(30);
 
-    public static void AddTo(ProgramCommand group)
+    public static void AddTo(ProgramCommand group, AccessClient client)
     {
         var command = group.AddCommand("list", "List changes, actions and denied requests");
         var json = JsonLinesOutput.CreateOption();
-        Configure(command, async (run, query) =>
-        {
-            await using var link = SeedLink.Open(run);
-            var entries = await ReadAllAsync(query, () => link.AskAsync<AuditPage>(query, PageTimeout)).ConfigureAwait(false);
-            if (!run.Arguments.GetValue(json))
-            {
-                return Print(run, entries);
-            }
-
-            JsonLinesOutput.Write(run, entries);
-            return ExitCodes.Success;
-        });
-        command.Add(json);
-    }
-
-    /// <summary>Advances the cursor of the query through all pages and returns the entries in chronological order.</summary>
-    public static async Task<IEnumerable<AuditEntryDto>> ReadAllAsync(AuditQuery query, Func<Task<AuditPage>> readPage)
-    {
-        var pages = new Stack<AuditPage>();
-        do
-        {
-            pages.Push(await readPage().ConfigureAwait(false));
-            query.Cursor = pages.Peek().Next;
-        }
-        while (query.Cursor.Length > 0);
-        return pages.SelectMany(page => page.Entries).Select(entry => new AuditEntryDto(entry));
-    }
-
-    public static void Configure(ProgramCommand command, Func<CommandInvocation, AuditQuery, Task<int>> handler)
-    {
         var since = CreateOption("--since", "TIME", "Start of the time range, as a time or a duration before now [default: 24h]");
         var until = CreateOption("--until", "TIME", "End of the time range [default: now]");
         var user = CreateOption("--user", "NAME", "Filter by user, token, certificate or rule");
@@ -49,8 +19,8 @@ internal static class AuditCommands
         var target = CreateOption("--target", "NAME", "Filter by the name or ID of the affected resource");
         var node = CreateOption("--node", "NAME", "Filter by node or check");
         var outcome = CreateOption("--outcome", "OUTCOME", "Filter by outcome: succeeded, failed, denied or unknown");
-        command.Add(since, until, user, action, target, node, outcome);
-        command.SetHandler(run =>
+        command.Add(since, until, user, action, target, node, outcome, json);
+        command.SetHandler(async run =>
         {
             var query = new AuditQuery
             {
@@ -66,8 +36,38 @@ internal static class AuditCommands
                 query.Outcome = AuditOutcomes.Parse(outcome.Name, text);
             }
 
-            return handler(run, query);
+            var entries = await ReadAllAsync(run, client, query).ConfigureAwait(false);
+            if (!run.Arguments.GetValue(json))
+            {
+                return Print(run, entries);
+            }
+
+            JsonLinesOutput.Write(run, entries);
+            return ExitCodes.Success;
         });
+    }
+
+    /// <summary>Advances the cursor of the query through all pages and returns the entries in chronological order.</summary>
+    private static async Task<IEnumerable<AuditEntryDto>> ReadAllAsync(CommandInvocation run, AccessClient client, AuditQuery query)
+    {
+        var pages = new Stack<AuditPage>();
+        SeedLink? link = null;
+        try
+        {
+            do
+            {
+                pages.Push(await client.TryAnswerLocallyAsync<AuditPage>(run, query).ConfigureAwait(false)
+                    ?? await (link ??= SeedLink.Open(run)).AskAsync<AuditPage>(query, PageTimeout).ConfigureAwait(false));
+                query.Cursor = pages.Peek().Next;
+            }
+            while (query.Cursor.Length > 0);
+        }
+        finally
+        {
+            await (link?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        }
+
+        return pages.SelectMany(page => page.Entries).Select(entry => new AuditEntryDto(entry));
     }
 
     private static Option<string> CreateOption(string name, string helpName, string description) =>
@@ -78,7 +78,7 @@ internal static class AuditCommands
             ? time.ToUnixTimeMilliseconds()
             : throw new UsageError($"{option.Name} must be {TimeParser.ExpectedFormat}");
 
-    public static int Print(CommandInvocation run, IEnumerable<AuditEntryDto> entries)
+    private static int Print(CommandInvocation run, IEnumerable<AuditEntryDto> entries)
     {
         // A terminal gets the local time, and the remark in a column that it can drop.
         var isCompact = run.Output.Width is not null;

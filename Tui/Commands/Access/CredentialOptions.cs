@@ -25,14 +25,9 @@ internal class CredentialOptions
     public string GetName(CommandInvocation run)
     {
         var name = run.Arguments.GetValue(_name)!.Trim();
-        if (AccountValidators.ValidateName(name) is not { } error)
-        {
-            return name;
-        }
-
-        // The Seed commands keep exit code 1 for compatibility.
-        var message = $"invalid user name \"{ControlCharEscaper.Escape(name)}\": {error}";
-        throw run.Context.IsUnifiedCli ? new UsageError(message) : new UserError(message);
+        return AccountValidators.ValidateName(name) is { } error
+            ? throw new UsageError($"invalid user name \"{ControlCharEscaper.Escape(name)}\": {error}")
+            : name;
     }
 
     public string? GetRole(CommandInvocation run) => run.Arguments.GetValue(_role);

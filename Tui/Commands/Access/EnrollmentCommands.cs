@@ -9,20 +9,17 @@ namespace ClusterMonitor.Tui.Commands.Access;
 /// <summary>Implements <c>join-token</c> and <c>cert</c>.</summary>
 internal static class EnrollmentCommands
 {
-    public const string NoTokensText = "no join tokens";
-    public const string NoCertificatesText = "no certificates";
-
     private const string Viewer = "viewer";
     public const string ListenersKind = "listeners";
     public const string RemoteAgents = "remote-agents";
 
-    public static IReadOnlyList<OutputColumn> TokenColumns { get; } =
+    private static IReadOnlyList<OutputColumn> TokenColumns { get; } =
         [Value("TOKEN"), Value("ROLE"), Status("STATE"), Value("USED", 2), Text("NAMES", 3), Value("EXPIRES", 1)];
 
-    public static IReadOnlyList<OutputColumn> CertificateColumns { get; } =
+    private static IReadOnlyList<OutputColumn> CertificateColumns { get; } =
         [Value("NAME"), Value("ROLE"), Status("STATE"), Value("EXPIRES", 1), Text("SOURCE", 2), Value("SERIAL", 3)];
 
-    public static void AddTo(ProgramCommand root)
+    public static void AddTo(ProgramCommand root, AccessClient client)
     {
         var token = root.GetOrAddGroup("join-token");
         var create = token.AddCommand("create", "Create a join token and print the join or login command");
@@ -34,15 +31,15 @@ internal static class EnrollmentCommands
         }.WithChoices(PeerRoles.Agent, Viewer, PeerRoles.Operator, PeerRoles.Admin, PeerRoles.Seed);
         create.Add(role);
         ConfigureCreate(create, run => run.Arguments.GetRequiredValue(role) is var name && name == Viewer ? PeerRoles.Dashboard : name);
-        AddList(token, "List join tokens", NoTokensText, ReadTokensAsync, TokenColumns, FormatRow);
+        AddList(token, "List join tokens", "no join tokens", run => ReadTokensAsync(run, client), TokenColumns, FormatRow);
         AddWithArgument(
             token.AddCommand("revoke", "Revoke a join token"),
             "ID",
             "Token ID, as shown by `clustermonitor join-token list`",
-            (run, id) => RevokeAsync(run, new RevokeJoinToken { Id = id, User = GetUserName(run) }));
+            (run, id) => RevokeAsync(run, client, new RevokeJoinToken { Id = id, User = GetUserName(run) }));
 
         var cert = root.GetOrAddGroup("cert");
-        AddList(cert, "List certificates", NoCertificatesText, ReadCertificatesAsync, CertificateColumns, FormatRow);
+        AddList(cert, "List certificates", "no certificates", run => ReadCertificatesAsync(run, client), CertificateColumns, FormatRow);
         var revoke = cert.AddCommand("revoke", "Revoke a certificate immediately");
         var force = new Option<bool>("--force") { Description = "Revoke a certificate that is not listed, for example after a restore" };
         revoke.Add(force);
@@ -51,7 +48,9 @@ internal static class EnrollmentCommands
             "NAME|SERIAL",
             "Name or serial number, as shown by `clustermonitor cert list`",
             (run, name) => RevokeAsync(
-                run, new RevokeCertificate { NameOrSerial = name, Force = run.Arguments.GetValue(force), User = GetUserName(run) }));
+                run,
+                client,
+                new RevokeCertificate { NameOrSerial = name, Force = run.Arguments.GetValue(force), User = GetUserName(run) }));
     }
 
     public static void ConfigureCreate(ProgramCommand command, Func<CommandInvocation, string> getRole)
@@ -63,7 +62,7 @@ internal static class EnrollmentCommands
         }.WithValidator(OptionValidators.ValidateSeedAddress);
         var install = new Option<bool>("--install") { Description = "Write the install command to stdout instead of the join command" };
         command.Add(address, install);
-        var options = new JoinTokenOptions(command, "--for");
+        var options = new JoinTokenOptions(command);
         command.SetHandler(run => CreateAsync(
             run,
             options.CreateRequest(run, getRole(run)),
@@ -72,14 +71,14 @@ internal static class EnrollmentCommands
             run.Arguments.GetValue(install)));
     }
 
-    public static string[] FormatRow(JoinTokenInfoDto token)
+    private static string[] FormatRow(JoinTokenInfoDto token)
     {
         var used = token.Uses > 0 ? $"{token.Used}/{token.Uses}" : $"{token.Used}";
         var expires = token.Expires is null ? "never" : FormatTime(token.Expires);
         return [token.Id, token.FormatRole(), token.State, used, token.FormatNames(), expires];
     }
 
-    public static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];
+    private static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];
 
     private static async Task<int> CreateAsync(
         CommandInvocation run, CreateJoinToken request, string? address, string? cluster, bool installOnly)
@@ -146,7 +145,7 @@ internal static class EnrollmentCommands
             await run.PrintAsync(command).ConfigureAwait(false);
         }
 
-        if (run.Context.IsUnifiedCli && !request.Fleet)
+        if (!request.Fleet)
         {
             var uses = request.Uses > 1 ? $"{request.Uses} times" : "once";
             var lifetime = ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(request.ForMs));
@@ -171,9 +170,9 @@ internal static class EnrollmentCommands
                 : "The seed failed to listen on all interfaces; see its log";
             var cause = request.Role == PeerRoles.Seed ? $"advertises {seed.Host} to other seeds" : $"listens only on {seed.Host}";
             run.Context.WriteRemark($"This command works only on the seed host, because the seed {cause}. {remedy}.");
-            if (UnifiedCli.IsRunFromClone)
+            if (CliProgram.IsRunFromClone)
             {
-                run.Context.WriteRemark($"To run it from this clone, replace {UnifiedCli.Name} with {UnifiedCli.Invocation}.");
+                run.Context.WriteRemark($"To run it from this clone, replace {CliProgram.Name} with {CliProgram.Invocation}.");
             }
         }
         else if (isTunnel)
@@ -197,8 +196,9 @@ internal static class EnrollmentCommands
         return isLoopback && address is not null ? ExitCodes.Failure : ExitCodes.Success;
     }
 
-    private static async Task<bool> HasJoinedSeedsAsync(CommandInvocation run) => (await ReadCertificatesAsync(run).ConfigureAwait(false))
-        .Any(certificate => certificate is { Role: PeerRoles.Seed, State: "valid", Source: not "local" });
+    private static async Task<bool> HasJoinedSeedsAsync(CommandInvocation run) =>
+        (await AskAsync<CertificateList>(run, new ListCertificates()).ConfigureAwait(false)).Items
+            .Any(certificate => certificate is { Role: PeerRoles.Seed, State: "valid", Source: not "local" });
 
     /// <summary>Returns the address of a remote-agents entry, or null if it has none.</summary>
     private static string? GetAddress(ConfigItem listener) =>
@@ -217,21 +217,21 @@ internal static class EnrollmentCommands
             rejection is { Field: "address", Detail.Length: > 0 } ? new UserError($"--address {rejection.Detail}") : null;
     }
 
-    private static async Task<IEnumerable<JoinTokenInfoDto>> ReadTokensAsync(CommandInvocation run) =>
-        (await AskAsync<JoinTokenList>(run, new ListJoinTokens()).ConfigureAwait(false)).Items
+    private static async Task<IEnumerable<JoinTokenInfoDto>> ReadTokensAsync(CommandInvocation run, AccessClient client) =>
+        (await client.AskAsync<JoinTokenList>(run, new ListJoinTokens()).ConfigureAwait(false)).Items
             .Select(token => JoinTokenInfoDto.From(token) with { Role = PeerRoles.GetDisplayName(token.Role) });
 
-    private static async Task<IEnumerable<CertificateInfoDto>> ReadCertificatesAsync(CommandInvocation run) =>
-        (await AskAsync<CertificateList>(run, new ListCertificates()).ConfigureAwait(false)).Items
+    private static async Task<IEnumerable<CertificateInfoDto>> ReadCertificatesAsync(CommandInvocation run, AccessClient client) =>
+        (await client.AskAsync<CertificateList>(run, new ListCertificates()).ConfigureAwait(false)).Items
             .Select(certificate => CertificateInfoDto.From(certificate) with { Role = GetEffectiveRole(certificate) });
 
     // The seed grants the admin role to the operator certificate in its own data directory.
     private static string GetEffectiveRole(CertificateInfo certificate) =>
         certificate is { Role: PeerRoles.Operator, Source: "local" } ? PeerRoles.Admin : PeerRoles.GetDisplayName(certificate.Role);
 
-    private static async Task<int> RevokeAsync(CommandInvocation run, object request)
+    private static async Task<int> RevokeAsync(CommandInvocation run, AccessClient client, object request)
     {
-        foreach (var line in (await AskAsync<CommandSucceeded>(run, request).ConfigureAwait(false)).Text.Split('\n'))
+        foreach (var line in (await client.AskAsync<CommandSucceeded>(run, request).ConfigureAwait(false)).Text.Split('\n'))
         {
             await run.PrintAsync(line).ConfigureAwait(false);
         }

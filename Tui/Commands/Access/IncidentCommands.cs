@@ -9,8 +9,9 @@ internal static class IncidentCommands
 {
     public static void AddTo(ProgramCommand group)
     {
-        AddOpen(group, run => run.Context.Time, async (run, request) => (await SendAsync(run, request).ConfigureAwait(false))[0].Id);
-        AddUpdates(group, "resolve", async (run, request) => (await SendAsync(run, request).ConfigureAwait(false))[0].Title);
+        AddOpen(group);
+        ConfigureUpdate(group.AddCommand("update", "Add an update to an incident"), resolves: false);
+        ConfigureUpdate(group.AddCommand("resolve", "Resolve an incident"), resolves: true);
         AddList<IncidentDto>(
             group,
             "List incidents from the last three months",
@@ -21,10 +22,7 @@ internal static class IncidentCommands
                 [$"{i.Id}", FormatState(i.State), FormatNearTime(i.From, output), FormatNearTime(i.To, output), i.Title, FormatPages(i)]);
     }
 
-    /// <param name="getTime">Provides the time zone in which <c>--from</c> is interpreted.</param>
-    /// <param name="open">Creates the incident and returns its ID.</param>
-    public static void AddOpen(
-        ProgramCommand group, Func<CommandInvocation, TimeProvider> getTime, Func<CommandInvocation, OpenIncident, Task<int>> open)
+    private static void AddOpen(ProgramCommand group)
     {
         var command = group.AddCommand("open", "Create an incident and print its ID");
         var title = new Argument<string>("TITLE") { Description = "Single-line public title" };
@@ -51,7 +49,7 @@ internal static class IncidentCommands
         command.SetHandler(async run =>
         {
             var arguments = run.Arguments;
-            if (!TimeParser.TryParse(arguments.GetValue(from)!, getTime(run), out var start))
+            if (!TimeParser.TryParse(arguments.GetValue(from)!, run.Context.Time, out var start))
             {
                 throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.ExpectedFormat}");
             }
@@ -81,18 +79,12 @@ internal static class IncidentCommands
                 request.UntilMs = (start + duration).ToUnixTimeMilliseconds();
             }
 
-            return await run.PrintAsync($"{await open(run, request).ConfigureAwait(false)}").ConfigureAwait(false);
+            var opened = (await SendAsync(run, request).ConfigureAwait(false))[0];
+            return await run.PrintAsync($"{opened.Id}").ConfigureAwait(false);
         });
     }
 
-    /// <param name="update">Changes the incident and returns its title.</param>
-    public static void AddUpdates(ProgramCommand group, string resolveVerb, Func<CommandInvocation, UpdateIncident, Task<string>> update)
-    {
-        ConfigureUpdate(group.AddCommand("update", "Add an update to an incident"), resolves: false, update);
-        ConfigureUpdate(group.AddCommand(resolveVerb, "Resolve an incident"), resolves: true, update);
-    }
-
-    private static void ConfigureUpdate(ProgramCommand command, bool resolves, Func<CommandInvocation, UpdateIncident, Task<string>> update)
+    private static void ConfigureUpdate(ProgramCommand command, bool resolves)
     {
         var id = new Argument<int>("ID") { Description = "Incident ID, as shown by `clustermonitor incident list`" };
         var text = new Argument<string>("TEXT")
@@ -109,7 +101,7 @@ internal static class IncidentCommands
                 Text = run.Arguments.GetValue(text) ?? "",
                 Resolve = resolves,
             };
-            var title = await update(run, request).ConfigureAwait(false);
+            var title = (await SendAsync(run, request).ConfigureAwait(false))[0].Title;
             return await run.PrintAsync($"{request.Id}  {title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
         });
     }

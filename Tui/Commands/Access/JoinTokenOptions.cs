@@ -6,7 +6,12 @@ namespace ClusterMonitor.Tui.Commands.Access;
 /// <summary>The options that limit the use of a join token.</summary>
 internal sealed class JoinTokenOptions
 {
-    private readonly Option<string> _lifetime;
+    private readonly Option<string> _lifetime = new Option<string>("--for")
+    {
+        HelpName = "TIME",
+        Description = "Token lifetime, for example 10m, 1h or 7d",
+        DefaultValueFactory = _ => "1h",
+    }.WithValidator(OptionValidators.ValidateLifetime);
 
     private readonly Option<int> _uses =
         new Option<int>("--uses") { HelpName = "N", Description = "Maximum number of uses", DefaultValueFactory = _ => 1 }
@@ -45,20 +50,7 @@ internal sealed class JoinTokenOptions
         Description = "Print the commands that install agents in a Kubernetes cluster. Implies --fleet and --name 'CLUSTER-*'",
     }.WithValidator(KubernetesSetup.ValidateClusterName);
 
-    public JoinTokenOptions(ProgramCommand command, string lifetimeOption)
-    {
-        _lifetime = new Option<string>(lifetimeOption)
-        {
-            HelpName = "TIME",
-            Description = "Token lifetime, for example 10m, 1h or 7d",
-            DefaultValueFactory = _ => "1h",
-        }.WithValidator(OptionValidators.ValidateLifetime);
-        command.Add(_lifetime, _uses, _pattern);
-        if (command.Context.IsUnifiedCli)
-        {
-            command.Add(_fleet, _ephemeral, _pool, _cluster);
-        }
-    }
+    public JoinTokenOptions(ProgramCommand command) => command.Add(_lifetime, _uses, _pattern, _fleet, _ephemeral, _pool, _cluster);
 
     public string? GetKubernetesCluster(CommandInvocation run) => run.Arguments.GetValue(_cluster);
 

@@ -8,12 +8,11 @@ namespace ClusterMonitor.Tui.Commands.Access;
 internal static class MaintenanceCommands
 {
     private const string NodesDescription = "Nodes or checks: comma-separated names, patterns (web-*) or labels (role=db)";
-    private const string DurationDescription = "Duration, such as 30m, 2h or 1d";
 
     public static void AddTo(ProgramCommand group)
     {
         var start = group.AddCommand("start", "Start maintenance now");
-        var once = new MaintenanceOptions(DurationDescription) { Duration = { Required = true } };
+        var once = new MaintenanceOptions { Duration = { Required = true } };
         start.Add(once.Duration, once.Reason);
         AddWithArgument(start, "NODES", NodesDescription, (run, nodes) =>
             HoconUnits.TryDuration(run.Arguments.GetRequiredValue(once.Duration), out var duration) && duration.TotalMilliseconds >= 1
@@ -23,7 +22,7 @@ internal static class MaintenanceCommands
             group.AddCommand("end", "End maintenance early"), "NODES", NodesDescription, (run, nodes) => SetAsync(run, nodes, 0, ""));
 
         var schedule = group.AddCommand("schedule", "Schedule recurring maintenance");
-        var recurring = new MaintenanceOptions(DurationDescription);
+        var recurring = new MaintenanceOptions();
         recurring.Duration.Required = recurring.Every.Required = recurring.At.Required = true;
         schedule.Add(recurring.All);
         AddWithArgument(

@@ -3,7 +3,7 @@ using System.CommandLine;
 namespace ClusterMonitor.Tui.Commands.Access;
 
 /// <summary>The options of a one-time or recurring maintenance window.</summary>
-internal sealed class MaintenanceOptions(string durationDescription)
+internal sealed class MaintenanceOptions
 {
     private readonly Option<string> _zone =
         CreateOption("--zone", "ZONE", "Time zone for --at, such as Europe/Berlin [default: local time zone]");
@@ -17,7 +17,7 @@ internal sealed class MaintenanceOptions(string durationDescription)
         Description = "Status page that shows the --public message (repeatable). Required if there are several pages",
     };
 
-    public Option<string> Duration { get; } = CreateOption("--for", "TIME", durationDescription)
+    public Option<string> Duration { get; } = CreateOption("--for", "TIME", "Duration, such as 30m, 2h or 1d")
         .WithValidator(OptionValidators.ValidateDuration);
 
     public Option<string> Reason { get; } = CreateOption("--reason", "TEXT", "Reason to display with the node");
@@ -31,7 +31,7 @@ internal sealed class MaintenanceOptions(string durationDescription)
 
     public IEnumerable<Symbol> All => [Duration, Reason, Every, At, _zone, _name, _announcement, _pages];
 
-    public static Option<string> CreateOption(string name, string helpName, string description) =>
+    private static Option<string> CreateOption(string name, string helpName, string description) =>
         new(name) { HelpName = helpName, Description = description };
 
     public SaveMaintenance CreateSchedule(CommandInvocation run, string nodes)

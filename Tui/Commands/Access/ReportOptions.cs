@@ -5,7 +5,7 @@ namespace ClusterMonitor.Tui.Commands.Access;
 /// <summary>The options of <c>report</c>, which prints a report, writes it to a file, or sends it to a receiver.</summary>
 internal sealed class ReportOptions
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     private const int UnlimitedWidth = short.MaxValue;
 
@@ -38,7 +38,7 @@ internal sealed class ReportOptions
 
     private readonly Option<bool> _json = new("--json") { Description = "Print the report as a JSON object" };
 
-    public ReportOptions(ProgramCommand command) => command.Add(_month, _week, _zone, _html, _csv, _json, _decimalComma, _to);
+    private ReportOptions(ProgramCommand command) => command.Add(_month, _week, _zone, _html, _csv, _json, _decimalComma, _to);
 
     public static void ConfigureCommand(ProgramCommand command)
     {
@@ -57,7 +57,7 @@ internal sealed class ReportOptions
         });
     }
 
-    public RenderReport CreateRequest(CommandInvocation run)
+    private RenderReport CreateRequest(CommandInvocation run)
     {
         var arguments = run.Arguments;
         var isWeek = arguments.GetResult(_week) is not null;
@@ -108,7 +108,7 @@ internal sealed class ReportOptions
         return request;
     }
 
-    public Task PrintAsync(CommandInvocation run, ReportOutput output)
+    private Task PrintAsync(CommandInvocation run, ReportOutput output)
     {
         if (!run.Arguments.GetValue(_json))
         {
@@ -120,7 +120,7 @@ internal sealed class ReportOptions
             : throw new UserError("the seed does not support --json; upgrade the seed, or use --csv");
     }
 
-    public async Task WriteHtmlAsync(CommandInvocation run, ReportOutput output)
+    private async Task WriteHtmlAsync(CommandInvocation run, ReportOutput output)
     {
         if (run.Arguments.GetValue(_html) is not { } file)
         {

@@ -8,7 +8,7 @@ internal static class StatusListCommands
 {
     private const string Unknown = "-";
 
-    public static IReadOnlyList<OutputColumn> SeedColumns { get; } =
+    private static IReadOnlyList<OutputColumn> SeedColumns { get; } =
     [
         Value("NAME"), Value("ADDRESS", 4), Value("VERSION", 3), Value("ROLE"), Status("STATE"), Value("NODES", 1), Value("SETTINGS", 1),
         Text("LAST BACKUP", 2) with { MinTextWidth = 24 },
@@ -39,7 +39,7 @@ internal static class StatusListCommands
             output => [output.Name, output.Destination ?? Unknown, FormatStatus(output)]);
     }
 
-    public static string[] FormatRow(SeedStatusDto seed) =>
+    private static string[] FormatRow(SeedStatusDto seed) =>
     [
         seed.Name,
         seed.Address,
@@ -52,7 +52,7 @@ internal static class StatusListCommands
         seed.FormatBackups(timeMs => $"{TimestampFormat.Format(timeMs)} UTC"),
     ];
 
-    public static string FormatStatus(OutputStatusDto output)
+    private static string FormatStatus(OutputStatusDto output)
     {
         var state = output.State switch
         {

@@ -15,7 +15,7 @@ internal static class CheckCommands
 
     private static readonly EntryKind Kind = new("checks", "check", "every=30s timeout=10s")
     {
-        GetNextStep = name => $"Run `{UnifiedCli.Name} check show {name}` to see its state",
+        GetNextStep = name => $"Run `{CliProgram.Name} check show {name}` to see its state",
     };
 
     public static void AddTo(ProgramCommand root)
@@ -47,13 +47,13 @@ internal static class CheckCommands
             var name = verbs.GetName(session);
             return (await session.GetAsync(name).ConfigureAwait(false)).IsEnabled
                 ? await TestAsync(session.Run, session.Link, name).ConfigureAwait(false)
-                : throw new UserError($"check {name} is paused; run `{UnifiedCli.Name} check resume {name}` first");
+                : throw new UserError($"check {name} is paused; run `{CliProgram.Name} check resume {name}` first");
         });
         selection.AddRemove();
     }
 
     /// <returns>The success exit code if the check passed from at least one location.</returns>
-    public static async Task<int> TestAsync(CommandInvocation run, SeedLink link, string name)
+    private static async Task<int> TestAsync(CommandInvocation run, SeedLink link, string name)
     {
         var response = await link.AskAsync<CheckTestResult>(new TestCheck { Check = name }, TestTimeout).ConfigureAwait(false);
         CheckTableWriter.WriteLocations(run.Output, response.Locations);
@@ -115,7 +115,7 @@ internal static class CheckCommands
         }
 
         return !session.IsDryRun && type is null && !body.TryGet("from", out _)
-            && target.GetHint($"run `{UnifiedCli.Name} check edit {name} from=NODE`") is { } hint
+            && target.GetHint($"run `{CliProgram.Name} check edit {name} from=NODE`") is { } hint
             ? session.Run.Report(hint)
             : ExitCodes.Success;
     }

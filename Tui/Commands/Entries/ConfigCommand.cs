@@ -4,10 +4,10 @@ using static ClusterMonitor.Hosting.Output.OutputColumn;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
-/// <summary>Implements <c>clustermonitor config</c> and <c>Seed config</c>, which read and replace whole entries of any kind.</summary>
-internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
+/// <summary>Implements <c>clustermonitor config</c>, which reads and replaces whole entries of any kind.</summary>
+internal static class ConfigCommand
 {
-    public void AddTo(ProgramCommand config)
+    public static void AddTo(ProgramCommand config)
     {
         var kind = new Argument<string>("KIND") { Description = "Kind of entry, such as checks, rules, receivers, routes or maintenance" };
         var name = new Argument<string>("NAME") { Description = "Name of the entry" };
@@ -82,20 +82,7 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
             : throw new UsageError($"the entry exceeds the maximum size of {ConfigBody.MaxBytes >> 10} KiB");
     }
 
-    /// <summary>For compatibility, <c>Seed config</c> prints one JSON array instead of one object per line.</summary>
-    private static void WriteJson<T>(CommandInvocation run, IEnumerable<T> items)
-    {
-        if (run.Context.IsUnifiedCli)
-        {
-            JsonLinesOutput.Write(run, items);
-        }
-        else
-        {
-            run.Context.Out.WriteLine(Json.Serialize(items));
-        }
-    }
-
-    private async Task<int> ListKindsAsync(CommandInvocation run, bool asJson)
+    private static async Task<int> ListKindsAsync(CommandInvocation run, bool asJson)
     {
         var kinds = (await AskAsync<ConfigKindList>(run, new ListConfigKinds()).ConfigureAwait(false)).Kinds;
         if (!asJson)
@@ -103,16 +90,16 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
             return await PrintLinesAsync(run, string.Join('\n', kinds.Select(kind => kind.Name))).ConfigureAwait(false);
         }
 
-        WriteJson(run, kinds.Select(kind => new ConfigKindDto(kind.Name, kind.Writable)));
+        JsonLinesOutput.Write(run, kinds.Select(kind => new ConfigKindDto(kind.Name, kind.Writable)));
         return ExitCodes.Success;
     }
 
-    private async Task<int> ListAsync(CommandInvocation run, string kind, bool asJson)
+    private static async Task<int> ListAsync(CommandInvocation run, string kind, bool asJson)
     {
         var items = (await AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items;
         if (asJson)
         {
-            WriteJson(run, items.Select(ConfigItemDto.From));
+            JsonLinesOutput.Write(run, items.Select(ConfigItemDto.From));
             return ExitCodes.Success;
         }
 
@@ -133,13 +120,13 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
         return ExitCodes.Success;
     }
 
-    private async Task<int> GetAsync(CommandInvocation run, GetConfig request, bool asJson)
+    private static async Task<int> GetAsync(CommandInvocation run, GetConfig request, bool asJson)
     {
         var item = await AskAsync<ConfigItem>(run, request).ConfigureAwait(false);
         return await PrintLinesAsync(run, asJson ? item.Body : HoconReader.Read(item.Body, item.Name).ToHocon()).ConfigureAwait(false);
     }
 
-    private async Task<int> SetAsync(CommandInvocation run, PutConfig request)
+    private static async Task<int> SetAsync(CommandInvocation run, PutConfig request)
     {
         var result = await ChangeAsync(run, request).ConfigureAwait(false);
         var entry = $"{request.Kind}/{request.Name}";
@@ -148,15 +135,15 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
         return await PrintLinesAsync(run, result.GeneratedSecret).ConfigureAwait(false);
     }
 
-    private async Task<int> DeleteAsync(CommandInvocation run, DeleteConfig request)
+    private static async Task<int> DeleteAsync(CommandInvocation run, DeleteConfig request)
     {
         var result = await ChangeAsync(run, request).ConfigureAwait(false);
         return run.Report(EntrySession.DescribeDeletion($"{request.Kind}/{request.Name}", result, request.DryRun, "Deleted"));
     }
 
-    private async Task<int> ExportAsync(CommandInvocation run, IReadOnlyList<string> kinds)
+    private static async Task<int> ExportAsync(CommandInvocation run, IReadOnlyList<string> kinds)
     {
-        await using var link = openLink(run);
+        await using var link = SeedLink.Open(run);
         if (kinds.Count == 0)
         {
             kinds = [.. (await link.AskAsync<ConfigKindList>(new ListConfigKinds()).ConfigureAwait(false)).Kinds.Select(kind => kind.Name)];
@@ -175,16 +162,16 @@ internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
         return await PrintLinesAsync(run, string.Join('\n', sections)).ConfigureAwait(false);
     }
 
-    private async Task<ConfigResult> ChangeAsync(CommandInvocation run, object request)
+    private static async Task<ConfigResult> ChangeAsync(CommandInvocation run, object request)
     {
-        await using var link = openLink(run);
+        await using var link = SeedLink.Open(run);
         return await EntrySession.ChangeAsync(run, link, request).ConfigureAwait(false);
     }
 
-    private async Task<T> AskAsync<T>(CommandInvocation run, object request)
+    private static async Task<T> AskAsync<T>(CommandInvocation run, object request)
         where T : class
     {
-        await using var link = openLink(run);
+        await using var link = SeedLink.Open(run);
         return await link.AskAsync<T>(request).ConfigureAwait(false);
     }
 

@@ -44,7 +44,7 @@ internal static class EntryCommands
             verbs.AddRemove();
         }
 
-        new ConfigCommand(SeedLink.Open).AddTo(root.GetOrAddGroup("config"));
+        ConfigCommand.AddTo(root.GetOrAddGroup("config"));
         ImportCommand.AddTo(root.GetOrAddGroup("import"));
     }
 

@@ -29,14 +29,19 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         return result;
     }
 
-    public static async Task PrintWarningsAsync(CommandInvocation run, SeedLink link, object request, ConfigResult result)
+    public static void PrintWarnings(CommandInvocation run, ConfigResult result)
     {
         foreach (var warning in result.Warnings)
         {
             run.Context.WriteError($"warning: {warning}");
         }
+    }
 
-        if (run.Context.IsUnifiedCli && request is PutConfig put && result.Item is { } entry)
+    /// <summary>Also warns about names in the stored entry that match nothing.</summary>
+    public static async Task PrintWarningsAsync(CommandInvocation run, SeedLink link, object request, ConfigResult result)
+    {
+        PrintWarnings(run, result);
+        if (request is PutConfig put && result.Item is { } entry)
         {
             await UnmatchedNameReporter.ReportAsync(run, link, put.Kind, entry).ConfigureAwait(false);
         }
@@ -99,7 +104,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         if ((await GetAsync(name).ConfigureAwait(false)).Item.Source == ConfigItemSource.Default)
         {
             throw new UserError(
-                $"{name} is a default {kind.Noun} and cannot be removed; run `{UnifiedCli.Name} {kind.Command} pause {name}` instead");
+                $"{name} is a default {kind.Noun} and cannot be removed; run `{CliProgram.Name} {kind.Command} pause {name}` instead");
         }
 
         var request = new DeleteConfig { Kind = kind.Name, Name = name, DryRun = isDryRun, User = UserName };
@@ -146,9 +151,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         await link.AskAsync<ConfigResult>(request, ChangeTimeout, rejection => rejection.Reason switch
         {
             QueryRefusal.PreconditionFailed when conflictText is not null => new UserError(conflictText),
-
-            // For compatibility, `Seed config` exits with code 1 for an invalid entry.
-            QueryRefusal.Unspecified when run.Context.IsUnifiedCli => new UsageError(
+            QueryRefusal.Unspecified => new UsageError(
                 rejection.Text.Contains(rejection.Field, StringComparison.Ordinal)
                     ? rejection.Text
                     : $"{rejection.Field}: {rejection.Text}"),
@@ -170,13 +173,13 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         var error = rejection.Detail.Length > 0 ? $"{kind.Noun} {FreeTextTruncator.Truncate(name)} {rejection.Detail}" : rejection.Text;
 
         // A spelling suggestion ends the sentence.
-        return new UserError($"{error}{(error.EndsWith('?') ? " Run" : "; run")} `{UnifiedCli.Name} {kind.Command} list` "
+        return new UserError($"{error}{(error.EndsWith('?') ? " Run" : "; run")} `{CliProgram.Name} {kind.Command} list` "
             + $"to list {kind.Noun}s{(kind.NotFoundHint is { } hint ? $". {hint}" : "")}");
     }
 
     private string FormatAlreadyExists(string name) =>
         $"{kind.Noun} {name} already exists; "
-            + $"run `{UnifiedCli.Name} {kind.Command} edit {ShellQuoting.QuoteIfNeeded(name)} KEY=VALUE` to change it, "
+            + $"run `{CliProgram.Name} {kind.Command} edit {ShellQuoting.QuoteIfNeeded(name)} KEY=VALUE` to change it, "
             + "or choose a different name";
 
     private int PrintOutcome(string text) => run.Report(isDryRun ? "The change is valid (dry run)" : text);

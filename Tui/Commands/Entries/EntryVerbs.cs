@@ -92,7 +92,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
         if (entries.Count == 0)
         {
             session.Run.Output.WriteLine(
-                $"no {kind.Noun}s configured; run `{UnifiedCli.Name} {kind.Command} add {kind.AddUsage}` to add one");
+                $"no {kind.Noun}s configured; run `{CliProgram.Name} {kind.Command} add {kind.AddUsage}` to add one");
             return ExitCodes.Success;
         }
 
@@ -105,7 +105,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
         var warnings = entries.Select(entry => entry.Item.RuleStatus?.Warning ?? "").Where(warning => warning.Length > 0).ToList();
         if (warnings.Count > MaxListedWarnings)
         {
-            warnings = [$"{warnings.Count} rules have warnings; run `{UnifiedCli.Name} rule show NAME` to see them"];
+            warnings = [$"{warnings.Count} rules have warnings; run `{CliProgram.Name} rule show NAME` to see them"];
         }
 
         foreach (var warning in warnings)

@@ -31,7 +31,7 @@ internal sealed class ReceiverOptions
                 .Select(field => isStored ? AdaptForStore(field) : field)
                 .Select(field => (field, CreateOption(field))),
         ];
-        Command = parent.AddCommand(type, channel.Description, !isStored && parent.Context.IsUnifiedCli ? SeedLookup.Local : null);
+        Command = parent.AddCommand(type, channel.Description, isStored ? null : SeedLookup.Local);
         Command.Add([_name, .. _options.Select(entry => entry.Option)]);
     }
 
@@ -46,9 +46,8 @@ internal sealed class ReceiverOptions
     /// <exception cref="UsageError">A required setting is missing.</exception>
     public async Task<List<(FieldDefinition Field, string Value)>> ReadAsync(CommandInvocation run, TelegramChatFinder? findChat)
     {
-        // For compatibility, `Seed notify add` prompts for optional settings even if all required options are given.
         var canPrompt = run.Context.Terminals.IsInputTerminal
-            && (!run.Context.IsUnifiedCli || _options.Exists(o => !o.Field.IsOptional && run.Arguments.GetValue(o.Option) is null));
+            && _options.Exists(o => !o.Field.IsOptional && run.Arguments.GetValue(o.Option) is null);
         var values = new List<(FieldDefinition Field, string Value)>();
         foreach (var (field, option) in _options)
         {

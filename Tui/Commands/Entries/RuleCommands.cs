@@ -26,7 +26,7 @@ internal static class RuleCommands
             Text("OVERRIDES", 5),
             entry => string.Join(", ", (entry.Settings.Find(["overrides"]) as HoconObject)?.Fields.Select(f => f.Key) ?? [])))
     {
-        GetNextStep = name => $"Run `{UnifiedCli.Name} rule test {ShellQuoting.QuoteIfNeeded(name)}` to see when it would have fired",
+        GetNextStep = name => $"Run `{CliProgram.Name} rule test {ShellQuoting.QuoteIfNeeded(name)}` to see when it would have fired",
 
         // The expansion comes first, so that explicit attributes take precedence regardless of their position.
         ExpandShorthands = changes => changes.OrderBy(change => change.Path is not ["metric"]).SelectMany(ExpandMetric),

@@ -10,7 +10,7 @@ internal sealed class ScrapeTargetCommands
 {
     private static readonly EntryKind Kind = new(ScrapeTargetCatalog.Kind, "application", "interval=30s")
     {
-        GetNextStep = _ => $"Run `{UnifiedCli.Name} application list` to see its status",
+        GetNextStep = _ => $"Run `{CliProgram.Name} application list` to see its status",
         NotFoundHint = "Only scrape targets can be changed here; configure other applications in the node's agent.conf",
         ExpandShorthands = changes =>
             changes.Select(change => change.Path is ["url"] ? change with { Path = [ScrapeTargetCatalog.UrlKey] } : change),
@@ -47,7 +47,7 @@ internal sealed class ScrapeTargetCommands
         }
         else if (list.Items.Count == 0)
         {
-            run.Output.WriteLine($"no scrape targets; run `{UnifiedCli.Name} application add NAME URL --node NODES` to add one");
+            run.Output.WriteLine($"no scrape targets; run `{CliProgram.Name} application add NAME URL --node NODES` to add one");
         }
         else
         {

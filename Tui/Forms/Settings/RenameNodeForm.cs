@@ -98,7 +98,7 @@ internal sealed class RenameNodeForm : Form
 
     private static string FormatWarnings(IList<string> warnings, string currentName, string otherName)
     {
-        var command = $"{UnifiedCli.Name} node rename {currentName} {otherName} --dry-run";
+        var command = $"{CliProgram.Name} node rename {currentName} {otherName} --dry-run";
         var others = warnings.Count > MaxWarnings ? $"\nand {warnings.Count - MaxWarnings} more, which `{command}` lists" : "";
         return string.Join('\n', warnings.Take(MaxWarnings).Select(warning => $"- {warning}")) + others;
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.CommandLine;
 using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Tui.Views;
 
@@ -11,7 +12,7 @@ internal static class TourShell
 {
     public static TourCatalog ReadCatalog()
     {
-        var runner = UnifiedCommand.Build(CreateContext());
+        var runner = SeedCommands.Build(CreateContext());
 
         // Parsing adds the built-in commands.
         runner.Validate([]);
@@ -27,12 +28,13 @@ internal static class TourShell
         {
             // Erase the screen and the scrollback.
             Console.Write("\e[H\e[2J\e[3J");
-            var exitCode = await UnifiedCommand.Build(CreateContext()).RunAsync([.. CommandLineParser.SplitCommandLine(line)]);
+            var exitCode = await SeedCommands.Build(CreateContext()).RunAsync([.. CommandLineParser.SplitCommandLine(line)]);
             Console.Write(exitCode == 0 ? $"[{number}]$ " : $"exit code {exitCode} [{number}]$ ");
         }
     }
 
-    private static ProgramContext CreateContext() => ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random());
+    private static ProgramContext CreateContext() =>
+        ProgramContext.FromCurrentProcess(CliProgram.Name, TimeProvider.System, new Random());
 
     private static IEnumerable<TourCommand> Walk(Command command, string parentPath)
     {

@@ -44,7 +44,7 @@ public sealed class TerminalTourTests : IAsyncLifetime
         await using var terminal = _terminal = await TmuxTerminal.StartAsync(
             _fleet.Folder, 80, 24, $"XDG_STATE_HOME={_fleet.Folder}", $"MONITOR_DATA={_fleet.Data}", $"TZ={_zone}", "LANG=C.UTF-8");
 
-        await terminal.SendLineAsync($"{string.Join(' ', Programs.GetCommand(Programs.Tui))} --unified-cli; echo dashboard ended $?");
+        await terminal.SendLineAsync($"{string.Join(' ', Programs.GetCommand(Programs.Tui))}; echo dashboard ended $?");
         await terminal.WaitForTextAsync(TourNodes.Web);
         await VisitAtEachSizeAsync(catalog.Views, VisitViewAsync);
         await terminal.SendKeysAsync("C-c");

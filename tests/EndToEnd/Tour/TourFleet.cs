@@ -53,7 +53,7 @@ internal static class TourFleet
         environment["SSH_CONNECTION"] = "192.0.2.7 50000 192.0.2.1 22";
         foreach (var command in commands)
         {
-            var run = SharedProcess.Default.Start(Programs.Seed, environment, ["--unified-cli", .. command, "--data", fleet.Data]);
+            var run = SharedProcess.Default.Start(Programs.Seed, environment, [.. command, "--data", fleet.Data]);
             (await run.WaitForExitAsync()).GetOutputOrThrow();
         }
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 
 namespace ClusterMonitor.Hosting.Tests.CommandLine;
 
@@ -71,7 +70,7 @@ public sealed class ProgramRunnerTests
     [Theory]
     [InlineData("unknown option --prot; did you mean --port?", "--prot", "1")]
     [InlineData("unknown option --entirely-else", "--entirely-else")]
-    [InlineData("unknown command or argument \"statsu\"; did you mean status?", "statsu")]
+    [InlineData("unknown command \"statsu\"; did you mean `Seed status`?", "statsu")]
     [InlineData("invalid value \"x\" for --port: must be a port between 0 and 65535", "--port", "x")]
     [InlineData("invalid value \"h:0\" for --seed: must have a port between 1 and 65535", "--seed", "h:0")]
     [InlineData("invalid value \"loud\" for --log-level: must be one of debug, info, warning, error", "--log-level", "loud")]
@@ -108,51 +107,6 @@ public sealed class ProgramRunnerTests
             $"Seed {ProgramContext.Version} (.NET {Environment.Version}", Assert.Single(GetLines(_out)), StringComparison.Ordinal);
         Assert.Matches(@"^\d+\.\d+\.\d+$", ProgramContext.Version);
         Assert.Equal("", _error.ToString());
-    }
-
-    [Fact]
-    public async Task Subcommand_help_lists_only_its_own_examples()
-    {
-        Assert.Equal(0, await Run("--help"));
-        Assert.Contains(
-            "Examples:\n  Seed --port 1\n      Listens there\n  Seed status --json\n      For scripts\n",
-            _out.ToString(),
-            StringComparison.Ordinal);
-        _out.GetStringBuilder().Clear();
-        Assert.Equal(0, await Run("status", "--help"));
-        Assert.Contains("Examples:\n  Seed status --json\n", _out.ToString(), StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("status", "st")]
-    [InlineData("--json", "status", "--js")]
-    [InlineData("--log-level", "status", "--data", "/d", "--log")]
-    [InlineData("", "--data", "st")]
-    [InlineData("", "status", "st")]
-    [LinuxOnly]
-    public async Task Bash_completion_suggests_commands_and_options_by_position(string expectedCompletion, params string[] typedWords)
-    {
-        Assert.Equal(0, await Run("completion", "bash"));
-        const string CompletionScript =
-            "eval \"$1\"; shift; COMP_WORDS=(Seed \"$@\"); COMP_CWORD=$#; _clustermonitor_seed; echo \"${COMPREPLY[*]}\"";
-        using var bash = Process.Start(new ProcessStartInfo("bash", ["-c", CompletionScript, "bash", _out.ToString(), .. typedWords])
-        {
-            RedirectStandardOutput = true,
-        })!;
-        Assert.Equal(expectedCompletion, (await bash.StandardOutput.ReadToEndAsync()).Trim());
-        await bash.WaitForExitAsync();
-    }
-
-    [Fact]
-    public async Task Man_page_includes_the_commands_options_and_examples()
-    {
-        Assert.Equal(0, await Run("manual"));
-        string[] lines =
-        [
-            ".SH EXAMPLES", "Seed, clustermonitor\\-seed \\- A program.", ".SS status", "\\fB\\-\\-port\\fR \\fIPORT\\fR",
-            "Where to listen",
-        ];
-        Assert.Subset(GetLines(_out).ToHashSet(), lines.ToHashSet());
     }
 
     [Fact]
@@ -219,8 +173,6 @@ public sealed class ProgramRunnerTests
         var status = runner.Root.AddCommand("status", "The fleet, once");
         status.Command.Add(new Option<bool>("--json"));
         status.SetHandler(HandleRun);
-        runner.AddExample("Seed --port 1", "Listens there");
-        runner.AddExample("Seed status --json", "For scripts");
         return runner.RunAsync(args);
 
         Task<int> HandleRun(CommandInvocation run)

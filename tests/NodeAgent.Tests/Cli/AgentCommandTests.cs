@@ -24,7 +24,7 @@ public sealed class AgentCommandTests : IDisposable
     [Fact]
     public async Task Sample_prints_a_table_of_metrics_and_processes()
     {
-        Assert.Equal(ExitCodes.Success, await RunAsync("sample"));
+        Assert.Equal(ExitCodes.Success, await RunAsync("agent", "sample"));
         var lines = _out.ToString().Split('\n');
         Assert.Contains(
             lines,
@@ -37,7 +37,7 @@ public sealed class AgentCommandTests : IDisposable
     [LinuxOnly]
     public async Task Sample_with_json_prints_one_object_per_line_with_scaled_values()
     {
-        Assert.Equal(ExitCodes.Success, await RunAsync("sample", "--count", "2", "--json"));
+        Assert.Equal(ExitCodes.Success, await RunAsync("agent", "sample", "--count", "2", "--json"));
         var lines = _out.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(2, lines.Length);
         using var json = JsonDocument.Parse(lines[1]);
@@ -54,10 +54,9 @@ public sealed class AgentCommandTests : IDisposable
     [Theory]
     [InlineData("--seeed", "x")]
     [InlineData("--seed", "host:99999")]
-    [InlineData("--seed", "h", "--port", "many")]
     [InlineData("--seed", "h", "--name", "a/b")]
     [InlineData("--seed", "h", "--label", "novalue")]
-    [InlineData("sample", "--count", "0")]
+    [InlineData("agent", "sample", "--count", "0")]
     public async Task Invalid_arguments_print_one_error_line_and_exit_with_code_2(params string[] args)
     {
         Assert.Equal(ExitCodes.Usage, await RunAsync(args));

@@ -47,7 +47,7 @@ public sealed class JobCommandTests : IDisposable
     public async Task Invalid_settings_produce_a_warning_and_the_command_still_runs(string prefix)
     {
         var output = await RunAsync($"{prefix} $JOB sh -c 'echo ran; exit 7'; echo $?");
-        Assert.Matches("^NodeAgent: ignoring invalid settings.*\nran\n7\n$", output);
+        Assert.Matches("^clustermonitor: ignoring invalid settings.*\nran\n7\n$", output);
         Assert.Equal(7, WaitForLastRun().ExitCode);
     }
 
@@ -80,7 +80,7 @@ public sealed class JobCommandTests : IDisposable
     [InlineData("job -- nightly echo ran", "ran\n")]
     [InlineData("job nightly echo --config a --data b --log-level c -- -h", "--config a --data b --log-level c -- -h\n")]
     [InlineData("--config missing job --config=missing nightly --config empty -- echo ran", "ran\n")]
-    [InlineData("job nightly --config $UNSET -- echo ran", "NodeAgent: ignoring --config: value must not be empty\nran\n")]
+    [InlineData("job nightly --config $UNSET -- echo ran", "clustermonitor: ignoring --config: value must not be empty\nran\n")]
     public async Task All_arguments_are_passed_to_the_command(string arguments, string output)
     {
         Assert.Equal(output, await RunAsync($"touch empty; ./agent {arguments}"));
@@ -90,7 +90,7 @@ public sealed class JobCommandTests : IDisposable
     [Fact]
     public async Task Missing_command_is_a_usage_error() =>
         Assert.Equal(
-            "NodeAgent: specify either a command (job NAME -- COMMAND) or --forget (see NodeAgent job --help)\n2\n",
+            "clustermonitor: specify either a command (job NAME -- COMMAND) or --forget (see clustermonitor agent job --help)\n2\n",
             await RunAsync("./agent job test --; echo $?"));
 
     [Fact]
@@ -122,18 +122,18 @@ public sealed class JobCommandTests : IDisposable
     [Fact]
     public async Task Packaged_command_does_not_pass_the_agent_config_to_the_job()
     {
-        foreach (var name in new[] { "command.sh", "service.sh" })
+        var program = Directory.CreateDirectory($"{_directory}/lib/clustermonitor/NodeAgent/cli").Parent!.FullName;
+        File.CreateSymbolicLink($"{program}/NodeAgent", $"{_directory}/agent");
+        foreach (var (name, path) in new[] { ("job.sh", $"{_directory}/job.sh"), ("launcher.sh", $"{program}/cli/clustermonitor") })
         {
             var script = new StringBuilder(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "packaging", name)))
-                .Replace("@PREFIX@/lib/clustermonitor/@PROGRAM@/@PROGRAM@", "./agent")
-                .Replace("@PREFIX@/lib/clustermonitor/@PROGRAM@/cli", ".")
-                .Replace("@STATE@", ".").Replace("@CONFIG@", ".").Replace("@PART@", "agent");
-            await File.WriteAllTextAsync($"{_directory}/{name}", script.ToString());
+                .Replace("@PREFIX@", ".").Replace("@OTHER_PREFIX@", ".").Replace("@STATE@", ".").Replace("@CONFIG@", ".");
+            TestScript.Write(path, script.ToString());
         }
 
         await File.WriteAllTextAsync($"{_directory}/agent.conf", $"monitor.agent.jobs-socket = \"{_directory}/socket\"");
 
-        Assert.Equal("", await RunAsync("unset MONITOR_AGENT_JOBS_SOCKET; sh command.sh job test -- printenv MONITOR_CONFIG"));
+        Assert.Equal("", await RunAsync("unset MONITOR_AGENT_JOBS_SOCKET; sh job.sh job test -- printenv MONITOR_CONFIG"));
         Assert.Equal(1, WaitForLastRun().ExitCode);
     }
 

@@ -240,7 +240,7 @@ public sealed class CustomSourcesTests : IDisposable
         using StringWriter output = new() { NewLine = "\n" }, errors = new() { NewLine = "\n" };
         var environment = DiscoveryOptOut.CreateEnvironment(new() { ["MONITOR_AGENT_METRICS"] = _harness.MetricsDirectory });
         var context = new ProgramContext("NodeAgent", output, errors, TimeProvider.System, new Random(1), environment, TerminalStatus.None);
-        Assert.Equal(ExitCodes.Success, await AgentCommand.Build(context).RunAsync(["sample"]));
+        Assert.Equal(ExitCodes.Success, await AgentCommand.Build(context).RunAsync(["agent", "sample"]));
         Assert.Matches(@"orders_open +17\n", output.ToString());
         Assert.Contains("broken.sh (exit code 1: no database)", errors.ToString(), StringComparison.Ordinal);
     }

@@ -65,10 +65,10 @@ public sealed class MissingHardwareTests : IDisposable
         File.SetLastWriteTimeUtc($"{_tree.Root}/agents/web/hardware", DateTime.UnixEpoch); // File timestamps are too coarse.
         Assert.Equal(["md0"], GetFailedDevices(raid.Advance(30)));
 
-        Assert.Equal((ExitCodes.Success, $"raid md0 (id {Uuid})\n"), await RunAsync("hardware"));
-        Assert.Equal(ExitCodes.Failure, (await RunAsync("hardware", "forget", "md1")).Code);
+        Assert.Equal((ExitCodes.Success, $"raid md0 (id {Uuid})\n"), await RunAsync("list"));
+        Assert.Equal(ExitCodes.Failure, (await RunAsync("forget", "md1")).Code);
         Assert.Equal(
-            (ExitCodes.Success, $"Removed from the inventory: raid md0 (id {Uuid})\n"), await RunAsync("hardware", "forget", "md0"));
+            (ExitCodes.Success, $"Removed from the inventory: raid md0 (id {Uuid})\n"), await RunAsync("forget", "md0"));
         Assert.Empty(raid.Advance(30));
     }
 
@@ -77,9 +77,9 @@ public sealed class MissingHardwareTests : IDisposable
     {
         _tree.WithFile("agents/web/exited-applications", "redis\tredis\t812\tredis-server\t\ttcp 127.0.0.1 6379 6379\n");
 
-        Assert.Equal((ExitCodes.Success, "application redis\n"), await RunAsync("hardware"));
-        Assert.Equal((ExitCodes.Success, "Removed from the inventory: application redis\n"), await RunAsync("hardware", "forget", "redis"));
-        Assert.Equal((ExitCodes.Success, ""), await RunAsync("hardware"));
+        Assert.Equal((ExitCodes.Success, "application redis\n"), await RunAsync("list"));
+        Assert.Equal((ExitCodes.Success, "Removed from the inventory: application redis\n"), await RunAsync("forget", "redis"));
+        Assert.Equal((ExitCodes.Success, ""), await RunAsync("list"));
     }
 
     [Fact]
@@ -252,6 +252,6 @@ public sealed class MissingHardwareTests : IDisposable
             new Random(1),
             new Dictionary<string, string>(),
             TerminalStatus.None);
-        return (await AgentCommand.Build(context).RunAsync([.. args, "--data", _tree.Root]), output.ToString());
+        return (await AgentCommand.Build(context).RunAsync(["agent", "hardware", .. args, "--data", _tree.Root]), output.ToString());
     }
 }

@@ -30,7 +30,7 @@ public sealed class TokenFileTests : IDisposable
             },
         };
 
-        var code = await UnifiedCommand.Build(context)
+        var code = await SeedCommands.Build(context)
             .RunAsync(["agent", "run", "--name", "web-1", "--data", Path.Combine(_root, "data"), "--config", config]);
 
         Assert.Matches("permission denied; restarting the service", error.ToString());

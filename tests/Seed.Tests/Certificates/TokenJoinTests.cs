@@ -111,7 +111,7 @@ public sealed class TokenJoinTests : TrustTestBase
             "web-1",
             "--no-run");
         Assert.Equal(ExitCodes.Failure, code);
-        Assert.StartsWith("NodeAgent: cannot write to /proc/no-such-folder", error, StringComparison.Ordinal);
+        Assert.StartsWith("clustermonitor: cannot write to /proc/no-such-folder", error, StringComparison.Ordinal);
         Assert.Single(error.Trim().Split('\n'));
         Assert.Equal(0, Seed.Store.Read().Tokens[token.Id].Used);
     }

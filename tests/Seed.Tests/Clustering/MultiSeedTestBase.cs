@@ -21,15 +21,6 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
 
     private protected bool HasWebServer { get; set; }
 
-    private static ProgramRunner CreateQueryRunner(ProgramContext context)
-    {
-        var runner = new ProgramRunner(context, "");
-        DashboardCommand.ConfigureRoot(runner.Root);
-        StatusCommand.AddTo(runner.Root, "status");
-        EventsCommand.AddTo(runner.Root, "events");
-        return runner;
-    }
-
     private protected string GetLog() => _log.ToString();
 
     private protected DataFolder GetDataFolder(string name) => new(Path.Combine(Folder.Path, name));
@@ -70,9 +61,9 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
     /// <summary>Returns true if the seed reports the node as up and has metrics for it.</summary>
     private protected async Task<bool> IsSampledAsync(SeedHost seed, string folder)
     {
-        var status = await QueryAsync(seed, folder, "status", "--json");
-        var nodes = status is null ? null : JsonNode.Parse(status)!["nodes"]!.AsArray();
-        var web = nodes?.FirstOrDefault(n => (string?)n!["name"] == "web");
+        var nodes = await QueryAsync(seed, folder, "node", "list", "--json");
+        var web = nodes?.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)
+            .FirstOrDefault(node => (string?)node["name"] == "web");
         return (string?)web?["state"] == "up" && web["metrics"]!["load1"] is not null;
     }
 
@@ -81,15 +72,14 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
     {
         using var output = new StringWriter { NewLine = "\n" };
         string[] arguments = [.. command, "--seed", seed.Address.ToString(), "--data", GetDataFolder(folder).Path];
-        return await CreateQueryRunner(CreateContext(output)).RunAsync(arguments) == ExitCodes.Success ? output.ToString() : null;
+        return await ClientCommands.Build(CreateContext(output)).RunAsync(arguments) == ExitCodes.Success ? output.ToString() : null;
     }
 
-    private protected async Task<string> RunAsync(Func<ProgramContext, ProgramRunner> program, string folder, params string[] arguments)
+    private protected async Task<string> RunAsync(string folder, params string[] arguments)
     {
         using var output = new StringWriter { NewLine = "\n" };
-        Assert.True(
-            await program(CreateContext(output)).RunAsync([.. arguments, "--data", GetDataFolder(folder).Path]) == ExitCodes.Success,
-            _log.ToString());
+        var code = await SeedCommands.Build(CreateContext(output)).RunAsync([.. arguments, "--data", GetDataFolder(folder).Path]);
+        Assert.True(code == ExitCodes.Success, _log.ToString());
         return output.ToString();
     }
 
@@ -110,19 +100,13 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
         }
     }
 
+    private protected async Task<string> CreateJoinTokenAsync(SeedHost first, string role) =>
+        (await RunAsync("a", "join-token", "create", "--role", role, "--seed", first.Address.ToString())).Trim().Split(' ')[^1];
+
     private protected async Task JoinAsync(string name, SeedHost first)
     {
-        var joinArguments = (await RunAsync(SeedCommand.Build, "a", "token", "create", "--role", "seed")).Split(' ', '\n');
-        await RunAsync(
-            SeedCommand.Build,
-            name,
-            "join",
-            first.Address.ToString(),
-            "--token",
-            joinArguments[Array.IndexOf(joinArguments, "--token") + 1],
-            "--name",
-            name,
-            "--host", "127.0.0.1", "--no-run");
+        var token = await CreateJoinTokenAsync(first, "seed");
+        await RunAsync(name, "seed", "join", first.Address.ToString(), "--token", token, "--name", name, "--host", "127.0.0.1", "--no-run");
     }
 
     private protected Task WaitForMemberCountAsync(SeedHost seed, int count) => WaitUntilAsync(

@@ -61,16 +61,15 @@ public sealed class RenameAndAnnouncementTests : MultiSeedTestBase
         var config = Path.Combine(Folder.Path, "agent.conf");
         await File.WriteAllTextAsync(
             config, $$"""monitor.agent { root = "{{root}}", helper = off, jobs-socket = "", metrics-socket = "" }""", stop);
-        var token = (await RunAsync(SeedCommand.Build, "a", "token", "create", "--role", "agent")).Split(' ', '\n')
-            .First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
+        var token = await CreateJoinTokenAsync(seed, "agent");
         string[] options = ["--token", token, "--name", "web", "--data", GetDataFolder("web").Path, "--config", config];
-        return UnifiedCommand.Build(TestCli.CreateContext() with { StopToken = stop })
+        return SeedCommands.Build(TestCli.CreateContext() with { StopToken = stop })
             .RunAsync(["agent", "join", seed.Address.ToString(), .. options]);
     }
 
     private async Task<string> RunCommandAsync(SeedHost seed, string folder, params string[] arguments)
     {
-        var (code, output, error) = await TestCli.RunUnifiedAsync(
+        var (code, output, error) = await TestCli.RunAsync(
             arguments, null, new() { ["MONITOR_DATA"] = GetDataFolder(folder).Path, ["MONITOR_DASHBOARD_SEED"] = seed.Address.ToString() });
         Assert.True(code == ExitCodes.Success, error);
         return output;

@@ -1,7 +1,7 @@
-using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.NodeAgent.Profile;
-using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Seed.Host.Startup;
 using ClusterMonitor.Seed.Storage;
 
@@ -41,7 +41,7 @@ public sealed class SeedJoinAndRemovalTests : MultiSeedTestBase
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
-    public async Task A_joined_seed_refers_token_requests_to_the_address_of_the_first_seed()
+    public async Task A_joined_seed_knows_the_address_of_the_first_seed()
     {
         using var server = new PostgresSchema();
         var a = await StartAsync("a", (StoreVariable, server.Address));
@@ -51,12 +51,9 @@ public sealed class SeedJoinAndRemovalTests : MultiSeedTestBase
         await JoinAsync("c", a);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
 
-        using var error = new ConcurrentStringWriter();
-        await SeedCommand.Build(CreateContext(TextWriter.Null) with { Error = error })
-            .RunAsync(["token", "create", "--data", GetDataFolder("c").Path]);
+        var first = IssuingSeedClient.GetFirstSeed(GetDataFolder("c"));
 
-        Assert.DoesNotContain($"{b.Address}", error.ToString(), StringComparison.Ordinal);
-        Assert.Contains($"{a.Address}", error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(a.Address, first.Addresses[^1]);
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
@@ -85,18 +82,14 @@ public sealed class SeedJoinAndRemovalTests : MultiSeedTestBase
 
         async Task<(int Current, int Former)?> GetAgentAddressesAsync()
         {
-            if (await QueryAsync(a, "a", "status", "--json") is not { } json)
+            if (await QueryAsync(a, "a", "node", "list") is not { } table)
             {
                 return null;
             }
 
-            var status = JsonNode.Parse(json)!;
-            var current = (string?)status["nodes"]!.AsArray().Single()!["address"];
-            var addresses = status["members"]!.AsArray()
-                .Where(m => m!["roles"]!.AsArray().Any(role => (string?)role == "agent"))
-                .Select(m => (string?)m!["address"])
-                .ToList();
-            return (addresses.Count(address => address == current), addresses.Count(address => address != current));
+            var members = table.Split('\n').Where(line => Regex.IsMatch(line, @"\b(joining|up|leaving|exiting|down) agent\b")).ToList();
+            var formerCount = members.Count(line => line.StartsWith("cluster member without a node", StringComparison.Ordinal));
+            return (members.Count - formerCount, formerCount);
         }
     }
 

@@ -62,7 +62,7 @@ public sealed partial class ShardedTopologyTests
 
         var config = Path.Combine(Folder.Path, "a.conf");
         await File.WriteAllTextAsync(config, $"monitor.name = a\nmonitor.seed.store = \"{server.Address}\"");
-        Assert.Contains($"b at {b.Address}", await RunAsync(SeedCommand.Build, "a", "move", "--config", config), StringComparison.Ordinal);
+        Assert.Contains($"b at {b.Address}", await RunAsync("a", "db", "migrate", "--config", config), StringComparison.Ordinal);
         File.Delete(GetDataFolder("a").SeedDatabaseFile + ".moved");
         await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
@@ -80,12 +80,12 @@ public sealed partial class ShardedTopologyTests
         await JoinAsync("b", a);
         var config = Path.Combine(Folder.Path, "b.conf");
         await File.WriteAllTextAsync(config, "monitor.seed { port = 0, agent = off, web.enabled = off }");
-        var b = SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(["--config", config, "--data", GetDataFolder("b").Path]);
+        var b = SeedCommands.Build(CreateContext(TextWriter.Null)).RunAsync(["--config", config, "--data", GetDataFolder("b").Path]);
         var listeningMessage = $"Listening on \\S+, data in {Regex.Escape(GetDataFolder("b").Path)}";
         await WaitUntilAsync("seed b is running", () => Task.FromResult(Regex.IsMatch(GetLog(), listeningMessage)));
         await WaitForMemberCountAsync(a, 2);
 
-        var output = await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b");
+        var output = await RunAsync("a", "cert", "revoke", "b", "--seed", $"{a.Address}");
 
         await WaitUntilAsync("seed a continues without seed b", () => Task.FromResult(Cluster.Get(a.System).State.Members.Count == 1));
         Assert.Equal(ExitCodes.Failure, await b.WaitAsync(Timeout));
@@ -105,7 +105,7 @@ public sealed partial class ShardedTopologyTests
     {
         var a = await StartAsync("a");
         await JoinAsync("b", a);
-        await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b");
+        await RunAsync("a", "cert", "revoke", "b", "--seed", $"{a.Address}");
         await WaitUntilAsync("a reads the revocation", () => Task.FromResult(a.Trust.GetRevokedSeedCertificates().Count > 0));
         var b = await StartAsync("b");
 
@@ -117,7 +117,7 @@ public sealed partial class ShardedTopologyTests
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
-    public async Task A_joined_seed_uses_the_retention_of_the_first_seed_and_reports_its_address()
+    public async Task A_joined_seed_uses_the_retention_of_the_first_seed_and_refers_token_requests_to_it()
     {
         using var server = new PostgresSchema();
         var a = await StartAsync("a", (StoreVariable, server.Address), ("MONITOR_SEED_HISTORY_KEEP_RAW", "7d"));
@@ -125,14 +125,12 @@ public sealed partial class ShardedTopologyTests
         var b = await StartAsync("b", ("MONITOR_SEED_HISTORY_COMPACT_EVERY", "1s"));
         await WaitUntilAsync("both log the retention", () => Task.FromResult(GetLog().Split("keep-raw 7").Length == 3));
         await WaitUntilAsync("the status has both seeds and the size of the history", async () =>
-            await QueryAsync(b, "b", "status") is { } status
+            await QueryAsync(b, "b", "node", "list") is { } status
             && status.Contains($"{b.Address} up seed", StringComparison.Ordinal)
             && status.Contains("\nhistory ", StringComparison.Ordinal));
 
-        await JoinAsync("c", a);
-        Assert.Equal(ExitCodes.Failure, await SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(
-            ["token", "create", "--data", GetDataFolder("c").Path]));
-        Assert.Contains($"the seed that holds the cluster CA: a at {a.Address}", GetLog(), StringComparison.Ordinal);
+        Assert.Null(await QueryAsync(b, "b", "join-token", "create"));
+        Assert.Contains("only seed a holds the cluster CA", GetLog(), StringComparison.Ordinal);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 

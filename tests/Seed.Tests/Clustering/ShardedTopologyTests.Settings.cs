@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using ClusterMonitor.Seed.ControlPlane.Audit;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
-using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.ControlPlane.Audit;
 
@@ -41,27 +40,28 @@ public sealed partial class ShardedTopologyTests
     public async Task Move_carries_the_settings_and_audit_log_to_all_seeds()
     {
         using var server = new PostgresSchema();
-        await (await StartAsync("a")).StopAsync();
-        await RunAsync(SeedCommand.Build, "a", "web", "token", "grafana");
+        var local = await StartAsync("a");
+        await RunAsync("a", "token", "create", "grafana", "--seed", $"{local.Address}");
+        await local.StopAsync();
         var config = Path.Combine(Folder.Path, "a.conf");
         await File.WriteAllTextAsync(config, $"monitor.seed.store = \"{server.Address}\"");
 
-        await RunAsync(SeedCommand.Build, "a", "move", "--config", config);
+        await RunAsync("a", "db", "migrate", "--config", config);
 
-        Assert.Contains("grafana", await RunAsync(SeedCommand.Build, "a", "web", "list"), StringComparison.Ordinal);
+        Assert.Contains("grafana", await RunAsync("a", "token", "list"), StringComparison.Ordinal);
         Assert.False(File.Exists(GetDataFolder("a").ConfigDatabaseFile));
         var audit = new AuditStore(ControlDatabase.CreatePostgres(server.ConnectionString)).ReadAfter(new AuditPosition());
-        Assert.Single(audit.Entries, entry => entry.Target == "grafana");
+        Assert.Single(audit.Entries, entry => entry.Target.EndsWith("grafana", StringComparison.Ordinal));
         var a = await StartAsync("a", (StoreVariable, server.Address));
         await JoinAsync("b", a);
         var b = await StartAsync("b");
         await WaitForSeedListAsync("b", b.Address, "a leader up 0 true, b follower up 0 true");
-        Assert.Contains("grafana", await RunAsync(SeedCommand.Build, "b", "web", "list"), StringComparison.Ordinal);
+        Assert.Contains("grafana", await RunAsync("b", "token", "list", "--seed", $"{b.Address}"), StringComparison.Ordinal);
         await a.StopAsync();
         await b.StopAsync();
 
         GetDataFolder("c").CreateSubdirectory(GetDataFolder("c").SeedDirectory);
-        var foreign = await TestCli.RunSeedAsync(["web", "list", "--data", GetDataFolder("c").Path, "--config", config]);
+        var foreign = await TestCli.RunAsync(["token", "list", "--data", GetDataFolder("c").Path, "--config", config]);
         Assert.Contains("belongs to another cluster", foreign.Error, StringComparison.Ordinal);
     }
 
@@ -116,9 +116,8 @@ public sealed partial class ShardedTopologyTests
 
     private async Task<string> ListSeedsAsync(string name, HostPort address)
     {
-        using var seedLock = SeedLock.TryAcquire(GetDataFolder(name), out _)!;
-        seedLock.WriteAddress(address);
-        var seeds = JsonNode.Parse(await RunAsync(SeedCommand.Build, name, "list", "--json"))!.AsArray();
+        var seeds = (await RunAsync(name, "seed", "list", "--json", "--seed", $"{address}"))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line));
         return string.Join(", ", seeds.Select(s => $"{s!["name"]} {s["role"]} {s["state"]} {s["nodes"]} {s["settings_current"]}".Trim()));
     }
 }

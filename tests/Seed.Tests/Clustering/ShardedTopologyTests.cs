@@ -19,12 +19,12 @@ public sealed partial class ShardedTopologyTests : MultiSeedTestBase
         var agent = RunAgentAsync(a.Address, stop.Token);
         await WaitUntilAsync(
             "both seeds show the node's samples", async () => await IsSampledAsync(a, "a") && await IsSampledAsync(b, "b"));
-        var events = await QueryAsync(b, "b", "events", "--json");
+        var events = await QueryAsync(b, "b", "event", "list", "--json");
         await PersistencePlugins.AssertLibraryIsUsedAsync(a.System);
 
         await a.StopAsync();
         await WaitUntilAsync("the second seed receives samples", () => IsSampledAsync(b, "b"));
-        Assert.Equal(events, await QueryAsync(b, "b", "events", "--json"));
+        Assert.Equal(events, await QueryAsync(b, "b", "event", "list", "--json"));
         await WaitUntilAsync("the node is a member of the second seed's cluster", async () =>
             await b.RequestRouter.Ask<object>(new NodeQuery { Node = "web" }, Timeout)
                 is NodeDetail { Evidence.MemberStatus: "Joining" or "WeaklyUp" or "Up" });

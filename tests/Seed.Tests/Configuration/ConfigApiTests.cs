@@ -3,6 +3,7 @@ using ClusterMonitor.Client.Connection;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Host.Startup;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
@@ -78,7 +79,7 @@ public sealed class ConfigApiTests : DataFolderTestBase
         using var http = await CreateClientAsync("viewer");
         seedLock!.WriteAddress(seed.Address);
 
-        var result = await TestCli.RunSeedAsync(["maintenance", "web-9", "--for", "1h", "--data", Folder.Path]);
+        var result = await TestCli.RunAsync(["metric", "history", "web-9", "cpu", "--data", Folder.Path]);
         using var response = await http.GetAsync("../nodes/web-9");
 
         Assert.Contains("not found; run `clustermonitor node list` to list nodes", result.Error, StringComparison.Ordinal);
@@ -190,12 +191,13 @@ public sealed class ConfigApiTests : DataFolderTestBase
         await RunAsync("config", "set", "checks", "a", "ping = a.example");
         Assert.Contains($"  {user}  ", (await RunAsync("config", "list", "checks")).Output, StringComparison.Ordinal);
         await seed.StopAsync();
+        seedLock.Dispose();
 
-        Assert.Contains($"operator ({user})", (await RunAsync("audit", "--action", "check")).Output, StringComparison.Ordinal);
-        Assert.EndsWith($"seed run {Folder.CommandLineOption}`\n", (await RunAsync("list")).Error, StringComparison.Ordinal);
+        Assert.Contains($"operator ({user})", (await RunAsync("audit", "list", "--action", "check")).Output, StringComparison.Ordinal);
+        Assert.EndsWith($"seed run {Folder.CommandLineOption}`\n", (await RunAsync("seed", "list")).Error, StringComparison.Ordinal);
 
         Task<(int Code, string Output, string Error)> RunAsync(params string[] args) =>
-            TestCli.RunSeedAsync([.. args, "--data", Folder.Path]);
+            TestCli.RunAsync([.. args, "--data", Folder.Path]);
     }
 
     private Task<SeedHost> StartSeedAsync()
@@ -209,10 +211,8 @@ public sealed class ConfigApiTests : DataFolderTestBase
 
     private async Task<HttpClient> CreateClientAsync(string role)
     {
-        var link = (await TestCli.RunSeedAsync(["web", "invite", "bob", "--data", Folder.Path])).Output;
-        var token = (await TestCli.RunSeedAsync(["web", "token", "ann", "--role", role, "--data", Folder.Path])).Output;
-        var http = new HttpClient { BaseAddress = new Uri(new Uri(link.Split('\n')[0]), "/api/v1/config/") };
-        http.DefaultRequestHeaders.Authorization = new("Bearer", token.Split('\n')[0]);
+        var http = new HttpClient { BaseAddress = new Uri(await TestSeed.WaitForWebUrlAsync(Folder), "/api/v1/config/") };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", TestAccounts.CreateToken(Folder, Role.All.Single(r => r.Name == role)));
         return http;
     }
 }

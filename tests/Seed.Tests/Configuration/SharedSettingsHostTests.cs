@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Host.Startup;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.Alerting.Outputs;
+using ClusterMonitor.Seed.Tests.ControlPlane.Auth;
 using static ClusterMonitor.Seed.Tests.Fleet.Nodes.NodeRegistryHarness;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
@@ -21,10 +22,8 @@ public sealed class SharedSettingsHostTests : DataFolderTestBase
         await using var broker = new FakeAmqpBroker();
         await using var seed = await TestSeed.StartAsync(
             SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
-        var link = (await TestCli.RunSeedAsync(["web", "invite", "bob", "--data", Folder.Path])).Output;
-        var token = (await TestCli.RunSeedAsync(["web", "token", "ann", "--role", "operator", "--data", Folder.Path])).Output;
-        using var http = new HttpClient { BaseAddress = new Uri(new Uri(link.Split('\n')[0]), "/") };
-        http.DefaultRequestHeaders.Authorization = new("Bearer", token.Split('\n')[0]);
+        using var http = new HttpClient { BaseAddress = await TestSeed.WaitForWebUrlAsync(Folder) };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", TestAccounts.CreateToken(Folder, Role.Operator));
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync("status/shop")).Status);
         Assert.Contains("\"public_page\":false", (await GetAsync("api/v1/me")).Body, StringComparison.Ordinal);
 

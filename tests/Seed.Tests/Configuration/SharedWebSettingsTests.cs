@@ -31,7 +31,7 @@ public sealed class SharedWebSettingsTests : DataFolderTestBase
 
         Assert.Equal(200, (await SendAsync("GET", "ops/api/v1/me")).Status);
         Assert.Contains($"{Address}signin?k=", (await InviteAsync()).Body, StringComparison.Ordinal);
-        var printed = await TestCli.RunSeedAsync(["web", "invite", "eve", "--data", Folder.Path]);
+        var printed = await TestCli.RunAsync(["user", "invite", "eve", "--data", Folder.Path]);
         Assert.StartsWith($"{Address}signin?k=", printed.Output, StringComparison.Ordinal);
 
         Task<(int Status, string Body)> InviteAsync() =>
@@ -136,6 +136,7 @@ public sealed class SharedWebSettingsTests : DataFolderTestBase
         var context = TestCli.CreateContext() with { Error = TextWriter.Synchronized(output), Time = _time };
         await using var seed = await TestSeed.StartAsync(
             SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
+        seedLock!.WriteAddress(seed.Address);
 
         // If an address is set, only the log has the port.
         var url = "";

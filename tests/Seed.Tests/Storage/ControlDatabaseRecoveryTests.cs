@@ -19,27 +19,26 @@ public sealed class ControlDatabaseRecoveryTests : DataFolderTestBase
     public async Task Backup_of_a_running_seed_replaces_the_settings_of_a_fresh_installation()
     {
         await CreateBackupAsync();
-        await StopAsync(await StartAsync(Target));
-        await RunAsync(Target, "web", "token", "fresh");
+        await CreateInstallationAsync(Target);
 
         await RunAsync(Target, "restore", BackupPath);
 
-        var tokens = await RunAsync(Target, "web", "list");
+        var tokens = await RunAsync(Target, "token", "list");
         Assert.Contains("grafana", tokens, StringComparison.Ordinal);
         Assert.DoesNotContain("fresh", tokens, StringComparison.Ordinal);
         var audit = new AuditStore(ControlDatabase.CreateSqlite(Target.ConfigDatabaseFile)).ReadAfter(new AuditPosition());
-        Assert.Single(audit.Entries, entry => entry.Target == "grafana");
+        Assert.Single(audit.Entries, entry => entry.Target.EndsWith("grafana", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Restore_into_the_same_installation_does_not_undo_a_revocation()
     {
         await CreateBackupAsync();
-        await RunAsync(Source, "web", "revoke", "grafana");
+        await RunAsync(Source, "token", "revoke", "grafana");
 
         Assert.Contains("Kept the existing users", await RunAsync(Source, "restore", BackupPath), StringComparison.Ordinal);
 
-        Assert.DoesNotContain("grafana", await RunAsync(Source, "web", "list"), StringComparison.Ordinal);
+        Assert.DoesNotContain("grafana", await RunAsync(Source, "token", "list"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -57,15 +56,15 @@ public sealed class ControlDatabaseRecoveryTests : DataFolderTestBase
         var error = await Assert.ThrowsAsync<DatabaseUnavailableError>(() => StartAsync(Source));
         Assert.Contains($"{Source.ConfigDatabaseFile}: {problem}", error.Message, StringComparison.Ordinal);
         Assert.Contains("clustermonitor restore", error.Message, StringComparison.Ordinal);
-        foreach (var command in new string[][] { ["check"], ["web", "list"], ["backup", BackupPath + "2"] })
+        foreach (var command in new string[][] { ["db", "verify"], ["token", "list"], ["backup", BackupPath + "2"] })
         {
-            var result = await TestCli.RunSeedAsync([.. command, "--data", Source.Path]);
+            var result = await TestCli.RunAsync([.. command, "--data", Source.Path]);
             Assert.Equal(ExitCodes.Failure, result.Code);
             Assert.Contains(problem, result.Output + result.Error, StringComparison.Ordinal);
         }
 
         await RunAsync(Source, "restore", BackupPath);
-        Assert.Contains("grafana", await RunAsync(Source, "web", "list"), StringComparison.Ordinal);
+        Assert.Contains("grafana", await RunAsync(Source, "token", "list"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,7 +76,7 @@ public sealed class ControlDatabaseRecoveryTests : DataFolderTestBase
         File.Delete(Source.ConfigDatabaseFile);
         await StopAsync(seed);
 
-        Assert.Contains("grafana", await RunAsync(Source, "web", "list"), StringComparison.Ordinal);
+        Assert.Contains("grafana", await RunAsync(Source, "token", "list"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -89,9 +88,8 @@ public sealed class ControlDatabaseRecoveryTests : DataFolderTestBase
 
         await RunAsync(Target, "restore", BackupPath);
 
-        var users = await RunAsync(Target, "web", "list");
-        Assert.Contains("grafana", users, StringComparison.Ordinal);
-        Assert.Contains("ann", users, StringComparison.Ordinal);
+        Assert.Contains("grafana", await RunAsync(Target, "token", "list"), StringComparison.Ordinal);
+        Assert.Equal("Removed user ann\n", await RunAsync(Target, "user", "remove", "ann"));
         Assert.Single(
             new ConfigStore(ControlDatabase.CreateSqlite(Target.ConfigDatabaseFile), new ClockMonitor(TimeProvider.System))
                 .Refresh().GetAll("tokens"));
@@ -100,15 +98,15 @@ public sealed class ControlDatabaseRecoveryTests : DataFolderTestBase
     [Fact]
     public async Task Command_with_a_wrong_data_directory_creates_nothing()
     {
-        var result = await TestCli.RunSeedAsync(["web", "token", "ann", "--data", Target.Path]);
+        var result = await TestCli.RunAsync(["token", "revoke", "ann", "--data", Target.Path]);
 
-        Assert.Contains("is not a seed data directory", result.Error, StringComparison.Ordinal);
+        Assert.Contains("does not exist", result.Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Target.Path));
     }
 
     private static async Task<string> RunAsync(DataFolder folder, params string[] arguments)
     {
-        var result = await TestCli.RunSeedAsync([.. arguments, "--data", folder.Path]);
+        var result = await TestCli.RunAsync([.. arguments, "--data", folder.Path]);
         Assert.True(result.Code == ExitCodes.Success, result.Error);
         return result.Output;
     }
@@ -131,14 +129,15 @@ public sealed class ControlDatabaseRecoveryTests : DataFolderTestBase
 
     private static async Task CreateInstallationAsync(DataFolder folder)
     {
-        await StopAsync(await StartAsync(folder));
-        await RunAsync(folder, "web", "token", "fresh");
+        var seed = await StartAsync(folder);
+        await RunAsync(folder, "token", "create", "fresh", "--seed", $"{seed.Address}");
+        await StopAsync(seed);
     }
 
     private async Task CreateBackupAsync()
     {
         var seed = await StartAsync(Source);
-        await RunAsync(Source, "web", "token", "grafana");
+        await RunAsync(Source, "token", "create", "grafana", "--seed", $"{seed.Address}");
         await RunAsync(Source, "backup", BackupPath);
         await StopAsync(seed);
     }

@@ -81,7 +81,7 @@ internal sealed partial class RecordedData : TimeProvider, IAsyncDisposable
     public async Task<(int Code, string Output)> TryRunAsync(params string[] arguments)
     {
         using var output = new StringWriter { NewLine = "\n" };
-        var code = await UnifiedCommand.Build(CreateContext(output)).RunAsync([.. arguments, "--data", Seed.Path]);
+        var code = await SeedCommands.Build(CreateContext(output)).RunAsync([.. arguments, "--data", Seed.Path]);
         return (code, output.ToString());
     }
 

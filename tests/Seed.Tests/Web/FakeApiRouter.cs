@@ -462,7 +462,11 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         var fleetToken = new JoinTokenInfo { Id = "0a1b2c3d", Role = "agent", State = "active", NamePattern = "web-*", Fleet = true };
         ReplyTo<ListJoinTokens>(new JoinTokenList { Items = { fleetToken } });
         ReplyTo<RevokeJoinToken>(new CommandSucceeded { Text = "revoked token 0a1b2c3d" });
-        ReplyTo<CreateJoinToken>(new CommandSucceeded { Text = "NodeAgent join 10.0.0.1:4053 --token cm1.example" });
+        ReplyTo<CreateJoinToken>(new CommandSucceeded
+        {
+            Text = "clustermonitor agent join 10.0.0.1:4053 --token cm1.example",
+            Join = new JoinDetails { Program = "NodeAgent", Seed = "10.0.0.1:4053", Token = "cm1.example" },
+        });
         ReceiveAny(_ => Sender.Tell(new CommandSucceeded { Text = "done" }));
     }
 

@@ -194,7 +194,7 @@ public sealed class FormTests : WindowTestBase
     {
         Type(allowLogs ? "N \t\t\t\t \t\r" : "N");
         var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
-        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+        Respond(request, new CommandSucceeded { Join = CreateJoinDetails("seed.example:4053", "cm1.example") });
 
         Assert.Contains("clustermonitor agent join seed.example:4053", ScreenText);
         Assert.Equal(allowLogs, _state.Form!.Message.Text.EndsWith(" --allow-logs", StringComparison.Ordinal));
@@ -208,7 +208,7 @@ public sealed class FormTests : WindowTestBase
     {
         Type("N");
         var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Single();
-        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
+        Respond(request, new CommandSucceeded { Join = CreateJoinDetails("seed.example:4053", "cm1.x"), PublicKeyPin = "sha256//y" });
         Assert.Matches("(?s)Run this command.*curl ", ScreenText);
         Assert.DoesNotContain("Expires in", ScreenText);
 
@@ -223,7 +223,7 @@ public sealed class FormTests : WindowTestBase
     {
         Type("N \t\t\t\t " + CtrlS);
         var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
-        Respond(request, new CommandSucceeded { Text = "NodeAgent join [2001:db8::1]:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
+        Respond(request, new CommandSucceeded { Join = CreateJoinDetails("[2001:db8::1]:4053", "cm1.x"), PublicKeyPin = "sha256//y" });
         Assert.Matches("(?s)curl -q -sSkm60 .*agent join ", ScreenText);
 
         _state.Form!.Actions.Single(action => action.Name == "Copy").Run(_state);
@@ -238,7 +238,7 @@ public sealed class FormTests : WindowTestBase
     {
         Type("N \t    \tprod" + CtrlS);
         var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
-        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+        Respond(request, new CommandSucceeded { Join = CreateJoinDetails("seed.example:4053", "cm1.example") });
 
         Assert.True(request is { Names: "prod-*", Fleet: true, Ephemeral: false });
         Assert.Contains("kubectl apply -k packaging/kubernetes", ScreenText);
@@ -272,7 +272,7 @@ public sealed class FormTests : WindowTestBase
 
         Respond(put, new ConfigResult());
         var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last();
-        Respond(request, new CommandSucceeded { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+        Respond(request, new CommandSucceeded { Join = CreateJoinDetails("seed.example:4053", "cm1.example") });
         Assert.Matches("(?s)agent join seed.example:4053.*now accepts remote connections", ScreenText);
     }
 
@@ -312,8 +312,7 @@ public sealed class FormTests : WindowTestBase
         Type("N" + CtrlS);
         Respond(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<CreateJoinToken>().Last(), new CommandSucceeded
         {
-            Text = "NodeAgent join 192.0.2.1:4053 --token cm1.example\nthis seed only listens on 127.0.0.1",
-            LoopbackCommand = "NodeAgent join 127.0.0.1:4053 --token cm1.example",
+            Join = new JoinDetails(CreateJoinDetails("127.0.0.1:4053", "cm1.example")) { LoopbackWarning = "only listens on 127.0.0.1" },
         });
 
         Assert.Matches("(?s)agent join 127.0.0.1:4053.*enter the seed address", _state.Form!.Message.Text);
@@ -403,4 +402,6 @@ public sealed class FormTests : WindowTestBase
 
         Assert.Contains("Save", ScreenText);
     }
+
+    private static JoinDetails CreateJoinDetails(string seed, string token) => new() { Program = "NodeAgent", Seed = seed, Token = token };
 }

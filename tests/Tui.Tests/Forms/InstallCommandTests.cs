@@ -51,7 +51,7 @@ public sealed class InstallCommandTests : IDisposable
 
     private string Format(string seed, string options)
     {
-        var join = JoinCommand.TryParse($"NodeAgent join {seed} --token {_token.ToSecretString()}{options}")!;
+        var join = JoinCommand.TryCreate("NodeAgent", seed, _token.ToSecretString(), shouldWait: options.Length > 0)!;
         return InstallCommand.Format(new CommandSucceeded { PublicKeyPin = "sha256//pin" }, join) + " -s -- --allow-logs";
     }
 

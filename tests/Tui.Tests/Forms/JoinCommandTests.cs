@@ -68,35 +68,19 @@ public sealed class JoinCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("NodeAgent join [fd00::1%$(id)]:4053 --token cm1.x")]
-    [InlineData("NodeAgent join seed:4053 --token cm1.x;id")]
-    [InlineData("NodeAgent join seed:4053 --token cm1.x --wait; id")]
-    [InlineData("id; NodeAgent join seed:4053 --token cm1.x")]
-    public void A_response_with_shell_syntax_is_rejected(string response) => Assert.Null(JoinCommand.TryParse(response));
-
-    [Theory]
     [InlineData("id; NodeAgent", "seed:4053", "cm1.x")]
     [InlineData("NodeAgent", "[fd00::1%$(id)]:4053", "cm1.x")]
+    [InlineData("NodeAgent", "seed:4053", "cm1.x;id")]
     [InlineData("NodeAgent", "seed:4053", "cm1.x\n")]
     public void A_field_with_shell_syntax_is_rejected(string program, string seed, string token) =>
         Assert.Null(JoinResponse.Read(new CommandSucceeded { Join = new JoinDetails { Program = program, Seed = seed, Token = token } }));
 
-    [Fact]
-    public void The_text_of_an_older_seed_gives_the_same_response_as_the_fields()
-    {
-        var fields = JoinResponse.Read(new CommandSucceeded
-        {
-            Join = new() { Program = "Tui", Seed = "127.0.0.1:4053", Token = "cm1.x", Notes = { "note" }, LoopbackWarning = "local" },
-        })!;
-        var text = JoinResponse.Read(new CommandSucceeded
-        {
-            Text = "Tui join 10.0.0.1:4053 --token cm1.x\nnote\nlocal",
-            LoopbackCommand = "Tui join 127.0.0.1:4053 --token cm1.x",
-        })!;
-
-        Assert.Equal((fields.Command, "local"), (text.Command, text.LoopbackWarning));
-        Assert.Equal(fields.Notes, text.Notes);
-    }
+    [Theory]
+    [InlineData("NodeAgent", "agent join")]
+    [InlineData("Seed", "seed join")]
+    [InlineData("Tui", "login")]
+    public void The_program_that_joins_selects_the_command(string program, string command) => Assert.Equal(
+        $"clustermonitor {command} a:1 --token cm1.x", JoinCommand.TryCreate(program, "a:1", "cm1.x", shouldWait: false)!.FormatAsWords());
 
     [Fact]
     public void A_pin_with_shell_syntax_is_not_used() =>

@@ -175,7 +175,7 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         var listedCount = families.TakeWhile(f => (length += f.Length + "# \n".Length) <= MaxFamilyListLength).Count();
         var example = target switch
         {
-            { Assignment: not null } => $"{UnifiedCli.Name} application edit {target.Name} --keep 'PREFIX_*'",
+            { Assignment: not null } => $"{CliProgram.Name} application edit {target.Name} --keep 'PREFIX_*'",
             { Process.Pod: not null } => $"# Annotate the pod template:\n{Discovery.PodDiscovery.KeepAnnotation}: \"PREFIX_*\"",
             _ => target.FormatConfig(address, "keep = [\"PREFIX_*\"]"),
         };

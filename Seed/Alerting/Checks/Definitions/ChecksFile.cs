@@ -42,8 +42,6 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 {
     public const string Kind = "checks";
 
-    private const int MaxLinesPerCheck = 100;
-
     private static string TooManyChecksError => $"too many checks (max {CheckReader.MaxChecks})";
 
     private readonly ParsedEntryCache<(Check? Check, PausedCheck? Paused)> _storedChecks = new(Kind, (name, body) =>
@@ -61,47 +59,6 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public static Dictionary<string, HoconObject> GetEntries(HoconObject file) => file.Fields
         .Where(field => field.Value is HoconObject or HoconScalar { IsNull: false })
         .ToDictionary(field => field.Key, field => field.Value as HoconObject ?? ExpandAddress((HoconScalar)field.Value));
-
-    /// <summary>
-    /// Removes a check by deleting its lines, provided that no other check is affected. A check that shares a line with another check or
-    /// comes from an included file is set to null at the end of the file instead.
-    /// </summary>
-    /// <param name="otherNames">The names of the other checks in the file.</param>
-    /// <returns>False if the check was not found.</returns>
-    public static bool Remove(string path, string name, Func<string, string?> environment, out IReadOnlyList<string> otherNames)
-    {
-        IEnumerable<KeyValuePair<string, HoconValue>> ReadFields(string file) =>
-            HoconFile.Read(file, environment).Fields.Where(f => f.Value is not HoconScalar { IsNull: true });
-
-        static HashSet<string> Serialize(IEnumerable<KeyValuePair<string, HoconValue>> fields) =>
-            [.. fields.Select(f => $"{f.Key} = {f.Value.ToHocon()}")];
-
-        var fields = ReadFields(path).ToList();
-        otherNames = [.. fields.Select(f => f.Key).Where(k => k != name)];
-        if (fields.Find(f => f.Key == name).Value is not { } removed)
-        {
-            return false;
-        }
-
-        var remaining = Serialize(fields.Where(f => f.Key != name));
-        for (var lineCount = 1; lineCount <= MaxLinesPerCheck; lineCount++)
-        {
-            try
-            {
-                return ConfigFileEditor.RemoveLines(
-                    path, removed.Origin.Line, lineCount, file => Serialize(ReadFields(file)).SetEquals(remaining)
-                        ? true
-                        : throw new HoconException(removed.Origin, "the removal would affect other checks"));
-            }
-            catch (HoconException)
-            {
-                // The check spans more lines, so retry with a larger range.
-            }
-        }
-
-        return ConfigFileEditor.Append(
-            path, "", $"{HoconPath.Render([name])} = null\n", file => Serialize(ReadFields(file)).SetEquals(remaining));
-    }
 
     /// <summary>Reads the file, if it exists, and combines it with the stored checks.</summary>
     /// <exception cref="HoconException">The file is invalid.</exception>

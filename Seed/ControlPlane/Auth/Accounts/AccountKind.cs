@@ -20,6 +20,8 @@ internal abstract class AccountKind : IConfigKind
 
     public abstract PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
 
+    public virtual PreparedChange? PrepareUnlistedDeletion(string name, ConfigSnapshot snapshot) => null;
+
     /// <summary>
     /// Requires certificate authentication to delete the last admin. This prevents lockout, because certificate permissions do not depend
     /// on a user or token.

@@ -90,15 +90,6 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
     public void Update(string author, Func<AccountSnapshot, IEnumerable<ConfigChange>> getChanges) =>
         store.Update(author, config => [.. getChanges(GetSnapshot(config))]);
 
-    /// <returns>The secret, which cannot be retrieved later.</returns>
-    public string CreateToken(string name, AccessRights rights, DateTimeOffset expiresAt, string author)
-    {
-        var secret = Secrets.Generate();
-        var hash = Secrets.Hash(secret);
-        store.Update(author, config => [new ApiToken(ApiToken.CreateKey(name, hash, config), name, rights, hash, expiresAt).ToChange()]);
-        return secret;
-    }
-
     /// <summary>Creates a sign-in link, and creates the user if necessary.</summary>
     /// <param name="validate">A callback that validates the updated user and throws to reject the change.</param>
     /// <exception cref="UserError">The role is incompatible with the scope, or the user signs in with an identity provider.</exception>
@@ -183,26 +174,5 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
             return [new UserInvitation(Secrets.Hash(secret), expiresAt, user.Name, user.Id).ToChange()];
         });
         return result!;
-    }
-
-    /// <summary>Deletes the user and all tokens, sessions and invitations with the specified name, ignoring case.</summary>
-    /// <returns>False if no matching entries were found.</returns>
-    public bool Revoke(string name, string author)
-    {
-        List<ConfigChange> changes = [];
-        Update(author, accounts =>
-        {
-            changes =
-            [
-                .. accounts.Users.Values.Where(user => HasName(user.Name)).SelectMany(accounts.GetDeletions),
-                .. accounts.WithSuspended().Tokens.Values.Where(token => HasName(token.Name) || HasName(token.Key))
-                    .SelectMany(token => token.ToDeletions()),
-                .. accounts.GetGuestDeletions(name),
-            ];
-            return changes.Count == 0 ? [] : [.. changes, WebJsonImporter.CreateRevocationMarker(name)];
-        });
-        return changes.Count > 0;
-
-        bool HasName(string candidate) => candidate.Equals(name, StringComparison.OrdinalIgnoreCase);
     }
 }

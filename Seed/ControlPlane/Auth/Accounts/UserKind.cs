@@ -79,6 +79,25 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         return new PreparedChange([user.ToChange(), .. signOutChanges]) { Warnings = [.. warnings] };
     }
 
+    /// <summary>Revokes the guest links that were imported from <c>web.json</c>, whose recipient is not a user.</summary>
+    public override PreparedChange? PrepareUnlistedDeletion(string name, ConfigSnapshot snapshot)
+    {
+        var current = accounts.GetSnapshot(snapshot);
+        var deletions = current.GetGuestDeletions(name).ToList();
+
+        // A name that differs from a user's only in case must not be reported as removed.
+        if (deletions.Count == 0 || current.Users.Find(name) is not null)
+        {
+            return null;
+        }
+
+        var remainingTokens = current.Tokens.Values.Where(token => token.ExpiresAt > time.GetUtcNow());
+        return new PreparedChange([.. deletions, WebJsonImporter.CreateRevocationMarker(name)])
+        {
+            Warnings = [.. remainingTokens.Select(token => DescribeRelatedToken(token, name, snapshot)).OfType<string>()],
+        };
+    }
+
     /// <summary>Returns the unused links that a user created for other people. Their author could still open them.</summary>
     private static IEnumerable<(Invitation Link, string Recipient)> FindInvitations(
         AccountSnapshot accounts, string userName, ConfigSnapshot snapshot, DateTimeOffset now) =>

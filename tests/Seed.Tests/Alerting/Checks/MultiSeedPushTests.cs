@@ -65,7 +65,7 @@ public sealed class MultiSeedPushTests : MultiSeedTestBase
         await WaitForReasonAsync("b", "the last push reported success");
         await seeds["b"].StopAsync();
 
-        async Task<string> RunAsync(string seed, params string[] arguments) => (await TestCli.RunUnifiedAsync(
+        async Task<string> RunAsync(string seed, params string[] arguments) => (await TestCli.RunAsync(
             ["check", .. arguments, "--seed", seeds[seed].Address.ToString(), "--data", GetDataFolder(seed).Path])).Output;
 
         async Task<string?> GetAsync(string seed, string key) =>

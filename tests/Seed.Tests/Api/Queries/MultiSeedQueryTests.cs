@@ -54,7 +54,7 @@ public sealed class MultiSeedQueryTests : MultiSeedTestBase
             await seed.StopAsync();
         }
 
-        async Task<string> EvaluateAsync(string seed, string expression) => (await TestCli.RunUnifiedAsync(
+        async Task<string> EvaluateAsync(string seed, string expression) => (await TestCli.RunAsync(
             ["query", expression, "--csv", "--seed", seeds[seed].Address.ToString(), "--data", GetDataFolder(seed).Path])).Output;
     }
 }

@@ -13,7 +13,7 @@ using static ClusterMonitor.Seed.Tests.Fleet.Nodes.NodeRegistryHarness;
 namespace ClusterMonitor.Seed.Tests.Api.Queries;
 
 /// <summary>Queries a complete seed over HTTP and with <c>clustermonitor query</c>.</summary>
-public sealed class PrometheusApiTests : UnifiedCliTestBase
+public sealed class PrometheusApiTests : CliTestBase
 {
     private const string Cpu = "system_cpu_utilization_ratio";
 

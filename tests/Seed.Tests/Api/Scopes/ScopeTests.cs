@@ -155,8 +155,8 @@ public sealed class ScopeTests : DataFolderTestBase
         await PostAsync(_operator, "join-tokens", """{"kubernetes": "prod"}""", 403);
         await PostAsync(_operator, "join-tokens?dry-run", "{}", 400);
         var token = JsonNode.Parse((await SendAsync(_operator, HttpMethod.Post, "join-tokens", "{}")).Body)!;
-        Assert.Contains("NodeAgent join", (string?)token["command"]);
-        Assert.StartsWith("NodeAgent join 127.0.0.1:", (string?)token["loopback"]!["command"]);
+        Assert.Contains("clustermonitor agent join", (string?)token["command"]);
+        Assert.StartsWith("clustermonitor agent join 127.0.0.1:", (string?)token["loopback"]!["command"]);
         Assert.Equal((string?)Assert.Single(token["warnings"]!.AsArray()), (string?)token["loopback"]!["warning"]);
         await PostAsync(_scopedOperator, "nodes/apple-shop/maintenance", """{"for": "1h"}""");
         await PostAsync(_scopedOperator, "maintenance", """{"nodes": "*", "at": "02:00", "for": "1h"}""", 403);

@@ -21,7 +21,6 @@ public sealed class RevocationTests : DataFolderTestBase
     }
 
     [Theory]
-    [InlineData("command")]
     [InlineData("api")]
     [InlineData("sign-out")]
     public async Task A_later_update_does_not_restore_a_revoked_token(string method)
@@ -30,9 +29,6 @@ public sealed class RevocationTests : DataFolderTestBase
         Synchronize();
         switch (method)
         {
-            case "command":
-                _a.Revoke("ci", "test");
-                break;
             case "api":
                 Change(_a, new TokenKind(_a, _clock), "ci", body: null);
                 break;
@@ -84,22 +80,13 @@ public sealed class RevocationTests : DataFolderTestBase
         AssertRejected(secret);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_canceled_guest_link_leaves_no_token_if_another_seed_redeems_it(bool isCommand)
+    [Fact]
+    public void A_canceled_guest_link_leaves_no_token_if_another_seed_redeems_it()
     {
         _a.AddUser("ann", Role.Operator);
         var link = _a.Invite(new InvitationOptions("ann"), "test");
         Synchronize();
-        if (isCommand)
-        {
-            _a.Revoke("ann", "test");
-        }
-        else
-        {
-            Change(_a, new UserKind(_a, _clock), "ann", body: null);
-        }
+        Change(_a, new UserKind(_a, _clock), "ann", body: null);
 
         var session = new SessionManager(_b, _clock).Redeem(Secrets.Hash(link.Secret), "", null, Browser)!;
         Change(_b, new TokenKind(_b, _clock), _b.Current.Tokens.Values.Single().Key, "role = operator");
@@ -133,7 +120,7 @@ public sealed class RevocationTests : DataFolderTestBase
                 Change(_a, new UserKind(_a, _clock), "ann", "role = viewer, password = another-password");
                 break;
             default:
-                Assert.True(_a.Revoke("ci", "test"));
+                Change(_a, new TokenKind(_a, _clock), "ci", body: null);
                 break;
         }
 

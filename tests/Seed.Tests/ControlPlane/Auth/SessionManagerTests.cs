@@ -98,7 +98,7 @@ public sealed class SessionManagerTests : DataFolderTestBase
         _accounts.AddSession(_accounts.AddUser("ann", Role.Operator), "phone");
         var reset = _accounts.Invite(new InvitationOptions("ann") { Role = Role.Operator }, "test");
         var guest = _accounts.Invite(new InvitationOptions("ann"), "test");
-        Assert.True(_accounts.Revoke("ANN", "test"));
+        _accounts.Delete(User.Kind, "ann", _clock);
         _accounts.AddUser("ann", Role.Admin);
         Assert.Null(FindCaller("phone"));
         Assert.Null(Redeem(reset));

@@ -1,4 +1,5 @@
 using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.Store;
@@ -58,6 +59,21 @@ internal static class TestAccounts
         store.Refresh();
         return new AccountStore(store, time ?? TimeProvider.System, Assert.Fail);
     }
+
+    /// <summary>Returns the secret of a new token.</summary>
+    public static string CreateToken(this AccountStore accounts, string name, AccessRights rights, DateTimeOffset expiresAt, string author)
+    {
+        var secret = Secrets.Generate();
+        var hash = Secrets.Hash(secret);
+        accounts.Store.Update(
+            author, config => [new ApiToken(ApiToken.CreateKey(name, hash, config), name, rights, hash, expiresAt).ToChange()]);
+        return secret;
+    }
+
+    /// <summary>Deletes a user or token as the command on the seed host does.</summary>
+    public static void Delete(this AccountStore accounts, string kind, string name, TimeProvider time) =>
+        new ConfigService([new UserKind(accounts, time), new TokenKind(accounts, time)], accounts.Store, time)
+            .Delete(new DeleteConfig { Kind = kind, Name = name }, new Caller("test", Role.Admin, "local"));
 
     /// <summary>Returns the secret of a new token that does not expire during the test.</summary>
     public static string CreateToken(DataFolder folder, Role role, Scope? scope = null, string? purpose = null, string name = "ann") =>

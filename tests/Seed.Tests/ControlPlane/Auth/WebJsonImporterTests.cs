@@ -28,7 +28,11 @@ public sealed class WebJsonImporterTests : DataFolderTestBase
         Assert.Equal(Role.Viewer.Permissions, GetPermissions(viewer.Secret));
         Assert.Equal(Role.Operator.Permissions & ~(Permission.Configure | Permission.ManageNodes), GetPermissions("a"));
 
-        Assert.True(accounts.Revoke("ANN", "test"));
+        foreach (var token in accounts.Current.Tokens.Values.ToList())
+        {
+            accounts.Delete(ApiToken.Kind, token.Key, TimeProvider.System);
+        }
+
         File.AppendAllText(FilePath, "\n");
         WebJsonImporter.Import(Folder, accounts.Store, TimeProvider.System);
         Assert.Null(GetPermissions("a"));

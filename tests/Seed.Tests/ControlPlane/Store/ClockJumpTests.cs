@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Certificates.Expiry;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.Store;
+using ClusterMonitor.Seed.Tests.ControlPlane.Auth;
 
 namespace ClusterMonitor.Seed.Tests.ControlPlane.Store;
 

@@ -34,7 +34,7 @@ public sealed class MultiSeedChangesTests : MultiSeedTestBase
 
     private Task WaitForAsync(string address, string pattern) => WaitUntilAsync($"the output matches {pattern}", async () =>
     {
-        var result = await TestCli.RunUnifiedAsync(["node", "changes", "web", "--seed", address, "--data", GetDataFolder("b").Path]);
+        var result = await TestCli.RunAsync(["node", "changes", "web", "--seed", address, "--data", GetDataFolder("b").Path]);
         return Regex.IsMatch(result.Output, pattern, RegexOptions.Singleline);
     });
 }

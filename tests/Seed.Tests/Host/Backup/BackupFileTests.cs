@@ -151,16 +151,17 @@ public sealed class BackupFileTests : DataFolderTestBase
         WriteInstalledFiles(SourceFolder, "old");
         WriteFile(SourceFolder, "seed/joined", "monitor.seed.store postgres://monitor@db.example/monitor\n");
 
-        var backup = await TestCli.RunSeedAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
-        var restore = await TestCli.RunSeedAsync(["restore", BackupPath, "--data", TargetFolder.Path]);
+        var backup = await TestCli.RunAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
+        var restore = await TestCli.RunAsync(["restore", BackupPath, "--data", TargetFolder.Path]);
 
         Assert.Equal((0, 0), (backup.Code, restore.Code));
         Assert.Contains("pg_dump", backup.Error, StringComparison.Ordinal);
         Assert.All(InstalledFiles, file => Assert.Equal("old", ReadFile(TargetFolder, file)));
         Assert.False(File.Exists(TargetFolder.SeedDatabaseFile));
-        Assert.Contains("PostgreSQL", (await TestCli.RunSeedAsync(["check", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
         Assert.Contains(
-            "nothing to migrate", (await TestCli.RunSeedAsync(["move", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
+            "PostgreSQL", (await TestCli.RunAsync(["db", "verify", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "nothing to migrate", (await TestCli.RunAsync(["db", "migrate", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -169,7 +170,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         WriteInstalledFiles(SourceFolder, "old");
         await File.WriteAllTextAsync(SourceFolder.StoreMarkerFile, "fingerprint");
 
-        var backup = await TestCli.RunSeedAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
+        var backup = await TestCli.RunAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
 
         Assert.Equal(0, backup.Code);
         Assert.Contains("pg_dump", backup.Error, StringComparison.Ordinal);
@@ -233,7 +234,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         CreateDatabase();
         CreateFileOfSize(file, bytes);
 
-        var backup = await TestCli.RunSeedAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
+        var backup = await TestCli.RunAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
 
         Assert.Equal((exitCode, exitCode != 0), (backup.Code, backup.Error.Contains("is incomplete", StringComparison.Ordinal)));
         Assert.Contains("Skipped:", backup.Error, StringComparison.Ordinal);
@@ -268,7 +269,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         WriteFile(SourceFolder, file, content);
         WriteFile(SourceFolder, "seed/journal.db", "newer");
 
-        var restore = await TestCli.RunUnifiedAsync(["restore", "--keep-history", BackupPath, "--data", SourceFolder.Path]);
+        var restore = await TestCli.RunAsync(["restore", "--keep-history", BackupPath, "--data", SourceFolder.Path]);
 
         Assert.Equal((0, expected, "newer"), (restore.Code, ReadFile(SourceFolder, file), ReadFile(SourceFolder, "seed/journal.db")));
     }

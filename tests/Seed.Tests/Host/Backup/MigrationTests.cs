@@ -37,7 +37,7 @@ public sealed class MigrationTests : IDisposable
 
         await KillWhileBlockedAsync(data, "CREATE TABLE config_entry(x INT)");
 
-        await RunSeedAsync(data, async http => await AssertNodesAsync(http, (await RunAsync(data, "web", "token", "test")).Trim()));
+        await RunSeedAsync(data, async http => await AssertNodesAsync(http, (await RunAsync(data, "token", "create", "test")).Trim()));
     }
 
     [Slow]
@@ -96,7 +96,7 @@ public sealed class MigrationTests : IDisposable
             // The directory has no config.db, so this produces the tables of the earlier formats only.
             _schema = new PostgresSchema();
             _environment["MONITOR_SEED_STORE"] = _schema.Address;
-            await RunAsync(data, "move");
+            await RunAsync(data, "db", "migrate");
         }
     }
 
@@ -190,7 +190,7 @@ public sealed class MigrationTests : IDisposable
 
     private async Task<string> RunAsync(LegacyData data, params string[] arguments)
     {
-        var result = await TestCli.RunSeedAsync([.. arguments, "--data", data.Folder.Path], environment: _environment);
+        var result = await TestCli.RunAsync([.. arguments, "--data", data.Folder.Path], environment: _environment);
         Assert.True(result.Code == ExitCodes.Success, result.Error);
         return result.Output;
     }

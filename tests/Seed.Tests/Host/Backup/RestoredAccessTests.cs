@@ -85,14 +85,14 @@ public sealed class RestoredAccessTests : SeedApiTestBase
 
     private async Task<string> CreateTokenAsync(string name)
     {
-        var (exitCode, output, error) = await TestCli.RunSeedAsync(["web", "token", name, "--data", Folder.Path]);
+        var (exitCode, output, error) = await TestCli.RunAsync(["token", "create", name, "--data", Folder.Path]);
         Assert.True(exitCode == ExitCodes.Success, error);
         return output.Trim();
     }
 
     private async Task<string> CreateJoinTokenAsync()
     {
-        var (_, output, _) = await TestCli.RunSeedAsync(["token", "create", "--role", "admin", "--data", Folder.Path]);
+        var (_, output, _) = await TestCli.RunAsync(["join-token", "create", "--role", "admin", "--data", Folder.Path]);
         return output.Trim().Split(' ')[^1];
     }
 
@@ -100,13 +100,13 @@ public sealed class RestoredAccessTests : SeedApiTestBase
     private async Task<string> RunAsUserAsync(string user, params string[] arguments)
     {
         var (exitCode, _, error) =
-            await TestCli.RunUnifiedAsync(arguments, environment: new() { ["HOME"] = Path.Combine(Folder.Path, user), ["USER"] = user });
+            await TestCli.RunAsync(arguments, environment: new() { ["HOME"] = Path.Combine(Folder.Path, user), ["USER"] = user });
         return exitCode == ExitCodes.Success ? "" : error;
     }
 
     private async Task<(int ExitCode, string Output)> RunCommandAsync(params string[] arguments)
     {
-        var (exitCode, output, _) = await TestCli.RunUnifiedAsync(arguments, terminalInput: null, new() { ["MONITOR_DATA"] = Folder.Path });
+        var (exitCode, output, _) = await TestCli.RunAsync(arguments, terminalInput: null, new() { ["MONITOR_DATA"] = Folder.Path });
         return (exitCode, output);
     }
 }

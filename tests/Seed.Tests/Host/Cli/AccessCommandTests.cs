@@ -7,12 +7,11 @@ using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.ControlPlane.Auth;
 using ClusterMonitor.Seed.Tests.Fleet.Nodes;
 using ClusterMonitor.Seed.Web;
-using ClusterMonitor.Tui.Commands;
 
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
 [Slow]
-public sealed class AccessCommandTests : UnifiedCliTestBase
+public sealed class AccessCommandTests : CliTestBase
 {
     public AccessCommandTests()
     {
@@ -236,7 +235,7 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
     {
         var words = (await RunSuccessfullyAsync("join-token", "create", "--role", role)).Trim().Split(' ');
         var laptop = new Dictionary<string, string> { ["MONITOR_DATA"] = Path.Combine(Folder.Path, "laptop") };
-        Assert.Equal(0, (await TestCli.RunAsync(TuiCommand.Build, ["join", .. words[2..], "--name", "ann"], null, laptop)).Code);
+        Assert.Equal(ExitCodes.Success, await RunRemoteAsync([.. words[1..], "--name", "ann", "--data", laptop["MONITOR_DATA"]]));
 
         Assert.Equal(ExitCodes.Success, await RunRemoteAsync("seed", "list"));
         Assert.Equal(operatorCode, await RunRemoteAsync("node", "add"));
@@ -247,7 +246,7 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
         var certificate = Assert.Single(await ListAsync("cert"), c => (string?)c["name"] == "ann");
         Assert.Equal((role, "revoked"), ((string?)certificate["role"], (string?)certificate["state"]));
 
-        async Task<int> RunRemoteAsync(params string[] args) => (await TestCli.RunUnifiedAsync(args, environment: laptop)).Code;
+        async Task<int> RunRemoteAsync(params string[] args) => (await TestCli.RunAsync(args, environment: laptop)).Code;
     }
 
     [Fact]

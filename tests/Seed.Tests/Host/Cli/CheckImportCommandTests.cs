@@ -2,7 +2,7 @@ using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
-public sealed class CheckImportCommandTests : UnifiedCliTestBase
+public sealed class CheckImportCommandTests : CliTestBase
 {
     [Fact]
     public async Task Import_prints_a_report_and_does_not_test_its_receivers()

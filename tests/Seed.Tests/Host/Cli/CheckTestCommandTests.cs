@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
-public sealed class CheckTestCommandTests : UnifiedCliTestBase
+public sealed class CheckTestCommandTests : CliTestBase
 {
     public CheckTestCommandTests() => SeedEnvironment["MONITOR_SEED_AGENT"] = "on";
 

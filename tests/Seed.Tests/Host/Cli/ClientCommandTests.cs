@@ -5,22 +5,20 @@ using System.Text.RegularExpressions;
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
 [Slow]
-public sealed class ClientCommandTests : UnifiedCliTestBase
+public sealed class ClientCommandTests : CliTestBase
 {
     private Dictionary<string, string> UserEnvironment => new() { ["HOME"] = Path.Combine(Folder.Path, "home"), ["USER"] = "ann" };
 
     private UserStateFolder UserState => UserStateFolder.Locate(UserEnvironment.GetValueOrDefault)!;
 
-    [Theory]
-    [InlineData("mute", "unmute")]
-    [InlineData("silence", "unsilence")]
-    public async Task Commands_on_the_seed_host_use_the_operator_certificate(string mute, string unmute)
+    [Fact]
+    public async Task Commands_on_the_seed_host_use_the_operator_certificate()
     {
-        var output = await RunSuccessfullyAsync("alert", mute, "--rule", "filesystem-*", "--for", "1h");
+        var output = await RunSuccessfullyAsync("alert", "mute", "--rule", "filesystem-*", "--for", "1h");
         var id = Regex.Match(output, @"\bs\d+\b").Value;
 
-        Assert.Equal(ExitCodes.Success, (await RunAsync("alert", unmute, id)).Code);
-        Assert.Equal(ExitCodes.Failure, (await RunAsync("alert", unmute, "s999")).Code);
+        Assert.Equal(ExitCodes.Success, (await RunAsync("alert", "unmute", id)).Code);
+        Assert.Equal(ExitCodes.Failure, (await RunAsync("alert", "unmute", "s999")).Code);
     }
 
     [Theory]
@@ -49,7 +47,7 @@ public sealed class ClientCommandTests : UnifiedCliTestBase
         Assert.Equal(ExitCodes.Success, code);
         Assert.Matches(@"^Logged in to \S+ as ann-\S+ \(operator\)", output);
         Assert.False(FileModes.IsMorePermissiveThan(UserState.Login.Path, FileModes.OwnerFolder));
-        Assert.Equal(ExitCodes.Success, (await RunAsUserAsync("alert", "silence", "--rule", "*", "--for", "1h")).Code);
+        Assert.Equal(ExitCodes.Success, (await RunAsUserAsync("alert", "mute", "--rule", "*", "--for", "1h")).Code);
 
         Assert.Equal(ExitCodes.Success, (await RunAsUserAsync("logout")).Code);
         Assert.Contains("no seed found", (await RunAsUserAsync("node", "list")).Error, StringComparison.Ordinal);
@@ -60,10 +58,10 @@ public sealed class ClientCommandTests : UnifiedCliTestBase
     public async Task A_login_takes_precedence_over_the_local_seed_and_keeps_its_role()
     {
         UserState.LastSeed.Write(Folder.Path);
-        string[] mute = ["alert", "silence", "--rule", "*", "--for", "1h"];
+        string[] mute = ["alert", "mute", "--rule", "*", "--for", "1h"];
         Assert.Equal(ExitCodes.Success, (await RunAsUserAsync(mute)).Code);
 
-        await RunAsUserAsync(await CreateLoginCommandAsync("dashboard"));
+        await RunAsUserAsync(await CreateLoginCommandAsync("viewer"));
 
         Assert.Equal(ExitCodes.Success, (await RunAsUserAsync("node", "list")).Code);
         Assert.Equal(ExitCodes.Failure, (await RunAsUserAsync(mute)).Code);
@@ -79,7 +77,7 @@ public sealed class ClientCommandTests : UnifiedCliTestBase
         // A separate process is required, because the default data directory is relative to the working directory.
         using var join = Process.Start(new ProcessStartInfo(
             "dotnet",
-            [Path.Combine(AppContext.BaseDirectory, "Seed.dll"), "--unified-cli", .. command[1..], "--name", "seed-2", "--no-run"])
+            [Path.Combine(AppContext.BaseDirectory, "Seed.dll"), .. command[1..], "--name", "seed-2", "--no-run"])
         {
             WorkingDirectory = directory,
             RedirectStandardError = true,
@@ -94,10 +92,10 @@ public sealed class ClientCommandTests : UnifiedCliTestBase
 
     private async Task<string[]> CreateLoginCommandAsync(string role)
     {
-        var (_, output, _) = await TestCli.RunSeedAsync(["token", "create", "--role", role, "--data", Folder.Path]);
+        var output = await RunSuccessfullyAsync("join-token", "create", "--role", role);
         return ["login", Host.Address.ToString(), "--token", output.Trim().Split(' ')[^1]];
     }
 
     private Task<(int Code, string Output, string Error)> RunAsUserAsync(params string[] args) =>
-        TestCli.RunUnifiedAsync(args, environment: UserEnvironment);
+        TestCli.RunAsync(args, environment: UserEnvironment);
 }

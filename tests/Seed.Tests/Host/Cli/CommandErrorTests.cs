@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
 /// <summary>Verifies that commands report the actual cause of an error, and do not act on the wrong seed or certificate.</summary>
 [Slow]
-public sealed class CommandErrorTests : UnifiedCliTestBase
+public sealed class CommandErrorTests : CliTestBase
 {
     private string OtherPath => Path.Combine(Folder.Path, "other");
 
@@ -17,7 +17,7 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
         await RunSuccessfullyAsync("backup", backup);
         await RunSuccessfullyAsync("restore", backup, "--data", OtherPath);
 
-        var (code, _, error) = await RunAsync("cert", "list", "--data", OtherPath);
+        var (code, _, error) = await RunAsync("node", "list", "--data", OtherPath);
 
         Assert.Equal(ExitCodes.Failure, code);
         Assert.Contains($"no seed has run in {OtherPath} yet", error, StringComparison.Ordinal);
@@ -178,5 +178,5 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
     }
 
     private Task<(int Code, string Output, string Error)> RunRemoteAsync(params string[] args) =>
-        TestCli.RunUnifiedAsync(args, environment: new() { ["HOME"] = OtherPath });
+        TestCli.RunAsync(args, environment: new() { ["HOME"] = OtherPath });
 }

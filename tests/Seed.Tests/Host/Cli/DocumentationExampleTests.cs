@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using ClusterMonitor.NodeAgent.Checks;
-using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.NodeAgent.Helper.Actions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
@@ -9,7 +8,6 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
-using ClusterMonitor.Tui.Commands;
 using ClusterMonitor.Tui.Rendering;
 
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
@@ -19,7 +17,7 @@ public sealed class DocumentationExampleTests
 {
     /// <summary>Matches a command up to a comment, a redirection, a pipe or the end of the line.</summary>
     private static readonly Regex CommandRegex = new(
-        """(?<=^|^\./|sudo |[(] ?|[|] |&& )(clustermonitor|Seed|Tui|NodeAgent)( +(?!#)([^\s"'<>|;&()]|"(\\.|[^"\\])*"|'[^']*')+)+""");
+        """(?<=^|^\./|sudo |[(] ?|[|] |&& )clustermonitor( +(?!#)([^\s"'<>|;&()]|"(\\.|[^"\\])*"|'[^']*')+)+""");
 
     private static readonly Regex ArgumentRegex = new("""([^\s"']|"(\\.|[^"\\])*"|'[^']*')+""");
     private static readonly Regex QuoteRegex = new("""(?:"(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""");
@@ -59,15 +57,13 @@ public sealed class DocumentationExampleTests
     }
 
     [Theory]
-    [InlineData("Tui history web-1 system.cpu.utilization --form 1h", "unknown option --form; did you mean --from?")]
-    [InlineData("Tui silence --lable rack=a5 --for 1h", "unknown option --lable; did you mean --label?")]
-    [InlineData("Tui top system.cpu.utilization -k x", "invalid --count \"x\": must be between 1 and 1000")]
-    [InlineData("Seed chekcs", "unknown command or argument \"chekcs\"; did you mean checks?")]
-    [InlineData("Seed remove web-1", "unknown command or argument \"remove\"; did you mean forget?")]
+    [InlineData("clustermonitor metric history web-1 cpu --form 1h", "unknown option --form; did you mean --from?")]
+    [InlineData("clustermonitor alert mute --lable rack=a5 --for 1h", "unknown option --lable; did you mean --label?")]
+    [InlineData("clustermonitor metric top cpu -k x", "invalid --count \"x\": must be between 1 and 1000")]
+    [InlineData("clustermonitor chekc", "unknown command \"chekc\"; did you mean `clustermonitor check list`?")]
     [InlineData("clustermonitor node list --jsno", "unknown option --jsno; did you mean --json?")]
-    [InlineData("Seed checks add", "missing argument ADDRESS")]
-    [InlineData("Seed web incident update 7", "missing argument TEXT; expected ID TEXT")]
-    [InlineData("Seed web incident update 7 -- --", null)]
+    [InlineData("clustermonitor incident update 7", "missing argument TEXT; expected ID TEXT")]
+    [InlineData("clustermonitor incident update 7 -- --", null)]
     public void Validation_error_names_the_invalid_option(string line, string? error) => Assert.Equal(error, ValidateCommand(line));
 
     [Theory]
@@ -147,14 +143,6 @@ public sealed class DocumentationExampleTests
     private static string? ValidateCommand(string line)
     {
         var arguments = ArgumentRegex.Matches(line).Select(word => QuoteRegex.Replace(word.Value, "${text}")).ToList();
-        var context = TestCli.CreateContext(arguments[0]);
-        var program = arguments[0] switch
-        {
-            "Seed" => SeedCommand.Build(context),
-            "Tui" => TuiCommand.Build(context),
-            "NodeAgent" => AgentCommand.Build(context),
-            _ => UnifiedCommand.Build(context),
-        };
-        return program.Validate(arguments[1..]);
+        return SeedCommands.Build(TestCli.CreateContext()).Validate(arguments[1..]);
     }
 }

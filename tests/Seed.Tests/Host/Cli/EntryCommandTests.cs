@@ -1,9 +1,8 @@
-using ClusterMonitor.Tui.Commands;
 
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
 [Slow]
-public sealed class EntryCommandTests : UnifiedCliTestBase
+public sealed class EntryCommandTests : CliTestBase
 {
     private const string DiskRule = "filesystem-nearly-full";
 
@@ -199,6 +198,18 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Derives_the_name_of_a_check_from_its_host()
+    {
+        (string Address, string Name)[] checks =
+            [("::1", "ipv6--1"), ("[::1]:8080", "ipv6--1"), ("2001:db8::1", "2001-db8--1"), ("https://www.shop.example/", "shop.example")];
+        foreach (var (address, name) in checks)
+        {
+            Assert.StartsWith($"Added check {name}.", await RunSuccessfullyAsync("check", "add", address), StringComparison.Ordinal);
+            await RunSuccessfullyAsync("check", "remove", name);
+        }
+    }
+
+    [Fact]
     public async Task Tests_a_receiver_before_saving_it_and_keeps_its_secret()
     {
         await using var slack = FakeHttpServer.WithResponse("200 OK", "ok");
@@ -265,6 +276,8 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
             "matrix --url URL --token t --room !r:example.org", "gotify --url URL --token t", "pagerduty --key k --url URL",
             "pushover --token t --user u --url URL", "opsgenie --key k --url URL", "irc --server localhost --to #ops --no-test",
             "telegram --token 1:t --chat 1 --url URL --no-test", "command --command /bin/true", "apprise --key k --url URL",
+            "webhook --name slack-hook --format slack --url URL", """webhook --name own-hook --body {"text":"{{message}}"} --url URL""",
+            "apprise --name stateless --urls pbul://token --url URL", "pushover --name urgent --token t --user u --emergency on --url URL",
         ];
         await using var server = FakeHttpServer.WithResponse("200 OK", "{}");
 
@@ -293,11 +306,9 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     [Fact]
     public async Task A_remote_viewer_can_read_but_not_change_entries()
     {
-        var token = await TestCli.RunSeedAsync(["token", "create", "--role", "dashboard", "--data", Folder.Path]);
-        var words = token.Output.Split(' ', '\n');
+        var login = (await RunSuccessfullyAsync("join-token", "create", "--role", "viewer")).Trim().Split(' ');
         string[] remote = ["--data", Path.Combine(Folder.Path, "laptop")];
-        string[] join = ["join", Host.Address.ToString(), "--token", words[Array.IndexOf(words, "--token") + 1], .. remote];
-        Assert.Equal(ExitCodes.Success, (await TestCli.RunAsync(TuiCommand.Build, join, null, null)).Code);
+        await RunSuccessfullyAsync([.. login[1..], .. remote]);
 
         var (code, _, error) = await RunAsync(["rule", "pause", DiskRule, .. remote]);
 

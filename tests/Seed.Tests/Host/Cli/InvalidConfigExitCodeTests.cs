@@ -15,7 +15,7 @@ public sealed class InvalidConfigExitCodeTests : DataFolderTestBase
         var config = Path.Combine(Folder.Path, "invalid.conf");
         await File.WriteAllTextAsync(config, $"monitor.seed.web {{ enabled = on, port = 0 }}\n{setting}");
 
-        var (code, _, error) = await TestCli.RunSeedAsync(
+        var (code, _, error) = await TestCli.RunAsync(
             ["--headless", "--no-agent", "--port", "0", "--data", Folder.Path, "--config", config]);
 
         Assert.Equal(ExitCodes.Usage, code);

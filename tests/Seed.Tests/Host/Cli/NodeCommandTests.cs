@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
 /// <summary>Tests the commands that act on a node, with an agent that joins by using the output of <c>node add</c>.</summary>
 [Slow]
-public sealed class NodeCommandTests : UnifiedCliTestBase
+public sealed class NodeCommandTests : CliTestBase
 {
     private Func<Task> _stopAgent = () => Task.CompletedTask;
 
@@ -21,7 +21,7 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
             config, $$"""monitor.agent { root = "{{root}}", helper = off, jobs-socket = "", metrics-socket = "", metrics = [] }""");
         var join = (await RunSuccessfullyAsync("node", "add")).Trim().Split(' ');
         var stopSource = new CancellationTokenSource();
-        var agent = UnifiedCommand.Build(TestCli.CreateContext() with { StopToken = stopSource.Token })
+        var agent = SeedCommands.Build(TestCli.CreateContext() with { StopToken = stopSource.Token })
             .RunAsync([.. join[1..], "--name", "web-1", "--data", Path.Combine(Folder.Path, "web-1"), "--config", config]);
         _stopAgent = async () =>
         {
@@ -161,7 +161,7 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
     {
         await RunSuccessfullyAsync("node", "label", "web-1", "role=web");
         await RunSuccessfullyAsync("rule", "edit", "filesystem-nearly-full", "above=95%", "--node", "web-1");
-        await RunSuccessfullyAsync("alert", "silence", "--node", "web-1", "--for", "1h");
+        await RunSuccessfullyAsync("alert", "mute", "--node", "web-1", "--for", "1h");
         await RunSuccessfullyAsync("config", "set", "rules", "load", "metric = system.cpu.load_average.1m, above = 999, nodes = web-1");
         await RunSuccessfullyAsync("config", "set", "rules", "web", "state = down, nodes = \"web-*\"");
         const string Warning = "clustermonitor: warning: rules/web selects web-1 but not shop\n";

@@ -27,7 +27,7 @@ public sealed class ReferencePageTests
     [LinuxOnly]
     public void The_command_reference_is_up_to_date()
     {
-        var runner = UnifiedCommand.Build(TestCli.CreateContext());
+        var runner = SeedCommands.Build(TestCli.CreateContext());
 
         // Parsing adds the built-in commands and sorts the tree.
         Assert.Null(runner.Validate([]));
@@ -111,8 +111,8 @@ public sealed class ReferencePageTests
     private static string[] FormatCommand(CommandHelp command, IEnumerable<ParameterHelp> commonOptions)
     {
         var heading = $"{(command.Path.Contains(' ', StringComparison.Ordinal) ? "###" : "##")} {command.Path}";
-        var name = $"{UnifiedCli.Name} {command.Path} ";
-        var examples = UnifiedExamples.All
+        var name = $"{CliProgram.Name} {command.Path} ";
+        var examples = CliExamples.All
             .Where(example => command.Subcommands.Count == 0 && $"{example.CommandLine} ".StartsWith(name, StringComparison.Ordinal))
             .SelectMany(example => new[] { "", $"{example.Description}:", "", "```sh", example.CommandLine, "```" });
         return

@@ -26,8 +26,8 @@ public sealed class ReportCommandTests : DataFolderTestBase
         seedLock.WriteAddress(seed.Address);
 
         string[] command = ["report", "--data", Folder.Path, "--to", "boss", "--csv", "outages"];
-        var byDefault = await TestCli.RunSeedAsync(command);
-        var overridden = await TestCli.RunSeedAsync([.. command, "--zone", "Asia/Tokyo", "--decimal-comma", "false"]);
+        var byDefault = await TestCli.RunAsync(command);
+        var overridden = await TestCli.RunAsync([.. command, "--zone", "Asia/Tokyo", "--decimal-comma", "false"]);
         await seed.StopAsync();
 
         Assert.True(byDefault.Code == 0, byDefault.Error);

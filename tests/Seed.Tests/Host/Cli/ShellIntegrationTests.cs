@@ -117,7 +117,7 @@ public sealed class ShellIntegrationTests : IDisposable
     }
 
     private async Task SaveOutputAsync(string file, params string[] args) =>
-        await File.WriteAllTextAsync(_folder.File(file), (await TestCli.RunUnifiedAsync(args)).Output);
+        await File.WriteAllTextAsync(_folder.File(file), (await TestCli.RunAsync(args)).Output);
 
     /// <summary>Runs a program in a directory that contains only seed.conf, and returns the trimmed lines of its output.</summary>
     private async Task<string[]> RunAsync(string program, string[] arguments)

@@ -106,21 +106,17 @@ public sealed class CompositionRootTests : DataFolderTestBase
     }
 
     [Fact]
-    public async Task Invite_link_uses_the_port_of_the_running_seed_unless_a_setting_overrides_it()
+    public async Task Invite_link_uses_the_port_of_the_running_seed()
     {
-        string[] invite = ["web", "invite", "ann", "--data", Folder.Path];
         Folder.CreateSubdirectory(Folder.SeedDirectory);
-        using var seedLock = SeedLock.TryAcquire(Folder, out _);
-        await using (var seed = await StartAsync(TestSeed.IgnoreEvents))
-        {
-            var port = (await GetWebAddressAsync()).Port;
-            Assert.StartsWith($"http://localhost:{port}/signin?k=", (await TestCli.RunSeedAsync(invite)).Output, StringComparison.Ordinal);
-            var overridden = await TestCli.RunSeedAsync(invite, environment: new() { ["MONITOR_SEED_WEB_PORT"] = "4080" });
-            Assert.StartsWith("http://localhost:4080/signin?k=", overridden.Output, StringComparison.Ordinal);
-            await seed.StopAsync();
-        }
+        using var seedLock = SeedLock.TryAcquire(Folder, out _)!;
+        await using var seed = await StartAsync(TestSeed.IgnoreEvents with { OnListening = seedLock.WriteAddress });
+        var port = (await GetWebAddressAsync()).Port;
 
-        Assert.StartsWith("http://localhost:4080/signin?k=", (await TestCli.RunSeedAsync(invite)).Output, StringComparison.Ordinal);
+        var (_, link, _) = await TestCli.RunAsync(["user", "invite", "ann", "--data", Folder.Path]);
+
+        Assert.StartsWith($"http://localhost:{port}/signin?k=", link, StringComparison.Ordinal);
+        await seed.StopAsync();
     }
 
     [Fact]

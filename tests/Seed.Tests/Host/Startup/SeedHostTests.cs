@@ -305,7 +305,7 @@ public sealed class SeedHostTests : DataFolderTestBase
             page=$(sqlite3 journal.db "SELECT pageno - 1 FROM dbstat WHERE name = 'journal' AND pagetype = 'leaf' LIMIT 1 OFFSET 1")
             dd if=/dev/zero of=journal.db bs=4096 seek="$page" count=1 conv=notrunc status=none
             """);
-        Assert.Equal(1, (await TestCli.RunSeedAsync(["check", "--data", Folder.Path])).Code);
+        Assert.Equal(1, (await TestCli.RunAsync(["db", "verify", "--data", Folder.Path])).Code);
 
         var blocks = MarkdownDocument.Load("docs/reference/backups.md").GetCodeBlocks("sh");
         await RunShellAsync(blocks.Single(block => block.Contains(".recover", StringComparison.Ordinal)));

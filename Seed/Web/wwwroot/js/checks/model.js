@@ -172,7 +172,7 @@ export function createIdleCheck({ name, body }, isEnabled) {
 }
 
 /**
- * Derives a name from a URL or HOST:PORT, as `Seed checks add` does.
+ * Derives a name from a URL or HOST:PORT, as `clustermonitor check add` does.
  * @param {string} target
  */
 export function suggestName(target) {

@@ -40,8 +40,8 @@ export function openFleetTokensDialog() {
     const options = { names: readFields(names).names, fleet: true, ephemeral: ephemeral.querySelector(':checked') !== null };
     const poolName = options.ephemeral ? readFields(pool).pool : undefined;
     const { command, install_command: installCommand, loopback } = await post('join-tokens', { ...options, pool: poolName });
-    // The format is "NodeAgent join HOST:PORT --token TOKEN".
-    const [, , address, , token] = (loopback?.command ?? command).split(' ');
+    // The format is "clustermonitor agent join HOST:PORT --token TOKEN".
+    const [, , , address, , token] = (loopback?.command ?? command).split(' ');
     output.replaceChildren(
       h('p', {}, h('b', {}, `Token for ${options.ephemeral ? 'ephemeral' : 'permanent'} nodes named ${options.names ?? '*'}`)),
       h('p', {}, 'Add this to /etc/clustermonitor/agent.conf in the image. The token is shown only once.'),

@@ -1,7 +1,7 @@
 using ClusterMonitor.Tui.Commands.Access;
 using ClusterMonitor.Tui.Commands.Entries;
 
-namespace ClusterMonitor.Tui.Commands.Unified;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>
 /// The <c>clustermonitor</c> commands that send requests to a running seed. They connect with
@@ -17,15 +17,16 @@ internal static class ClientCommands
     }
 
     /// <summary>Creates a runner whose root has <c>--seed</c>, which only the commands that are added later can inherit.</summary>
-    public static ProgramRunner CreateRunner(ProgramContext context)
+    /// <inheritdoc cref="CliProgram.CreateRunner" path="/param"/>
+    public static ProgramRunner CreateRunner(ProgramContext context, params string[] defaultCommand)
     {
-        var runner = UnifiedCli.CreateRunner(context);
+        var runner = CliProgram.CreateRunner(context, defaultCommand);
         DashboardCommand.ConfigureRoot(runner.Root);
         return runner;
     }
 
     /// <param name="seedHost">The receiver features of the seed program, or null if this program does not contain them.</param>
-    public static void AddTo(ProgramCommand root, ISeedHostReceivers? seedHost = null)
+    public static void AddTo(ProgramCommand root, ISeedHostReceivers? seedHost = null, IStoppedSeed? stoppedSeed = null)
     {
         LoginCommand.AddTo(root);
 
@@ -34,10 +35,10 @@ internal static class ClientCommands
         FrameCommand.AddTo(dashboard);
 
         var node = root.GetOrAddGroup("node");
-        StatusCommand.AddTo(node, "list");
+        StatusCommand.AddTo(node);
         NodeShowCommand.AddTo(node);
         EntryCommands.AddTo(root, seedHost);
-        AccessCommands.AddTo(root);
+        AccessCommands.AddTo(root, new AccessClient(stoppedSeed));
         ChangesCommand.AddTo(node);
         DiskUsageCommand.AddTo(node);
         MeshCommand.AddTo(node);
@@ -52,11 +53,11 @@ internal static class ClientCommands
         WallCommands.AddTo(root.GetOrAddGroup("wall"));
 
         var alert = root.GetOrAddGroup("alert");
-        AlertsCommand.AddTo(alert, "list");
+        AlertsCommand.AddTo(alert);
         AckCommand.AddTo(alert);
         MuteCommand.AddTo(alert);
 
-        EventsCommand.AddTo(root.GetOrAddGroup("event"), "list");
+        EventsCommand.AddTo(root.GetOrAddGroup("event"));
         LogSearchCommand.AddTo(root.GetOrAddGroup("log"));
         ApplicationCommand.AddTo(root);
         ProcessListCommand.AddTo(root.GetOrAddGroup("process"));

@@ -1,40 +1,18 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Alerting.Alerts;
-using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.Storage;
-using ClusterMonitor.Tui.Commands.Entries;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
-/// <summary>
-/// Implements <c>Seed rules check</c>, which validates a rules file, and <c>Seed rules test</c>, which shows when a rule would have fired.
-/// </summary>
-internal static class RulesCommand
+/// <summary>Implements <c>rule validate</c>, which does not require a running seed.</summary>
+internal static class ValidateRulesCommand
 {
-    public static void AddTo(ProgramCommand root)
+    public static void AddTo(ProgramCommand rule)
     {
-        var rules = root.AddCommand("rules", "Manage alert rules");
-        AddValidateCommand(rules, "check");
-
-        var test = rules.AddCommand("test", "Show when a rule would have fired, based on stored history (requires a running seed)");
-        var rule = new Argument<string>("RULE") { Description = "Name of the rule" };
-        var since = RuleBacktestRunner.CreateSinceOption();
-        var fileOption = new Option<string?>("--file")
-        {
-            HelpName = "FILE",
-            Description = "Path to the rules file [default: the seed's rules file]",
-        };
-        test.Add(rule, since, fileOption);
-        test.SetHandler(run =>
-            TestAsync(run, run.Arguments.GetValue(rule)!, run.Arguments.GetValue(since)!, run.Arguments.GetValue(fileOption)));
-    }
-
-    public static void AddValidateCommand(ProgramCommand parent, string commandName, SeedLookup? lookup = null)
-    {
-        var command = parent.AddCommand(commandName, "Validate a rules file and the stored alert settings", lookup);
+        var command = rule.AddCommand("validate", "Validate a rules file and the stored alert settings", SeedLookup.Local);
         var file = new Argument<string>("FILE")
         {
             Description = "Path to the rules file [default: the seed's rules file]",
@@ -98,16 +76,7 @@ internal static class RulesCommand
         }
     }
 
-    private static bool IsSeedRunning(DataFolder folder)
-    {
-        if (SeedLock.ReadAddress(folder) is null)
-        {
-            return false;
-        }
-
-        using var seedLock = SeedLock.TryAcquire(folder, out _);
-        return seedLock is null;
-    }
+    private static bool IsSeedRunning(DataFolder folder) => SeedLock.ReadAddress(folder) is not null && SeedLock.IsHeld(folder);
 
     private static RuleSet LoadRules(CommandInvocation run, string? path, out string resolvedPath)
     {
@@ -117,17 +86,5 @@ internal static class RulesCommand
         var file = new RulesFile(resolvedPath, environment, new ChannelDependencies(run.Context.Time, environment), run.ReadStoredConfig());
         using var rootAccess = ServiceAccountScope.AccessAsRoot(resolvedPath);
         return path is null ? file.ReadOrDefault() : file.Read();
-    }
-
-    private static async Task<int> TestAsync(CommandInvocation run, string name, string since, string? path)
-    {
-        var rules = LoadRules(run, path, out var resolvedPath);
-        var rule = rules.Find(name)
-            ?? throw new UserError(
-                $"rule {name} not found in {resolvedPath}{SpellingSuggester.FormatHint(name, rules.Rules.Select(r => r.Name))}");
-        await using var link = run.OpenLink();
-        var query = new ReplayQuery { Name = name, Rule = rule.Definition };
-        return await RuleBacktestRunner.RunAsync(run, link, query, since, rule.Condition is StateCondition { AppliesToChecks: true })
-            .ConfigureAwait(false);
     }
 }

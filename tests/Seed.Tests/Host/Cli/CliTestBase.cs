@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Tests.Host.Cli;
 
 /// <summary>Base class for tests that run <c>clustermonitor</c> commands in process against a running seed.</summary>
-public abstract class UnifiedCliTestBase : DataFolderTestBase, IAsyncLifetime
+public abstract class CliTestBase : DataFolderTestBase, IAsyncLifetime
 {
     private SeedLock? _lock;
     private Task? _stopTask;
@@ -39,13 +39,20 @@ public abstract class UnifiedCliTestBase : DataFolderTestBase, IAsyncLifetime
 
     protected Task StopSeedAsync() => _stopTask ??= Host.StopAsync();
 
+    /// <summary>Stops the seed and releases its lock, as the exit of its process does.</summary>
+    protected async Task ReleaseDataDirectoryAsync()
+    {
+        await StopSeedAsync();
+        _lock?.Dispose();
+    }
+
     private protected virtual SeedOptions ConfigureSeed(SeedOptions options) => options;
 
     private protected Task<(int Code, string Output, string Error)> RunAsync(params string[] args) => RunAsync(args, terminalInput: null);
 
     /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
     private protected Task<(int Code, string Output, string Error)> RunAsync(string[] args, Queue<string>? terminalInput) =>
-        TestCli.RunUnifiedAsync(args, terminalInput, new() { ["MONITOR_DATA"] = Folder.Path });
+        TestCli.RunAsync(args, terminalInput, new() { ["MONITOR_DATA"] = Folder.Path });
 
     /// <summary>Runs a command that must succeed and returns its standard output.</summary>
     private protected async Task<string> RunSuccessfullyAsync(params string[] args)

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Hosting.Manual;
 
 /// <summary>The examples in the help and the man page of <c>clustermonitor</c>.</summary>
-internal static class UnifiedExamples
+internal static class CliExamples
 {
     /// <summary>Gets the examples that the root help shows.</summary>
     public static IReadOnlyList<CommandExample> FirstSteps { get; } =
@@ -44,5 +44,5 @@ internal static class UnifiedExamples
         Create("completion bash", "Print the completion script for bash"),
     ];
 
-    private static CommandExample Create(string arguments, string description) => new($"{UnifiedCli.Name} {arguments}", description);
+    private static CommandExample Create(string arguments, string description) => new($"{CliProgram.Name} {arguments}", description);
 }

@@ -4,43 +4,20 @@ using ClusterMonitor.Seed.Alerting.Outbound;
 using ClusterMonitor.Seed.Alerting.Outputs;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
-using ClusterMonitor.Tui.Commands.Access;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
-/// <summary>Implements <c>Seed output</c>, which lists and tests outputs. The commands do not require a running seed.</summary>
-internal static class OutputCommand
+/// <summary>Implements <c>output test</c>, which does not require a running seed.</summary>
+internal static class TestOutputCommand
 {
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
 
-    public static void AddTo(ProgramCommand root)
-    {
-        var output = root.AddCommand("output", "Manage outputs that export samples, state changes and alerts");
-        output.AddCommand("list", "List outputs and their status").SetHandler(ListAsync);
-        AddTestCommand(output);
-    }
-
-    public static void AddTestCommand(ProgramCommand output)
+    public static void AddTo(ProgramCommand output)
     {
         var test = output.AddCommand("test", "Test the connection to an output from this host");
         var name = new Argument<string>("OUTPUT") { Description = "Output name, as shown by `clustermonitor output list`" };
         test.Command.Add(name);
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
-    }
-
-    private static async Task<int> ListAsync(CommandInvocation run)
-    {
-        var snapshot = run.ReadConfig();
-        var outputs = GetOutputs(run, snapshot);
-        var settings = JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings);
-        var list = new OutputListReader(run.GetDataFolder(), settings, CreateDependencies(run)).Read(outputs, snapshot);
-        foreach (var output in list.Items.Select(OutputStatusDto.From))
-        {
-            string?[] fields = [output.Name, output.Destination, StatusListCommands.FormatStatus(output)];
-            await run.PrintAsync(string.Join("  ", fields.OfType<string>())).ConfigureAwait(false);
-        }
-
-        return ExitCodes.Success;
     }
 
     private static async Task<int> TestAsync(CommandInvocation run, string name)
