@@ -25,7 +25,7 @@ public sealed class KumaImportBrowserTests : WebUiTestBase
         await WaitForTextAsync("dialog", "cut.db: cannot read the database");
 
         await input.UploadFileAsync(Path.Combine(Fleet.Folder, "kuma.db"), Path.Combine(Fleet.Folder, "kuma.db-wal"));
-        await WaitForTextAsync(".import-report", "checks/orders will be created");
+        await WaitForTextAsync(".import-report", "1 equivalent, 0 with differences");
         await ClickAsync("dialog .primary");
         await WaitForTextAsync("body", "Import complete: orders created.");
     }
