@@ -74,9 +74,8 @@ public sealed class TlsTests : IDisposable
             TimeSpan.FromMinutes(5));
         Assert.Null(result.Warning);
 
-        result = await ProbeAsync(server, t => t.MinDaysValid = 31).AssertPassedAsync();
-        Assert.Equal(
-            $"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (threshold: 31 days)", result.Warning.Text);
+        var warning = $"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (threshold: 31 days)";
+        Assert.Equal(warning, (await ProbeAsync(server, t => t.MinDaysValid = 31).AssertPassedAsync(warning)).Warning.Text);
     }
 
     [Theory]
@@ -186,9 +185,10 @@ public sealed class TlsTests : IDisposable
     {
         await using var server = CreateServer(CreateCertificate(150));
         Assert.Null((await ProbeAsync(server, t => t.MinDaysValid = 99).AssertPassedAsync()).Warning);
-        Assert.Equal(
-            $"CA certificate \"test CA\" expires in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd} (threshold: 120 days)",
-            (await ProbeAsync(server, t => t.MinDaysValid = 120).AssertPassedAsync()).Warning.Text);
+
+        var warning = $"CA certificate \"test CA\" expires in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd} "
+            + "(threshold: 120 days)";
+        Assert.Equal(warning, (await ProbeAsync(server, t => t.MinDaysValid = 120).AssertPassedAsync(warning)).Warning.Text);
     }
 
     [Fact]
