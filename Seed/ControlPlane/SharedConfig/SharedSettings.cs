@@ -81,10 +81,6 @@ internal sealed class SharedSettings
     public AppliedRetention GetAppliedRetention(SettingDefinition definition) =>
         _appliedRetention.GetValueOrDefault(definition.Key) ?? new AppliedRetention(0);
 
-    /// <summary>Returns true if the file of any seed sets <c>web.address</c> to this URL.</summary>
-    public bool IsConfiguredAddress(string url) => _definitions[(SharedKinds.Settings, SettingDefinition.WebAddress.Name)]
-        .Any(file => file.Value is HoconScalar address && address.Text.TrimEnd('/') == url.TrimEnd('/'));
-
     /// <summary>Returns the effective value from the seeds' config files, or null if no file sets the key.</summary>
     public FileValue? FindFileValue(SettingDefinition definition) => _fileValues.GetValueOrDefault(definition);
 

@@ -6,6 +6,7 @@ using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Seed.Host.Startup;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Tui.Commands;
 
 namespace ClusterMonitor.Seed.Tests.Clustering;
@@ -100,8 +101,13 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
         }
     }
 
-    private protected async Task<string> CreateJoinTokenAsync(SeedHost first, string role) =>
-        (await RunAsync("a", "join-token", "create", "--role", role, "--seed", first.Address.ToString())).Trim().Split(' ')[^1];
+    private protected async Task<string> CreateJoinTokenAsync(SeedHost first, string role)
+    {
+        // The join command contains the port that `seed run` records, and these seeds are started without it.
+        using var seedLock = SeedLock.TryAcquire(GetDataFolder("a"), out _)!;
+        seedLock.WriteAddress(first.Address);
+        return (await RunAsync("a", "join-token", "create", "--role", role)).Trim().Split(' ')[^1];
+    }
 
     private protected async Task JoinAsync(string name, SeedHost first)
     {
