@@ -34,7 +34,7 @@ public sealed class CheckTests
         await WaitForAsync("the added check is up", s => s.State == "up", "again");
         Assert.Equal(4, (await network.QueryAsync(Programs.Seed, "check", "test", "shop")).Split(" OK ").Length);
 
-        await File.WriteAllTextAsync(checks, CheckConfig);
+        await network.QueryAsync(Programs.Seed, "check", "remove", "again");
         await network.BlockRouteAsync(2, targetHost: ShopHost);
         var partialFailure = await WaitForAsync(
             "one location fails", s => s.LocationResults.GetValueOrDefault("machine2") == "bad");
