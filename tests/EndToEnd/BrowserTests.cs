@@ -76,7 +76,7 @@ public sealed class BrowserTests : WebUiTestBase
         await ClickAsync("#compare");
         await WaitForExpressionAsync("document.querySelectorAll('.chart:first-child .legend output').length === 2");
         await VerifyPageAsync();
-        await NavigateAsync("compare?node=b");
+        await NavigateAsync("explorer?node=b");
         await WaitForExpressionAsync("document.querySelectorAll('.chart:first-child .legend output').length === 1");
 
         if (role != "viewer")

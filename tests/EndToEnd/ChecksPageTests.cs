@@ -11,7 +11,7 @@ public sealed class ChecksPageTests : WebUiTestBase
         await SignInAsync("operator");
 
         // The check from checks.conf is read-only.
-        await NavigateAsync("services?name=shop");
+        await NavigateAsync("checks?name=shop");
         await WaitForTextAsync("#locations", "connection refused");
         await WaitForTextAsync("#configuration", "checks.conf:1");
         await WaitForTextAsync("#outages", "Ongoing");
