@@ -90,7 +90,7 @@ internal sealed class RequestPipeline : ReceiveActor
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
     /// <summary>Sets the command's <c>user</c> field, if present, to the authenticated caller's name.</summary>
-    private static (IMessage Request, string Remark) ApplyCallerName(IMessage request, Caller caller)
+    internal static (IMessage Request, string Remark) ApplyCallerName(IMessage request, Caller caller)
     {
         // The user of an audit query is a filter.
         if (request is AuditQuery || request.Descriptor.FindFieldByName("user")?.Accessor is not { } user)

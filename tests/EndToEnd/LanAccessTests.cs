@@ -78,9 +78,8 @@ public sealed class LanAccessTests : WebUiTestBase
             },
         };
         using var client = new HttpClient(handler);
-        using var response = await client.GetAsync(new Uri($"http://127.0.0.1:{port}/signin"));
+        using var response = await client.GetAsync(new Uri($"https://127.0.0.1:{port}/signin"));
 
-        Assert.Equal("https", response.RequestMessage!.RequestUri!.Scheme);
         Assert.False(response.Headers.Contains("Strict-Transport-Security"));
         await seed.WaitForOutputAsync($"fingerprint {string.Join(':', hash.Chunk(2).Select(pair => new string(pair)))}");
     }

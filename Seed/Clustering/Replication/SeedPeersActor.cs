@@ -267,6 +267,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         {
             Name = _self.Name,
             Address = _self.Address,
+            Version = _self.Version,
             Incarnation = _self.Incarnation,
             StartedMs = SeedLeadership.GetRankMs(_self.StartedAtMs, _dependencies.Leadership.Outage),
             SharesDatabase = _dependencies.SharesDatabase,
@@ -342,15 +343,15 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Returns false if the peer is known to be too old. A hello has no version, so a new peer is accepted until it has sent its status.
-    /// Waiting for the status would leave a busy peer out of the election.
+    /// Returns false if the peer is known to be too old. A peer whose hello has no version is accepted until it has sent its status,
+    /// because waiting for the status would leave a busy peer out of the election.
     /// </summary>
     private bool CheckVersion(SeedHello hello)
     {
-        if (hello.Config is null)
+        // Seeds without a configuration store do not know the status request.
+        if (hello.Version.Length > 0 || hello.Config is null)
         {
-            // Seeds without a configuration store do not know the status request.
-            _peerVersions[hello.Name] = (hello.Incarnation, "");
+            _peerVersions[hello.Name] = (hello.Incarnation, hello.Version);
         }
 
         if (!_peerVersions.TryGetValue(hello.Name, out var known) || known.Incarnation != hello.Incarnation)

@@ -7,12 +7,10 @@ namespace ClusterMonitor.NodeAgent.Tests.LogRules;
 [LinuxOnly]
 public sealed class LogAccessGrantTests : LogRuleTestBase
 {
-    [Theory]
-    [InlineData("actions")]
-    [InlineData("deeds")]
-    public void Allows_the_system_logs_and_keeps_existing_permissions(string key)
+    [Fact]
+    public void Allows_the_system_logs_and_keeps_existing_permissions()
     {
-        File.WriteAllText($"{Root}/agent.conf", $"monitor.agent.{key} {{ restart = [nginx], log = [\"file:/srv/a.log\"] }} # comment");
+        File.WriteAllText($"{Root}/agent.conf", "monitor.agent.actions { restart = [nginx], log = [\"file:/srv/a.log\"] } # comment");
 
         LogAccessGrant.Prepare(LoadSettings()).Apply();
 

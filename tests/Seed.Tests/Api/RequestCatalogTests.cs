@@ -26,4 +26,24 @@ public sealed class RequestCatalogTests
         Assert.NotNull(definition.GetDenialReason(
             new Caller("ann", Role.Viewer, "token") { Permissions = Permission.None },
             (Google.Protobuf.IMessage)Activator.CreateInstance(definition.Type)!)));
+
+    [Fact]
+    public void Every_command_is_attributed_to_its_authenticated_caller()
+    {
+        var commands = RequestCatalog.All.Select(definition => definition.Type)
+            .Where(type => type != typeof(AuditQuery) && type.GetProperty(nameof(AckAlert.User)) is not null)
+            .ToList();
+
+        Assert.Contains(typeof(AckAlert), commands);
+        Assert.All(commands, type =>
+        {
+            var user = type.GetProperty(nameof(AckAlert.User))!;
+            var command = (Google.Protobuf.IMessage)Activator.CreateInstance(type)!;
+            user.SetValue(command, "bob");
+
+            var (attributed, _) = RequestPipeline.ApplyCallerName(command, new Caller("ann", Role.Operator, "token"));
+
+            Assert.StartsWith("ann", (string)user.GetValue(attributed)!, StringComparison.Ordinal);
+        });
+    }
 }

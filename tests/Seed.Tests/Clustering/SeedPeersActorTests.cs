@@ -99,8 +99,7 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
             Timeout);
         Assert.Equal(SeedState.Incompatible, (await peers.Ask<SeedList>(new SeedListQuery(), Timeout)).Seeds[1].State);
 
-        peers.Tell(new SeedHello(CreateHello(system)) { Incarnation = 2 }, peer);
-        peers.Tell(new SeedStatusResponse { Version = "0.6.0" }, peer);
+        peers.Tell(new SeedHello(CreateHello(system)) { Incarnation = 2, Version = "0.7.0" }, peer);
 
         await peer.FishForMessageAsync(message => message is PeerConnected, Timeout);
         await peer.AwaitAssertAsync(() => Assert.DoesNotContain("version", _problems.GetWarning(), StringComparison.Ordinal), Timeout);

@@ -12,6 +12,8 @@ public sealed class ChannelCatalogTests : ConfigTestBase
 
     private static readonly string[] CommonKeys = ["type", "timeout", "enabled", "restricted", "quiet", "zone", "report"];
 
+    private readonly ChannelDependencies _dependencies = NotificationTestData.CreateDependencies(("SECRET", "123:abc"));
+
     public static TheoryData<string> Types => [.. ChannelCatalog.Types.Keys];
 
     [Theory]
@@ -69,7 +71,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
             new AlertInfo(NotificationTestData.CreateAlert($"a{i}", text: Quantity.Format(value, "s"))) { Value = value, Unit = "s" });
 
         var delivery = await Read(type, destination).ByName["test"].TrySendToFirstAsync(
-            NotificationTestData.Create(alerts: [.. alerts]), NotificationTestData.CreateDependencies(("SECRET", "123:abc")));
+            NotificationTestData.Create(alerts: [.. alerts]), _dependencies);
 
         Assert.Equal((DeliveryOutcome.Delivered, ""), (delivery.Outcome, delivery.Reason));
     }
@@ -92,7 +94,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
         var required = ChannelCatalog.Types[type].Fields.Where(field => !field.IsOptional && field.Key != omit)
             .Select(field => $"{field.Key} = {System.Text.Json.JsonSerializer.Serialize(GetExample(type, field))}");
         var text = $"test {{ type = {type}\n{string.Join('\n', required)}\n{extra} }}";
-        return ReceiverSet.Read(HoconReader.Read(text, "test"), NotificationTestData.CreateDependencies());
+        return ReceiverSet.Read(HoconReader.Read(text, "test"), _dependencies);
     }
 
     private string GetExample(string type, FieldDefinition field) => (type, field.Key) switch
