@@ -41,7 +41,10 @@ public sealed class AlertsPageTests : WebUiTestBase
         foreach (var name in (string[])["pager", "chat"])
         {
             await SendAsync("PUT", $"config/receivers/{name}", $$"""{"type": "webhook", "url": "{{server.Url}}"}""");
-            await SendAsync("PUT", $"config/routes/{name}", $$"""{"match": {"node": "db-*"}, "receivers": "{{name}}", "continue": true}""");
+            await SendAsync(
+                "PUT",
+                $"config/routes/{name}",
+                $$"""{"match": {"node": "db-*"}, "receivers": "{{name}}", "continue": true, "add-catch-all": false}""");
         }
 
         await SendAsync("PUT", "config/checks/db-1", """{"tcp": "127.0.0.1:1", "every": "1s"}""");
