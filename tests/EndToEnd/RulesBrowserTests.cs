@@ -13,6 +13,8 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForExpressionAsync("document.activeElement.name === '$overrides.0.$threshold'");
         await Page.Keyboard.TypeAsync("95");
         await WaitForExpressionAsync("document.querySelector('.override [name$=clear]').placeholder === '92%'");
+        await Page.ClickAsync("#save");
+        await WaitForTextAsync("#warnings", "no node matches");
         await SaveRuleAsync();
         Assert.Equal("""{"overrides":{"db-1.example":{"above":"95%"}}}""", await GetRuleAsync("filesystem-nearly-full"));
         await WaitForTextAsync("tbody", "Default Modified");
