@@ -168,7 +168,13 @@ internal static class CompletionScriptGenerator
 
             # Succeeds if the given command is being typed. Further arguments are a comparison for the number of typed arguments.
             function {{Function}}
-                set -l parsed ({{Function}}_parse)
+                # One completion evaluates hundreds of conditions, so the line is parsed only when it has changed.
+                set -l line (commandline -opc)
+                if test "$line" != "${{Function}}_line"
+                    set -g {{Function}}_line "$line"
+                    set -g {{Function}}_parsed ({{Function}}_parse)
+                end
+                set -l parsed ${{Function}}_parsed
                 test "$parsed[1]" = "$argv[1]"; or return
                 test (count $argv) = 1; or test $parsed[2] $argv[2..3]
             end

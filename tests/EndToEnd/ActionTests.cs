@@ -151,7 +151,7 @@ public sealed class ActionTests : WebUiTestBase
         Assert.Contains("active (running)", (await RunActionAsync("start", "crashes")).Error);
 
         await machine.StartServiceAsync("talks", "ExecStart=sh -c 'echo Größe; echo other; touch /tmp/more; exec tail -f /tmp/more'");
-        var log = StartAction("log", "talks", "--follow", "--with", "GRÖ");
+        var log = StartAction("log", "talks", "--follow", "--grep", "GRÖ");
         await log.WaitForOutputAsync("Größe");
         await machine.RunAsync("printf 'other\\nnoch größer\\n' >>/tmp/more");
         await log.WaitForOutputAsync("noch größer");

@@ -133,9 +133,9 @@ public sealed class AccountTests : WebTestKit
     [InlineData("GET", "config/checks?fromat=hocon", "", BadRequest, "did you mean format?")]
     [InlineData("DELETE", "nodes/web-1?dryrun", "", BadRequest, "unknown query parameter")]
     [InlineData("POST", "config/checks", "{}", MethodNotAllowed, "use PUT or DELETE")]
-    [InlineData("GET", "me?_=1", "", OK, "\"scope\":null")]
-    [InlineData("POST", "alerts/a1/acknowledge?_=1", """{"other":1}""", OK, "done")]
-    public async Task Only_released_routes_ignore_unknown_input(string method, string path, string body, HttpStatusCode status, string text)
+    [InlineData("GET", "me?_=1", "", BadRequest, "unknown query parameter")]
+    [InlineData("POST", "alerts/a1/acknowledge", """{"other":1}""", BadRequest, "\"field\":\"other\"")]
+    public async Task Routes_reject_unknown_input(string method, string path, string body, HttpStatusCode status, string text)
     {
         SignIn(Role.Admin);
         using var request = new HttpRequestMessage(

@@ -248,6 +248,7 @@ public sealed class WebServerTests : WebTestKit
     public async Task The_501st_WebSocket_evicts_the_least_recently_active_connection()
     {
         var (sockets, secret) = (new List<ClientWebSocket>(), CreateToken(isOperator: false));
+        var receives = new List<Task<WebSocketReceiveResult>>();
         try
         {
             for (var i = 0; i <= 500; i++)
@@ -259,13 +260,21 @@ public sealed class WebServerTests : WebTestKit
                 {
                     // Activity on the first connection makes the second one the least recently active.
                     await RequestFrameAsync(sockets[0], "time");
+                    receives.AddRange(sockets.Select(ReceiveAsync));
+                }
+                else if (i > 1)
+                {
+                    receives.Add(ReceiveAsync(sockets[i]));
                 }
             }
 
-            var response = await sockets[1].ReceiveAsync(new byte[9], CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
+            var response = await receives[1].WaitAsync(TimeSpan.FromMinutes(1));
             Assert.Equal((WebSocketMessageType.Close, 1013), (response.MessageType, (int)sockets[1].CloseStatus!));
-            await RequestFrameAsync(sockets[0], "time");
-            await RequestFrameAsync(sockets[500], "time");
+            foreach (var i in (int[])[0, 500])
+            {
+                await sockets[i].SendAsync("time"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
+                Assert.Equal(WebSocketMessageType.Binary, (await receives[i].WaitAsync(TimeSpan.FromMinutes(1))).MessageType);
+            }
         }
         finally
         {
@@ -274,6 +283,10 @@ public sealed class WebServerTests : WebTestKit
                 p.Dispose();
             }
         }
+
+        // A socket answers pings only while it is reading, and the server closes one that does not answer.
+        static Task<WebSocketReceiveResult> ReceiveAsync(ClientWebSocket socket) =>
+            socket.ReceiveAsync(new ArraySegment<byte>(new byte[9]), CancellationToken.None);
     }
 
     [Fact]
