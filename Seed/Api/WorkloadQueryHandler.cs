@@ -221,6 +221,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
 
         // Clone the response because an in-process sender still owns the original.
         var list = received.Clone();
+        list.Total = Math.Max(list.Total, list.Workloads.Count); // A source that never truncates its list omits the total.
         foreach (var workload in list.Workloads)
         {
             workload.Node = GetNodeName(node);

@@ -2,27 +2,29 @@ namespace ClusterMonitor.EndToEnd;
 
 public sealed class FullDiskRestartTests
 {
-    // Runs in its own mount namespace. The arguments are the seed's command line, and the working directory is not on the small disk.
+    // Runs in its own mount namespace. The arguments are a port and the seed's command line.
+    // The working directory is not on the small disk.
     private const string Script = """
         set -e
+        port=$1; shift
         export MONITOR_SEED_WEB_PORT=0
         mkdir disk && mount -t tmpfs -o size=8m tmpfs disk
         fill() { cat /dev/zero >> disk/filler 2> /dev/null || true; }
         await() { until grep -qs "$1" "$2"; do kill -0 $seed; sleep 0.1; done; }
 
-        "$@" --headless --no-agent 2> first.log & seed=$!
+        "$@" --port "$port" --headless --no-agent 2> first.log & seed=$!
         await Listening first.log
-        "$@" web token ann > /dev/null
+        "$@" token create ann > /dev/null
         kill $seed; wait $seed
         cp rules.conf disk/data/
 
         # SQLite deletes these files when the last connection closes.
         rm -f disk/data/seed/journal.db-wal disk/data/seed/journal.db-shm
         fill
-        "$@" --headless --no-agent & seed=$!
+        "$@" --port "$port" --headless --no-agent & seed=$!
         await seed-disk notifications
         fill
-        "$@" web revoke ann
+        "$@" token revoke ann
         kill $seed; wait $seed
         """;
 
@@ -41,13 +43,12 @@ public sealed class FullDiskRestartTests
             .. Programs.GetCommand(Programs.Seed),
             "--data",
             Path.Combine(fleet.Folder, "disk/data"),
-            "--port",
-            $"{fleet.Port}",
         ];
 
-        var result = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
+        var result = await RunningProgram.RunAsync(
+            "unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", $"{fleet.Port}", .. seed]);
 
-        Assert.Contains("Revoked access for ann", result.GetOutputOrThrow(), StringComparison.Ordinal);
+        Assert.Contains("Revoked token ann", result.GetOutputOrThrow(), StringComparison.Ordinal);
         Assert.Contains("the database disk is full", result.Error, StringComparison.Ordinal);
     }
 }

@@ -127,7 +127,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
             var dashboard = Seed.StartPeer(Seed.Folder.DashboardCertificate, PeerRoles.Dashboard);
             var welcome = await dashboard
                 .ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards))
-                .Ask<DashboardWelcome>(new DashboardHello { User = "me" }, Timeout);
+                .Ask<DashboardWelcome>(new DashboardHello { User = "me", Version = ProgramContext.Version }, Timeout);
             Assert.Equal("me", welcome.Seed.Name);
 
             var readCounts = await Task.WhenAll(reads).WaitAsync(Timeout);
