@@ -331,6 +331,14 @@ internal abstract class WriteBehindActor<TState>(
         Receive<SnapshotWritten>(_ =>
         {
             _isRequiredSnapshotPending = false;
+
+            // A write that was reported as failed can have been stored, in which case no event remains to clear the error.
+            if (HasWriter && JournalError is not null && _pendingEvents.IsEmpty)
+            {
+                _failureCount = 0;
+                ReportJournalStatus(null);
+            }
+
             SaveSnapshotIfDue();
         });
         Receive<JournalFailed>(failed => ReportJournalStatus(failed.Error));
