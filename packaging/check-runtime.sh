@@ -42,6 +42,6 @@ require_newest() {
 get_property() { dotnet msbuild "$root/Seed/Seed.csproj" -p:SelfContained=true "-getProperty:$1"; }
 
 native=$(get_property BundledNETCoreAppPackageVersion)
-bundled=$(get_property RuntimeFrameworkVersion)
-require_newest Microsoft.AspNetCore.App.Runtime.linux-x64 "${bundled:-$native}" 'raise MinBundledRuntime in Directory.Build.props'
+bundled=$(get_property BundledRuntime)
+require_newest Microsoft.AspNetCore.App.Runtime.linux-x64 "$bundled" 'raise MinBundledRuntime in Directory.Build.props'
 require_newest Microsoft.NETCore.App.Runtime.NativeAOT.linux-x64 "$native" 'install the newest .NET SDK'
