@@ -64,7 +64,13 @@ internal sealed class DecompressingBodyStream : ReadFilterStream
     }
 
     /// <summary>Releases the native memory of the decoders. The source stays open.</summary>
-    protected override void Dispose(bool disposing) => _decompressors.ForEach(decompressor => decompressor.Dispose());
+    protected override void Dispose(bool disposing)
+    {
+        foreach (var decompressor in _decompressors)
+        {
+            decompressor.Dispose();
+        }
+    }
 
     private static Func<Stream, Stream>? FindDecompressor(string encoding, ICollection<string> encodings, bool isKumaCompatible)
     {

@@ -99,7 +99,11 @@ internal static class KumaDatabaseReader
         var columns = QueryTexts(connection, $"PRAGMA table_info('{table}')", column: 1);
         json.WriteStartObject(table);
         json.WriteStartArray("columns");
-        columns.ForEach(column => json.WriteStringValue(column));
+        foreach (var column in columns)
+        {
+            json.WriteStringValue(column);
+        }
+
         json.WriteEndArray();
 
         // The other settings include the key that signs sessions.

@@ -150,7 +150,10 @@ internal sealed class KumaUploadService(DataFolder folder, TimeProvider time, Ac
         _idleTimer?.Dispose();
         try
         {
-            Array.ForEach(Directory.GetFiles(folder.SeedDirectory, FilePattern), File.Delete);
+            foreach (var file in Directory.GetFiles(folder.SeedDirectory, FilePattern))
+            {
+                File.Delete(file);
+            }
         }
         catch (DirectoryNotFoundException)
         {
