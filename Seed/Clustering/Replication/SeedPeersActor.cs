@@ -21,7 +21,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly Dictionary<string, Peer> _activePeers = new(StringComparer.Ordinal);
     private readonly Dictionary<Address, string> _peerNamesByAddress = [];
     private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, (ulong Incarnation, string Version)> _peerVersions = new(StringComparer.Ordinal);
+    private readonly PeerVersions _peerVersions = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ConfigReplicator _replicator;
     private readonly AlertMessageChunker _chunker;
@@ -55,7 +55,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         Receive<SeedListQuery>(_ => SeedListBuilder
             .BuildAsync(GetSeedListRows(), dependencies.Config.Current, clock.GetUtcNow().ToUnixTimeMilliseconds()).PipeTo(Sender, Self));
         Receive<SeedStatusRequest>(_ => SendStatus());
-        ReceiveFromPeers<SeedStatusResponse>((peer, status) => _peerVersions[peer] = (_activePeers[peer].Incarnation, status.Version));
+        ReceiveFromPeers<SeedStatusResponse>((peer, status) => _peerVersions.Record(peer, _activePeers[peer].Incarnation, status.Version));
         Receive<QueryRefused>(_ => { }); // The peer is busy. Its next hello repeats the status request.
         Receive<Tick>(_ => OnTick());
         Receive<SeedHello>(HandleHello);
@@ -173,8 +173,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         ElectLeader();
         CompareChecks();
         var absent = OtherSeeds.Select(seed => seed.Name).Where(name => name.Length > 0 && !_activePeers.ContainsKey(name));
-        _unreachablePeers.Update(absent.Where(name => GetVersionRefusal(name) is null));
-        var refusals = OtherSeeds.Select(seed => GetVersionRefusal(seed.Name)).OfType<string>();
+        _unreachablePeers.Update(absent.Where(name => _peerVersions.GetRefusal(name) is null));
+        var refusals = OtherSeeds.Select(seed => _peerVersions.GetRefusal(seed.Name)).OfType<string>();
         _dependencies.Problems.SetAndLog(SeedProblemKind.General, OutdatedSeedsKey, SeedProblem.Summarize(refusals));
         var expired = _modeMismatchTimestamps.Where(p => _clock.GetElapsedTime(p.Value) > LeaderElection.LeaderTimeout).ToList();
         foreach (var (name, _) in expired)
@@ -238,7 +238,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         {
             var peer = _activePeers.GetValueOrDefault(seed.Name);
             var state = peer is not null ? SeedState.Up
-                : _modeMismatchTimestamps.ContainsKey(seed.Name) || GetVersionRefusal(seed.Name) is not null ? SeedState.Incompatible
+                : _modeMismatchTimestamps.ContainsKey(seed.Name) || _peerVersions.GetRefusal(seed.Name) is not null ? SeedState.Incompatible
                 : SeedState.Unreachable;
             rows.Add(new SeedListRow(seed.Name, seed.Addresses[^1].ToString(), seed.Name == leader, state, peer?.Actor));
         }
@@ -348,19 +348,13 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     /// </summary>
     private bool CheckVersion(SeedHello hello)
     {
-        // Seeds without a configuration store do not know the status request.
-        if (hello.Version.Length > 0 || hello.Config is null)
-        {
-            _peerVersions[hello.Name] = (hello.Incarnation, hello.Version);
-        }
-
-        if (!_peerVersions.TryGetValue(hello.Name, out var known) || known.Incarnation != hello.Incarnation)
+        if (!_peerVersions.TryRecord(hello))
         {
             Sender.Tell(new SeedStatusRequest(), Self);
             return true;
         }
 
-        if (GetVersionRefusal(hello.Name) is not { } refusal)
+        if (_peerVersions.GetRefusal(hello.Name) is not { } refusal)
         {
             return true;
         }
@@ -389,10 +383,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             Cluster.Get(Context.System).Leave(Sender.Path.Address);
         }
     }
-
-    /// <summary>Returns null unless the last known version of a seed is too old.</summary>
-    private string? GetVersionRefusal(string name) =>
-        _peerVersions.TryGetValue(name, out var known) ? MinimumVersion.Seed.GetRefusal(name, known.Version) : null;
 
     /// <summary>
     /// Handles a peer with a different database mode, which would cause duplicate notifications. The seed that holds the CA key takes
