@@ -108,7 +108,7 @@ compiler() {
 }
 
 # The size limits of the native programs for amd64.
-declare -A max_megabytes=([agent]=56 [tui]=66)
+declare -A max_megabytes=([agent]=56 [tui]=62)
 
 # publish ARCH: the programs that are wanted. Each processor has build folders of its own, so that both can be built at a time.
 publish() {
