@@ -228,7 +228,9 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         var entry = Add(new PlannedEntry(kind, name, source, origin));
         entry.NoteIf(
             name != preferred && service.Snapshot.Find(kind, name) is null,
-            $"added beside {preferred}, which differs from it; if that entry is obsolete, delete it");
+            request.Replace
+                ? $"added beside {preferred}, because several different entries share that name; delete the one that it replaces"
+                : $"added beside {preferred}, which differs from it; if that entry is obsolete, delete it");
         return entry;
     }
 
@@ -376,6 +378,8 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         _ownership.EnsureOwned(entry, body, stored);
         if (kind == RulesDocument.RulesKey)
         {
+            var previousQuery = (stored.Find(["query"]) as HoconScalar)?.Text;
+            entry.NoteIf(previousQuery != (body.Find(["query"]) as HoconScalar)?.Text, $"replaces the query {previousQuery}");
             return MergeRule(body, stored);
         }
 

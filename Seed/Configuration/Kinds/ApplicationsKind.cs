@@ -27,7 +27,7 @@ internal sealed class ApplicationsKind : IConfigKind
 
     public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path[0] switch
     {
-        UrlKey => HasSecretUrl(body),
+        UrlKey => body.Find(path) is HoconScalar url && CheckTarget.RedactUrl(url.Text) != url.Text,
         ConfigBody.EnabledKey => false,
         var key => !Fields.Any(setting => setting.Key == key && !setting.IsSecret),
     };
@@ -40,6 +40,7 @@ internal sealed class ApplicationsKind : IConfigKind
         }
 
         var target = Read(name, body);
+        KindHelpers.RejectMaskedUrl(body, UrlKey);
         if (snapshot.Find(Name, name) is null && snapshot.GetAll(Name).Count >= MaxTargets)
         {
             throw new ConfigError(QueryRefusal.Conflict, $"too many scrape targets (max {MaxTargets}); delete unused targets first");
@@ -59,7 +60,7 @@ internal sealed class ApplicationsKind : IConfigKind
     /// <summary>Returns the valid targets. The result is cached until an entry changes.</summary>
     public ScrapeTargetSet GetTargets(ConfigSnapshot snapshot) => Load(snapshot).Targets;
 
-    private static bool HasSecretUrl(HoconObject body) =>
+    private static bool HasCredentialsInUrl(HoconObject body) =>
         body.Find([UrlKey]) is HoconScalar url && CheckTarget.RedactCredentials(url.Text) != url.Text;
 
     private static ScrapeTarget Read(string name, HoconObject body)
@@ -78,7 +79,7 @@ internal sealed class ApplicationsKind : IConfigKind
             Name = name,
             Nodes = NodeSelector.Parse(terms),
             Settings = ConfigJson.Serialize(settings),
-            HasSecrets = application.User is not null || application.Token is not null || HasSecretUrl(body),
+            HasSecrets = application.User is not null || application.Token is not null || HasCredentialsInUrl(body),
             IsEnabled = block.GetBoolean(ConfigBody.EnabledKey, defaultValue: true),
             IsLoopback = application.Addresses[0].Url is { IsLoopback: true },
         };

@@ -48,6 +48,11 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
 
         body = AddDefaultScheme(body);
         var check = CheckReader.Read(name, body) ?? CheckReader.Read(name, body.WithoutEnabledKey())!;
+        if (CheckCatalog.Get(check.Task.Kind).Syntax == TargetSyntax.Url)
+        {
+            KindHelpers.RejectMaskedUrl(body, check.Task.Kind.ToName());
+        }
+
         if (check.Task.Kind == CheckKind.Command)
         {
             KindHelpers.RequireRunActions(caller, "command");

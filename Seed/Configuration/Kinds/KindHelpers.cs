@@ -14,6 +14,16 @@ internal static class KindHelpers
     /// </summary>
     public static HoconObject WithoutEnabledKey(this HoconObject body) => new([.. body.Fields.Where(f => f.Key != "enabled")], body.Origin);
 
+    /// <summary>Lists show a URL with masked query values, and saving that text would overwrite the actual values.</summary>
+    public static void RejectMaskedUrl(HoconObject body, string key)
+    {
+        if (body.Find([key]) is HoconScalar url && url.Text.Split('?', 2) is [_, var query]
+            && query.Split('&').Any(parameter => parameter.Split('=', 2)[^1] == "***"))
+        {
+            throw new ConfigBlock(body, "").CreateError(key, "contains the mask ***; enter the actual value of each query parameter");
+        }
+    }
+
     /// <summary>Requires the permission to run actions on nodes, to prevent privilege escalation through a rule or check.</summary>
     public static void RequireRunActions(Caller caller, string field)
     {

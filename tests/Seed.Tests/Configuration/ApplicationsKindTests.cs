@@ -35,6 +35,14 @@ public sealed class ApplicationsKindTests
     }
 
     [Fact]
+    public void Url_with_a_query_is_write_only()
+    {
+        var body = HoconReader.Read("prometheus = \"https://shop.invalid/?k=hidden\"", "shop");
+
+        Assert.DoesNotContain("hidden", ConfigSecrets.Redact(_kind, body).ToHocon(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Old_agent_is_reported()
     {
         var target = Assert.Single(_kind.GetTargets(Store($"{Url}, nodes = web-1")).Targets);

@@ -13,6 +13,12 @@ public sealed class ConfigSecretsTests : ConfigTestBase
     private const string Gotify = $"""type = gotify, url = "https://push.example", token = {Secret}""";
 
     [Theory]
+    [InlineData("http", "https://a.example/?k=***")]
+    [InlineData("http", "https://a.example/?page=2&k=***")]
+    [InlineData("websocket", "wss://a.example/?***")]
+    public void Masked_url_is_refused(string key, string url) => Assert.Equal(key, PutInvalid("checks", "it", $"{key} = \"{url}\"").Field);
+
+    [Theory]
     [InlineData("receivers", $"""type = webhook, url = "https://a.example/{Secret}", authorization = "Bearer {Secret}" """)]
     [InlineData("receivers", $"""type = slack, url = "https://a.example/{Secret}" """)]
     [InlineData("receivers", $"""type = mattermost, url = "https://a.example/{Secret}" """)]

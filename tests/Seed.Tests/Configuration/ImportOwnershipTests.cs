@@ -10,7 +10,9 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
     public void Rule_is_updated_only_by_the_file_that_created_it()
     {
         Assert.Equal("created", ImportRule("a.yml", "up == 0").Change);
-        Assert.Equal("updated", ImportRule("rules/a.yml", "up < 1").Change);
+        var updated = ImportRule("rules/a.yml", "up < 1");
+        Assert.Equal("updated", updated.Change);
+        Assert.Contains("replaces the query up == 0", updated.Notes);
         Assert.Contains("a.yml, group g", ImportRule("b.yml", "up > 1").Reason, StringComparison.Ordinal);
         Assert.Equal("unchanged", ImportRule("renamed.yml", "up < 1").Change);
 
