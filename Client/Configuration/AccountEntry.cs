@@ -22,7 +22,10 @@ internal static class AccountEntry
                 ? new ScopeDto(block.GetStrings("nodes"), block.GetStrings("checks"))
                 : null,
             block.GetOptionalString("expires") is { } expires ? DateTimeOffset.Parse(expires, CultureInfo.InvariantCulture) : null,
-            isToken || block.Contains("issuer") ? null : block.Contains("two-factor"));
+            isToken || block.Contains("issuer") ? null : block.Contains("two-factor"))
+        {
+            Problem = Json.NullIfEmpty(item.Problem),
+        };
     }
 
     /// <summary>Returns the names of the API tokens that a user created. For older tokens, only the last author is known.</summary>
@@ -34,6 +37,8 @@ internal static class AccountEntry
            where userName.Equals(block.GetOptionalString(CreatedByKey) ?? token.Author, StringComparison.OrdinalIgnoreCase)
            select token.Name,
     ];
+
+    public static string FormatRole(AccountDto account) => account.Problem is null ? account.Role : $"{account.Role} (unconfirmed)";
 
     public static string FormatTwoFactor(AccountDto user) => user.TwoFactor switch { true => "on", false => "off", null => "-" };
 

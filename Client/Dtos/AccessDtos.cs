@@ -40,7 +40,11 @@ internal sealed record CertificateInfoDto(string Name, string Role, string State
 /// <param name="SignIn">The sign-in method of a user: <c>password</c>, <c>sso</c> or <c>invitation</c>. Null for a token.</param>
 /// <param name="TwoFactor">Whether a user has a second factor. Null for a token or a single sign-on user.</param>
 internal sealed record AccountDto(
-    string Name, string Role, string? SignIn, string? Purpose, ScopeDto? Scope, DateTimeOffset? Expires, bool? TwoFactor);
+    string Name, string Role, string? SignIn, string? Purpose, ScopeDto? Scope, DateTimeOffset? Expires, bool? TwoFactor)
+{
+    /// <summary>Gets the reason why the user or token has no access, or null if it has access.</summary>
+    public string? Problem { get; init; }
+}
 
 /// <summary>A recurring schedule with its current or next window, or a node or check that is in maintenance.</summary>
 /// <param name="Name">The name of the schedule, or null for a node or check.</param>

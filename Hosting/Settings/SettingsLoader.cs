@@ -51,9 +51,7 @@ public static class SettingsLoader
         var file = overrides.Find(ConfigKey) is HoconScalar { Text.Length: > 0 } path ? path : null;
         try
         {
-            var root = file is null
-                ? ReferenceConfig
-                : HoconFile.ReadChecked(file.Text, environment.GetValueOrDefault, ReferenceConfig, beforeRead);
+            var root = file is null ? ReferenceConfig : ReadFile(file, environment.GetValueOrDefault, beforeRead);
             ValidateTopLevelKeys(root);
             RejectFormerKeys(root);
             ValidateObject(root, ReferenceConfig, []);
@@ -68,8 +66,19 @@ public static class SettingsLoader
         }
         catch (HoconException e)
         {
-            var sourceHint = e.Origin.Line == 0 && file is not null ? $" (specified by {file.Origin})" : "";
-            throw new UserError(e.Message + sourceHint, e) { ExitCode = ExitCodes.Usage };
+            throw new UserError(e.Message, e) { ExitCode = ExitCodes.Usage };
+        }
+    }
+
+    private static HoconObject ReadFile(HoconScalar path, Func<string, string?> environment, Action<string>? beforeRead)
+    {
+        try
+        {
+            return HoconFile.ReadChecked(path.Text, environment, ReferenceConfig, beforeRead);
+        }
+        catch (HoconException e) when (e.Origin.Line == 0)
+        {
+            throw new UserError($"{e.Message} (specified by {path.Origin})", e) { ExitCode = ExitCodes.Usage };
         }
     }
 

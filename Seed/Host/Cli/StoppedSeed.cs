@@ -146,6 +146,7 @@ internal sealed class StoppedSeed : IStoppedSeed
     {
         var (accounts, time) = (run.OpenAccounts(), run.Context.Time);
         accounts.Store.Refresh();
+        accounts.Unconfirmed = UnconfirmedAccess.Read(run.GetDataFolder());
         IConfigKind[] kinds = [new UserKind(accounts, time), new TokenKind(accounts, time), new SecondFactorKind(accounts)];
         return new ConfigService(kinds, accounts.Store, time);
     }

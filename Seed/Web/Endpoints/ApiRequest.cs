@@ -44,7 +44,10 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
             : throw UserError.ForField(field, HoconUnits.GetMissingUnitError(text ?? "") ?? "must be a duration such as 30m or 2h");
 
     /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
-    public string GetQueryValue(string name) => context.Request.Query[name].ToString();
+    /// <exception cref="UsageError">The parameter is repeated.</exception>
+    public string GetQueryValue(string name) => context.Request.Query[name] is { Count: <= 1 } value
+        ? value.ToString()
+        : throw new UsageError($"the query parameter \"{name}\" is repeated; specify it once");
 
     /// <summary>Returns the non-empty values of a repeated query parameter.</summary>
     public IEnumerable<string> GetQueryValues(string name) => context.Request.Query[name].OfType<string>().Where(value => value.Length > 0);
@@ -123,16 +126,18 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
     private static void PrepareKeys<T>(JsonObject body)
     {
+        RejectDuplicateKeys(body);
         if (typeof(T) == typeof(JobRequest) && body.Any(field => field.Key is "every" or "cron" or "grace"))
         {
             throw new UserError("a job report cannot set a schedule; add a push check to alert on missed runs");
         }
 
         // Commands and config files use the name "reason".
-        if (Json.GetTypeInfo<T>().Properties.Any(property => property.Name == "why") && !body.ContainsKey("why")
-            && body.Remove("reason", out var reason))
+        if (Json.GetTypeInfo<T>().Properties.Any(property => property.Name == "why")
+            && body.Remove("reason", out var reason)
+            && !body.TryAdd("why", reason))
         {
-            body["why"] = reason;
+            throw UserError.ForField("reason", "is another name for \"why\"; specify only one");
         }
 
         UnknownInput.RejectKeys<T>(body.Select(field => field.Key));
@@ -142,6 +147,19 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
             {
                 throw UserError.ForField(key, "must be a string with a unit, such as \"30m\"");
             }
+        }
+    }
+
+    private static void RejectDuplicateKeys(JsonObject body)
+    {
+        try
+        {
+            // The keys are read on first access.
+            _ = body.Count;
+        }
+        catch (ArgumentException e)
+        {
+            throw new UserError("the request body has a duplicate key; specify each key once", e);
         }
     }
 

@@ -60,7 +60,7 @@ internal static class ExplorerEndpoints
     private static Task<BoardFrame> AskAsync(ApiRequest request, ExplorerQuery choices)
     {
         choices.Metric = request.GetQueryValue("metric");
-        choices.Nodes = request.GetQueryValue("node");
+        choices.Nodes = string.Join(',', request.GetQueryValues("node"));
         choices.Combine = request.GetQueryValue("combine");
         choices.Expression = request.GetQueryValue("query");
         choices.OffsetMs = request.GetQueryValue("earlier") is not { Length: > 0 } earlier ? 0

@@ -31,9 +31,14 @@ internal static class HistoryEndpoints
         var (from, to) = request.GetTimeRange("1h");
         var step = TimeSpan.Zero;
         var metrics = request.GetMetricSelectors().ToList();
-        if (metrics.Count == 0 || (request.GetQueryValue("step") is { Length: > 0 } text && !HoconUnits.TryDuration(text, out step)))
+        if (metrics.Count == 0)
         {
-            throw new UsageError("\"metric\" is required, and \"step\" must be a duration such as 10s");
+            throw new UsageError("\"metric\" is required");
+        }
+
+        if (request.GetQueryValue("step") is { Length: > 0 } text && !HoconUnits.TryDuration(text, out step))
+        {
+            throw new UsageError($"\"step\" {HoconUnits.GetMissingUnitError(text) ?? "must be a duration such as 10s"}");
         }
 
         var query = new HistoryQuery { Node = request.Name, FromMs = from, ToMs = to, StepMs = (long)step.TotalMilliseconds };
@@ -48,11 +53,11 @@ internal static class HistoryEndpoints
     public static async Task<TopDto> GetTopNodesAsync(ApiRequest request)
     {
         var count = 10;
-        if (TopAggregations.Find(
-            request.GetQueryValue("by") is { Length: > 0 } aggregationName ? aggregationName : "mean") is not { } aggregation
-            || (request.GetQueryValue("count") is { Length: > 0 } text && !(int.TryParse(text, out count) && count is >= 1 and <= 1_000)))
+        var aggregation = TopAggregations.Find(request.GetQueryValue("by") is { Length: > 0 } name ? name : "mean")
+            ?? throw new UsageError("\"by\" must be mean, max, min or last");
+        if (request.GetQueryValue("count") is { Length: > 0 } text && !(int.TryParse(text, out count) && count is >= 1 and <= 1_000))
         {
-            throw new UsageError("\"by\" must be mean, max, min or last, and \"count\" must be between 1 and 1000");
+            throw new UsageError("\"count\" must be between 1 and 1000");
         }
 
         var (from, to) = request.GetTimeRange("1h");

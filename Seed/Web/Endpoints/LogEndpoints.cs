@@ -33,8 +33,8 @@ internal static class LogEndpoints
         return new LogSearch
         {
             Text = request.GetQueryValue("text"),
-            Nodes = { LogSearchSession.SplitList(request.GetQueryValue("nodes")) },
-            Sources = { LogSearchSession.SplitList(request.GetQueryValue("source")) },
+            Nodes = { LogSearchSession.SplitList(string.Join(',', request.GetQueryValues("nodes"))) },
+            Sources = { LogSearchSession.SplitList(string.Join(',', request.GetQueryValues("source"))) },
             FromMs = request.GetQueryValue("since").Length > 0 ? from : to - LogSearchSession.DefaultRangeMs,
             ToMs = to,
             Limit = request.GetQueryValue("limit") is not { Length: > 0 } text ? LogResultBuilder.DefaultLimit

@@ -22,7 +22,11 @@ internal static class AccountCommands
             "no users",
             run => ReadAsync(run, client, UsersKind),
             [Value("NAME"), Value("ROLE"), Value("SIGN-IN", 2), Value("2FA", 2), Value("EXPIRES", 3), Text("SCOPE", 1)],
-            u => [u.Name, u.Role, u.SignIn!, AccountEntry.FormatTwoFactor(u), FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
+            u =>
+            [
+                u.Name, AccountEntry.FormatRole(u), u.SignIn!, AccountEntry.FormatTwoFactor(u), FormatTime(u.Expires),
+                AccountEntry.FormatScope(u.Scope),
+            ]);
         ConfigureEdit(user.AddCommand("edit", "Change the role, scope or expiration date of a user"));
         ConfigureRemove(user.AddCommand("remove", "Remove a user or guest, and end their sessions"), client);
         ConfigureRequireTwoFactor(
@@ -41,7 +45,7 @@ internal static class AccountCommands
             "no API tokens",
             run => ReadAsync(run, client, TokensKind),
             [Value("NAME"), Value("ROLE"), Text("PURPOSE", 3), Value("EXPIRES", 2), Text("SCOPE", 1)],
-            t => [t.Name, t.Role, t.Purpose ?? "-", FormatTime(t.Expires), AccountEntry.FormatScope(t.Scope)]);
+            t => [t.Name, AccountEntry.FormatRole(t), t.Purpose ?? "-", FormatTime(t.Expires), AccountEntry.FormatScope(t.Scope)]);
         AddWithArgument(
             token.AddCommand("revoke", "Revoke an API token immediately"),
             "NAME",
@@ -62,6 +66,11 @@ internal static class AccountCommands
             var link = await seed.AskAsync<SignInLink>(invitation, RequestTimeout).ConfigureAwait(false);
             await UnmatchedNameReporter.ReportAsync(run, seed, invitation).ConfigureAwait(false);
             await run.PrintAsync(link.Url).ConfigureAwait(false);
+            foreach (var warning in link.Warnings)
+            {
+                run.Context.WriteError($"warning: {warning}");
+            }
+
             var effect = AccountEntry.DescribeEffect(link);
             run.Context.WriteRemark($"This link {effect}. It works once and expires at {FormatTime(Json.ToTimestamp(link.ExpiresMs))}.");
             if (link.UserExpiresMs > 0)

@@ -100,6 +100,16 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
+    public void An_invalid_environment_variable_is_not_attributed_to_the_config_file()
+    {
+        var file = WriteConfigFile("monitor.name = a");
+        Dictionary<string, string> environment = new() { ["MONITOR_SEED_HISTORY_KEEP_RAW"] = "7" };
+        var error = Assert.Throws<UserError>(() => Load(environment, (SettingsLoader.ConfigKey, file)));
+        Assert.Contains("MONITOR_SEED_HISTORY_KEEP_RAW", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("specified by", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Allows_custom_top_level_keys_for_substitutions()
     {
         var file = WriteConfigFile("site = north\nmonitor.name = ${site}");

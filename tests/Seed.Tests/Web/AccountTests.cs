@@ -99,6 +99,23 @@ public sealed class AccountTests : WebTestKit
     }
 
     [Fact]
+    public async Task An_invitation_warns_when_it_changes_the_access_of_an_existing_user()
+    {
+        SignIn(Role.Admin);
+        Users.AddUser("bob", Role.Operator);
+
+        Assert.Empty(await GetWarningsAsync("eve", "viewer"));
+        Assert.Empty(await GetWarningsAsync("bob", "operator"));
+        Assert.Matches("^bob already exists.*operator.*viewer", Assert.Single(await GetWarningsAsync("bob", "viewer")));
+
+        async Task<string[]> GetWarningsAsync(string name, string role)
+        {
+            using var response = await Http.PostAsJsonAsync(GetUrl("/api/v1/invitations"), new { name, role });
+            return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("warnings").Deserialize<string[]>()!;
+        }
+    }
+
+    [Fact]
     public async Task A_reset_link_does_not_change_the_user_and_expires_with_the_access()
     {
         Users.AddSession(Users.AddUser("root", Role.Admin), "root");
@@ -133,6 +150,11 @@ public sealed class AccountTests : WebTestKit
     [InlineData("GET", "config/checks?fromat=hocon", "", BadRequest, "did you mean format?")]
     [InlineData("DELETE", "nodes/web-1?dryrun", "", BadRequest, "unknown query parameter")]
     [InlineData("POST", "config/checks", "{}", MethodNotAllowed, "use PUT or DELETE")]
+    [InlineData("POST", "silences", """{"why":"a","reason":"b"}""", BadRequest, "specify only one")]
+    [InlineData("POST", "silences", """{"why":"a","why":"b"}""", BadRequest, "duplicate key")]
+    [InlineData("GET", "events?since=1h&since=2h", "", BadRequest, "is repeated")]
+    [InlineData("GET", "nodes/web-1/history?metric=cpu&step=10", "", BadRequest, "10s, 10m or 10h")]
+    [InlineData("GET", "nodes/web-1/history?step=10s", "", BadRequest, "is required\"")]
     [InlineData("GET", "me?_=1", "", BadRequest, "unknown query parameter")]
     [InlineData("POST", "alerts/a1/acknowledge", """{"other":1}""", BadRequest, "\"field\":\"other\"")]
     public async Task Routes_reject_unknown_input(string method, string path, string body, HttpStatusCode status, string text)

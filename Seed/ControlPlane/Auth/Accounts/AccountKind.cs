@@ -20,6 +20,8 @@ internal abstract class AccountKind : IConfigKind
 
     public abstract PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
 
+    public virtual IReadOnlyDictionary<string, string> GetProblems(ConfigSnapshot snapshot) => ImmutableDictionary<string, string>.Empty;
+
     public virtual PreparedChange? PrepareUnlistedDeletion(string name, ConfigSnapshot snapshot) => null;
 
     /// <summary>

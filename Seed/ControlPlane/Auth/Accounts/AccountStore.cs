@@ -26,6 +26,12 @@ internal sealed record InvitationOptions(string UserName)
 internal sealed record CreatedInvitation(
     string Secret, DateTimeOffset ExpiresAt, string Name, AccessRights Rights, User? User, User? ExistingUser)
 {
+    /// <summary>Gets a warning if the invitation has changed the role or scope of an existing user, or else an empty list.</summary>
+    public IReadOnlyList<string> Warnings =>
+        User is not null && ExistingUser?.Rights.Describe() is { } previous && previous != Rights.Describe()
+            ? [$"{Name} already exists, and was changed from {previous} to {Rights.Describe()} with immediate effect"]
+            : [];
+
     /// <summary>Describes the invitation and the access that it grants, for the audit log.</summary>
     public string Describe()
     {

@@ -11,6 +11,10 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
 
     public override bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is [ApiToken.HashKey or ApiToken.LinkHashKey, ..];
 
+    public override IReadOnlyDictionary<string, string> GetProblems(ConfigSnapshot snapshot) => accounts.GetSnapshot(snapshot).Tokens.Values
+        .Where(token => accounts.Unconfirmed.Contains(token.Hash))
+        .ToDictionary(token => token.Key, _ => UnconfirmedAccess.Message);
+
     public override PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
     {
         var now = time.GetUtcNow();

@@ -32,6 +32,10 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
 
     public override bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is [PasswordKey or User.PasswordHashKey, ..];
 
+    public override IReadOnlyDictionary<string, string> GetProblems(ConfigSnapshot snapshot) => accounts.GetSnapshot(snapshot).Users.Values
+        .Where(user => accounts.Unconfirmed.Contains(user.Id))
+        .ToDictionary(user => user.Name, _ => UnconfirmedAccess.Message);
+
     public override PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
     {
         var now = time.GetUtcNow();

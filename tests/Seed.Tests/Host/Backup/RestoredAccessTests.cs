@@ -15,6 +15,7 @@ public sealed class RestoredAccessTests : SeedApiTestBase
         {
             kept = await CreateTokenAsync("kept");
             revoked = await CreateTokenAsync("revoked");
+            await RunCommandAsync("user", "invite", "ann");
         });
         BackupFile.Write(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
         Directory.Delete(Folder.SeedDirectory, recursive: true);
@@ -22,12 +23,14 @@ public sealed class RestoredAccessTests : SeedApiTestBase
         var messages = BackupFile.Restore(Folder, Folder.SeedDatabaseFile, BackupPath, TestCli.CreateContext());
 
         Assert.Contains(messages, message => message.Contains("clustermonitor user confirm", StringComparison.Ordinal));
+        Assert.Matches(@"ann +viewer \(unconfirmed\)", (await RunCommandAsync("user", "list")).Output);
         await RunAsync(async _ =>
         {
             var (status, body) = await SendAsync(kept, "GET", "nodes");
             Assert.Equal(401, status);
             Assert.Contains("user confirm", body, StringComparison.Ordinal);
             Assert.Equal(200, (await SendAsync(await CreateTokenAsync("new"), "GET", "nodes")).Status);
+            Assert.Matches(@"(?s)kept +viewer \(unconfirmed\).*new +viewer +-", (await RunCommandAsync("token", "list")).Output);
 
             var (exitCode, list) = await RunCommandAsync("user", "confirm");
             Assert.Equal(ExitCodes.Usage, exitCode);
@@ -39,6 +42,7 @@ public sealed class RestoredAccessTests : SeedApiTestBase
             Assert.Equal(ExitCodes.Success, (await RunCommandAsync("user", "confirm", "--yes", "--revoke", "revoked")).ExitCode);
             Assert.Equal(200, (await SendAsync(kept, "GET", "nodes")).Status);
             Assert.Equal(401, (await SendAsync(revoked, "GET", "nodes")).Status);
+            Assert.DoesNotContain("unconfirmed", (await RunCommandAsync("user", "list")).Output, StringComparison.Ordinal);
         });
     }
 

@@ -81,7 +81,8 @@ function revokeToken(entry) {
 /** @param {ConfigEntry} entry */
 function renderRow(entry) {
   const { name, body } = entry;
-  const access = PURPOSES.get(body.purpose) ?? capitalize(body.role ?? 'viewer');
+  const role = PURPOSES.get(body.purpose) ?? capitalize(body.role ?? 'viewer');
+  const access = entry.problem ? `${role} (unconfirmed)` : role;
   return h('tr', {},
     h('td', { class: 'wrap' }, h('b', {}, name), h('span', { class: 'sub only-narrow' }, access, ' · ', renderExpiry(body.expires))),
     h('td', { class: 'p2' }, access),

@@ -164,7 +164,7 @@ function renderRow(row) {
   return h('tr', {},
     h('td', { class: 'wrap' }, h('b', {}, name), row.isCurrent && h('span', { class: 'quiet' }, ' (you)'),
       h('span', { class: 'sub only-narrow' }, describeScope(body), body['two-factor'] && ' · Two-factor on')),
-    h('td', {}, capitalize(body.role ?? 'viewer')),
+    h('td', {}, capitalize(body.role ?? 'viewer'), row.problem && ' (unconfirmed)'),
     h('td', { class: 'wrap p2' }, describeScope(body)),
     h('td', { class: 'p2' }, method ?? h('span', { class: 'badge info' }, 'Invited')),
     h('td', { class: 'p2' }, body['two-factor'] ? 'On' : h('span', { class: 'quiet' }, body.issuer ? 'At provider' : 'Off')),
