@@ -20,11 +20,26 @@ internal static class IncidentTimes
 
     public static readonly TimeSpan MaxDuration = TimeSpan.FromDays(36_500);
 
+    private static readonly TimeSpan MaxUndatedAge = TimeSpan.FromHours(12);
+
     /// <summary>Returns true if the longest maintenance from this time ends within the range of <see cref="DateTimeOffset"/>.</summary>
     public static bool IsValidStart(DateTimeOffset start) => start.UtcDateTime.Year is >= 1970 and <= 9000;
 
     public static bool TryParseDuration(string text, out TimeSpan duration) =>
         HoconUnits.TryDuration(text, out duration) && duration >= TimeSpan.Zero && duration <= MaxDuration;
+
+    /// <summary>
+    /// Returns an error if maintenance without a date was probably meant for the future. A time such as <c>22:00</c> or <c>2h</c> always
+    /// refers to the past.
+    /// </summary>
+    public static string? GetMissingDateError(string startText, DateTimeOffset start, TimeSpan duration, DateTimeOffset now)
+    {
+        var hasDate = startText.Contains('-', StringComparison.Ordinal);
+        var isCurrent = start + duration > now && now - start < MaxUndatedAge;
+        return hasDate || isCurrent || duration == TimeSpan.Zero
+            ? null
+            : "must include a date, such as 2030-01-15T22:00, because a time without a date refers to the past";
+    }
 
     /// <param name="end">The actual or planned end, or null if it is unknown.</param>
     public static IncidentPhase GetPhase(DateTimeOffset start, DateTimeOffset? end, DateTimeOffset now) =>

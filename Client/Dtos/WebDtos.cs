@@ -23,15 +23,16 @@ internal sealed record IncidentDto(
     public static IncidentDto Create(StatusIncident incident, DateTimeOffset now)
     {
         var start = DateTimeOffset.FromUnixTimeMilliseconds(incident.FromMs);
-        DateTimeOffset? end = incident.HasEndedMs ? DateTimeOffset.FromUnixTimeMilliseconds(incident.EndedMs)
-            : incident.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(incident.UntilMs)
-            : null;
+        DateTimeOffset? plannedEnd = incident.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(incident.UntilMs) : null;
+        var isCanceled = incident.HasEndedMs && incident.EndedMs < incident.FromMs;
+        var end = incident.HasEndedMs && !isCanceled ? DateTimeOffset.FromUnixTimeMilliseconds(incident.EndedMs) : plannedEnd;
         return new IncidentDto(
             incident.Id,
             incident.Title,
             incident.HasUntilMs ? "maintenance" : "incident",
             IncidentTimes.GetPhase(start, end, now) switch
             {
+                _ when isCanceled => "canceled",
                 IncidentPhase.Scheduled => "announced",
                 IncidentPhase.Open => "open",
                 _ => "over",

@@ -35,7 +35,12 @@ internal static class SettingsServiceCollectionExtensions
             .AddSingleton(provider => new IncidentRequestHandler(
                 provider.GetRequiredService<SharedSettingsSource>(), provider.GetRequiredService<IncidentStore>(), options.Time))
             .AddIncidentRequest<ListIncidents>()
-            .AddIncidentRequest<OpenIncident>()
+            .AddRequestHandler<OpenIncident>(async (provider, request, caller) =>
+            {
+                var router = provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router);
+                await LinkedAlert.EnsureExistsAsync(request.Alert, router).ConfigureAwait(false);
+                return provider.GetRequiredService<IncidentRequestHandler>().Handle(request, caller);
+            })
             .AddIncidentRequest<UpdateIncident>();
     }
 

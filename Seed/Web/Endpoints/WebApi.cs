@@ -157,7 +157,9 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             {
                 Node = body.Node ?? "",
                 Job = name,
-                Started = body.Started ?? false,
+                Started = body is { Started: true } and not { ExitCode: null, Duration: null, Output: null }
+                    ? throw UserError.ForField("started", "cannot be combined with exit_code, duration or output")
+                    : body.Started ?? false,
                 ExitCode = body.ExitCode
                     ?? (body.Started is true ? 0 : throw new UserError("either \"exit_code\" or \"started\": true is required")),
                 DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs("duration", body.Duration),

@@ -46,6 +46,10 @@ internal sealed class IncidentEndpoints(TimeProvider time)
                 ? (start + duration).ToUnixTimeMilliseconds()
                 : throw UserError.ForField(
                     "for", HoconUnits.GetMissingUnitError(durationText) ?? $"must be {IncidentTimes.ExpectedDuration}");
+            if (IncidentTimes.GetMissingDateError(body.From ?? "", start, duration, time.GetUtcNow()) is { } error)
+            {
+                throw UserError.ForField("from", error);
+            }
         }
 
         return SendCommandAsync(request, command);

@@ -47,6 +47,12 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
             throw new ConfigBlock(body, $"{Name}.{name}").CreateInvalidValueError("until", "later than \"from\"");
         }
 
+        // The alert of an exported incident may have expired, so only the format of its ID is validated.
+        if (incident.Alert.Length > 0 && incident.Alert != previous?.Alert && !LinkedAlert.IsValidId(incident.Alert))
+        {
+            throw new ConfigBlock(body, $"{Name}.{name}").CreateInvalidValueError("alert", LinkedAlert.ExpectedFormat);
+        }
+
         // Attribute new and edited updates to the authenticated caller, ignoring any author in the request body.
         var updates = incident.Updates.Select(u =>
             u with { User = previous?.Updates.FirstOrDefault(p => p.Time == u.Time && p.Text == u.Text)?.User ?? caller.Name });

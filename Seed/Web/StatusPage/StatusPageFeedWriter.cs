@@ -24,6 +24,10 @@ internal static class StatusPageFeedWriter
         {
             paragraphs = paragraphs.Append($"Scheduled from {Format(incident.From)} to {Format(until)}.");
         }
+        else if (incident.Updates is [var first, ..] && (incident.From - first.Time).Duration() >= TimeSpan.FromMinutes(1))
+        {
+            paragraphs = paragraphs.Append($"Start: {Format(incident.From)}.");
+        }
 
         return AtomFeedWriter.CreateEntry(
             feed.GetEntryId(incident),

@@ -19,6 +19,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
         var details = worstState == ComponentState.Operational ? "" : $"{state.GetHeadline(RenderName).Text}. ";
         var zone = state.Now.Offset == TimeSpan.Zero ? "UTC" : $"UTC{state.Now:zzz}";
         var logo = settings.Logo is null ? "" : $"""<img class="logo" src="{settings.Logo}" alt="">""";
+        var scheduled = state.GetIncidents(IncidentPhase.Scheduled).Reverse().ToList();
         return $"""
             <!doctype html>
             <html lang="en" data-theme="{theme}">
@@ -46,7 +47,8 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
                   <span class="ok">Operational</span><span class="warn">Degraded</span><span class="crit">Outage</span>
                   <span class="maint">Maintenance</span><span class="off">No data</span>
                 </div>
-            {RenderScheduled([.. state.GetIncidents(IncidentPhase.Scheduled).Reverse()])}
+            {RenderScheduled("Scheduled maintenance", scheduled.FindAll(incident => incident.Until is not null))}
+            {RenderScheduled("Announcements", scheduled.FindAll(incident => incident.Until is null))}
             {RenderPastIncidents([.. state.GetIncidents(IncidentPhase.Resolved)])}
                 <footer class="row jump small quiet">
                   <a href="{settings.PageUrl}.atom">Atom feed</a><a href="{settings.PageUrl}.json">JSON</a>
@@ -140,8 +142,8 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
         return (cssClass, $"{day:d MMM}: {string.Join(", ", disruptions.Count == 0 ? texts.Prepend("no outages") : texts)}");
     }
 
-    private string RenderScheduled(List<Incident> incidents) => incidents.Count == 0 ? "" : $"""
-            <h2>Scheduled maintenance</h2>
+    private string RenderScheduled(string heading, List<Incident> incidents) => incidents.Count == 0 ? "" : $"""
+            <h2>{heading}</h2>
             <section class="card">{RenderEach(incidents, RenderScheduledEntry)}</section>
 
         """;
@@ -218,6 +220,11 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
     private string FormatLocalTime(DateTimeOffset time)
     {
         var localTime = TimeZoneInfo.ConvertTime(time, state.Zone);
+        if (localTime.Year != state.Now.Year)
+        {
+            return $"{localTime:d MMM yyyy HH:mm}";
+        }
+
         return localTime.Date == state.Now.Date ? $"{localTime:HH:mm}" : $"{localTime:d MMM HH:mm}";
     }
 }

@@ -298,7 +298,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         foreach (var incident in _incidents.Current.Incidents.Where(i => i.Alert.Length > 0 && i.GetPhase(now) == IncidentPhase.Open))
         {
             var response = await AskAsync<object>(new AlertsQuery { Id = incident.Alert, ToMs = NowMs }).ConfigureAwait(false);
-            if (response is AlertsResponse { Alerts: [{ State: AlertState.Resolved }] })
+            if (response is AlertsResponse { Alerts: [_, ..] alerts } && alerts.All(alert => alert.State == AlertState.Resolved))
             {
                 _incidents.Update(
                     _settings.Local.Explicit.Seed,

@@ -65,6 +65,11 @@ internal static class IncidentCommands
                 throw new UsageError($"invalid value \"{durationText}\" for --for: must be {IncidentTimes.ExpectedDuration}");
             }
 
+            if (IncidentTimes.GetMissingDateError(arguments.GetValue(from)!, start, duration, run.Context.Time.GetUtcNow()) is { } error)
+            {
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: {error}");
+            }
+
             var request = new OpenIncident
             {
                 Title = arguments.GetRequiredValue(title),
@@ -101,8 +106,10 @@ internal static class IncidentCommands
                 Text = run.Arguments.GetValue(text) ?? "",
                 Resolve = resolves,
             };
-            var title = (await SendAsync(run, request).ConfigureAwait(false))[0].Title;
-            return await run.PrintAsync($"{request.Id}  {title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
+            var incident = (await SendAsync(run, request).ConfigureAwait(false))[0];
+            var ending = incident.State == "canceled" ? "canceled" : "resolved";
+            var outcome = resolves ? ending : "updated";
+            return await run.PrintAsync($"{request.Id}  {incident.Title}  {outcome}").ConfigureAwait(false);
         });
     }
 

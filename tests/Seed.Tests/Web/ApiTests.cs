@@ -252,6 +252,9 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
 
     [Theory]
     [InlineData("""{"exit_code": 0, "every": "1d"}""", "push check")]
+    [InlineData("""{"started": true, "exit_code": 3}""", "cannot be combined")]
+    [InlineData("""{"started": true, "duration": "5m"}""", "cannot be combined")]
+    [InlineData("""{"started": true, "output": "x"}""", "cannot be combined")]
     [InlineData("", "valid keys: node, started, exit_code")]
     public async Task An_invalid_job_report_gets_an_error_about_jobs(string body, string error)
     {

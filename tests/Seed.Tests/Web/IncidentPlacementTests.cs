@@ -167,6 +167,13 @@ public sealed class IncidentPlacementTests : ConfigTestBase
         Assert.Equal(("bigcorp VPN", expected), (Describe(), snapshot.GetState(page.Components.Single())));
     }
 
+    [Fact]
+    public void An_entry_with_a_malformed_alert_ID_is_rejected()
+    {
+        var error = PutInvalid(SharedKinds.Incidents, "1", "title = Outage, alert = banana");
+        Assert.Contains(LinkedAlert.ExpectedFormat, error.Message, StringComparison.Ordinal);
+    }
+
     private void PutPage(string name, string components) => Put(SharedKinds.StatusPages, name, $"groups.All {{ {components} }}");
 
     private void Open(string pages, string components)

@@ -120,6 +120,14 @@ public sealed class RecurringMaintenanceTests : ConfigTestBase
         Assert.Empty(ReadFeed("shop"));
     }
 
+    [Fact]
+    public void Pages_require_an_announcement()
+    {
+        AddPage("default");
+        var error = PutInvalid(Kind, "kernels", """from = "02:00", to = "04:00", pages = [default]""");
+        Assert.Contains("has no effect without \"public\"", error.Message, StringComparison.Ordinal);
+    }
+
     private void AddPage(string name) => Put(SharedKinds.StatusPages, name, "groups.All.Website.check = shop");
 
     private List<(string Id, string Updated, string Content)> ReadFeed(string pageName, int daysLater = 0)

@@ -152,6 +152,8 @@ public sealed class StatusPageServiceTests : WebTestKit
     [Theory]
     [InlineData("now", "9999999d", "\"for\" must be a duration of at most 36500d, such as 30m or 2h")]
     [InlineData("now", "30", "\"for\" must include a unit, such as 30s, 30m or 30h")]
+    [InlineData(
+        "3h", "2h", "\"from\" must include a date, such as 2030-01-15T22:00, because a time without a date refers to the past")]
     [InlineData("9999-12-31T23:00Z", "2h", "\"from\" must be a time in the years 1970 to 9000")]
     public async Task Rejects_maintenance_that_is_out_of_range(string from, string duration, string expected)
     {

@@ -23,7 +23,7 @@ public sealed class StatusPageSnapshotTests
         var history = CreateOutageHistory(outage, outage + 1_800_000);
         var html = RenderHtml(OpenIncident(CreateMaintenance("2027-03-30T06:00+02:00", "New disks", "The shop stays open.")), history);
         Assert.Contains("class=\"crit\" title=\"20 Oct: down for 30 min\"", html, StringComparison.Ordinal);
-        Assert.Matches(@"(?s)<h3 dir=""auto"">New disks</h3>.*>30 Mar 06:00</time>, for 1 h<", html);
+        Assert.Matches(@"(?s)<h3 dir=""auto"">New disks</h3>.*>30 Mar 2027 06:00</time>, for 1 h<", html);
         Assert.Equal(90, html.Split("<i class=").Length - 1);
     }
 
@@ -105,6 +105,36 @@ public sealed class StatusPageSnapshotTests
         var (store, _) = OpenIncident(CreateMaintenance("2026-11-12T06:00+01:00", "New disks", "The shop stays open."))
             .Resolve(1, new IncidentUpdate(At("2026-11-09T06:00+01:00"), "", "ann"));
         Assert.Contains(">Maintenance canceled<", RenderHtml(store, EmptyHistory), StringComparison.Ordinal);
+        var json = Assert.Single(StatusPageMapper.ToDto(CreateState(store, EmptyHistory)).Incidents);
+        Assert.Equal(("canceled", At("2026-11-12T06:00+01:00"), At("2026-11-12T07:00+01:00")), (json.State, json.From, json.To));
+    }
+
+    [Fact]
+    public void A_future_incident_is_announced_with_its_start_and_is_not_called_maintenance()
+    {
+        var store = OpenIncident(
+            new Incident(0, "Title", [], "", At("2030-01-01T00:00+01:00"), null, null, [new(At("2026-11-09T08:00Z"), "Posted.", "ann")]));
+
+        var html = RenderHtml(store, EmptyHistory);
+
+        Assert.Matches("(?s)<h2>Announcements</h2>.*>1 Jan 2030 00:00<", html);
+        Assert.DoesNotContain("Scheduled maintenance", html, StringComparison.Ordinal);
+        Assert.Contains("Start: 2029-12-31 23:00 UTC.", RenderFeed(CreateState(store, EmptyHistory)).ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("22:00", 16, 1, true)]
+    [InlineData("22:00", 16, 24, true)]
+    [InlineData("2h", 2, 1, true)]
+    [InlineData("2h", 2, 3, false)]
+    [InlineData("now", 0, 1, false)]
+    [InlineData("22:00", 16, 0, false)]
+    [InlineData("2026-11-09 22:00", 16, 1, false)]
+    public void Maintenance_that_is_not_current_requires_a_date(string from, int hoursAgo, int hours, bool isRejected)
+    {
+        var now = At("2026-11-10T14:00Z");
+        var error = IncidentTimes.GetMissingDateError(from, now.AddHours(-hoursAgo), TimeSpan.FromHours(hours), now);
+        Assert.Equal(isRejected, error is not null);
     }
 
     [Fact]

@@ -227,6 +227,11 @@ internal static class RuleSetReader
             IsEnabled = fields.GetBoolean("enabled", defaultValue: true),
             Pages = fields.Contains("pages") ? fields.GetStrings("pages") : null,
         };
+        if (schedule is { Announcement: "", Pages: [_, ..] })
+        {
+            throw fields.CreateError("pages", "has no effect without \"public\"; add the text to announce, or remove the pages");
+        }
+
         fields.RejectUnknownKeys();
         return schedule;
     }

@@ -266,6 +266,12 @@ public sealed class AccessCommandTests : CliTestBase
         var id = (await RunSuccessfullyAsync("incident", "open", "Slow checkout", "--text", "We are investigating.")).Trim();
         await RunSuccessfullyAsync("incident", "resolve", id);
         Assert.Matches($"{id} +resolved .* Slow checkout", await RunSuccessfullyAsync("incident", "list"));
+        foreach (var alert in (string[])["banana", "a999"])
+        {
+            var (exitCode, _, error) = await RunAsync("incident", "open", "Slow", "--text", "We are investigating.", "--alert", alert);
+            Assert.NotEqual(0, exitCode);
+            Assert.Contains("must be the ID of an alert", error, StringComparison.Ordinal);
+        }
     }
 
     [Fact]
