@@ -8,6 +8,8 @@ public static class HoconUnits
     public const string SizeHint = "a size such as 512B, 128KiB, 16MiB, 2GiB";
     public const string BooleanHint = "on or off (also true/false, yes/no)";
 
+    private static readonly string[] DurationUnits = ["ms", "s", "m", "h", "d"];
+
     /// <summary>Parses <c>true</c>, <c>on</c> or <c>yes</c> as true and <c>false</c>, <c>off</c> or <c>no</c> as false.</summary>
     public static bool TryBoolean(string text, out bool value)
     {
@@ -55,15 +57,29 @@ public static class HoconUnits
     }
 
     /// <summary>Returns an error that starts with "must" if the text is a number other than 0 without a unit, or null otherwise.</summary>
-    public static string? GetMissingUnitError(string text)
+    public static string? GetMissingUnitError(string text) => GetMissingUnitError(text, TimeSpan.Zero, TimeSpan.MaxValue);
+
+    /// <summary>Like <see cref="GetMissingUnitError(string)"/>, but suggests the units that give a duration in the range, if any.</summary>
+    public static string? GetMissingUnitError(string text, TimeSpan min, TimeSpan max)
     {
         if (!TrySplit(text, out var number, out var unit) || unit.Length > 0 || number == 0)
         {
             return null;
         }
 
-        text = text.Trim();
-        return "must include a unit, such as " + (number < 1000 ? $"{text}s, {text}m or {text}h" : $"{text}ms or {text}s");
+        var examples = DurationUnits.Select(suffix => text.Trim() + suffix).ToList();
+        if (examples.FindAll(example => TryDuration(example, out var value) && value >= min && value <= max) is [_, ..] valid)
+        {
+            examples = valid;
+        }
+
+        if (examples.Count > 3)
+        {
+            examples = number < 1000 ? examples[1..4] : examples[..2];
+        }
+
+        var list = examples is [var single] ? single : $"{string.Join(", ", examples[..^1])} or {examples[^1]}";
+        return $"must include a unit, such as {list}";
     }
 
     /// <summary>

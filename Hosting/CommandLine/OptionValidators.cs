@@ -39,7 +39,7 @@ public static class OptionValidators
     public static string? ValidateLifetime(string text) =>
         HoconUnits.TryDuration(text, out var value) && value > TimeSpan.FromDays(MaxLifetimeDays)
             ? $"must be at most {MaxLifetimeDays}d"
-            : ValidateDuration(text);
+            : HoconUnits.GetMissingUnitError(text, TimeSpan.FromMinutes(10), TimeSpan.MaxValue) ?? ValidateDuration(text);
 
     public static string? ValidatePositiveDuration(string text) => ValidateDuration(text)
         ?? (HoconUnits.TryDuration(text, out var value) && value.TotalMilliseconds < 1 ? "must be positive, such as 10m" : null);

@@ -52,7 +52,7 @@ public class ConfigBlock(HoconObject block, string path)
     /// <summary>Returns a finite duration within the specified inclusive range.</summary>
     public TimeSpan GetDuration(string key, TimeSpan defaultValue, TimeSpan min, TimeSpan max)
     {
-        RejectMissingUnit(key);
+        RejectMissingUnit(key, min, max);
         var value = GetValue(
             key,
             (string t, out TimeSpan v) => HoconUnits.TryDuration(t, out v) && v != Timeout.InfiniteTimeSpan,
@@ -69,9 +69,9 @@ public class ConfigBlock(HoconObject block, string path)
     }
 
     /// <summary>Throws if the value of a duration key is a number other than 0 without a unit.</summary>
-    public void RejectMissingUnit(string key)
+    public void RejectMissingUnit(string key, TimeSpan min, TimeSpan max)
     {
-        if (Find(key) is HoconScalar scalar && HoconUnits.GetMissingUnitError(scalar.Text) is { } error)
+        if (Find(key) is HoconScalar scalar && HoconUnits.GetMissingUnitError(scalar.Text, min, max) is { } error)
         {
             throw CreateError(key, scalar, error);
         }

@@ -98,14 +98,16 @@ public static class SettingsLoader
     private static void ValidateUnit(HoconObject settings, string key)
     {
         if (ReferenceConfig.Find(key) is not HoconScalar { Text: [.., >= 'A'] } defaultValue || settings.Find(key) is not HoconScalar value
-            || HoconUnits.GetMissingUnitError(value.Text) is not { } durationError)
+            || HoconUnits.GetMissingUnitError(value.Text) is null)
         {
             return;
         }
 
-        if (HoconUnits.TryDuration(defaultValue.Text, out _))
+        if (HoconUnits.TryDuration(defaultValue.Text, out var defaultDuration))
         {
-            throw new HoconException(value.Origin, $"{key} {durationError}");
+            // The limits of the key are unknown here, so suggest the units that give a value near the default.
+            var error = HoconUnits.GetMissingUnitError(value.Text, defaultDuration / 100, defaultDuration * 100);
+            throw new HoconException(value.Origin, $"{key} {error}");
         }
 
         if (HoconUnits.TrySize(defaultValue.Text, out var defaultSize) && HoconUnits.TrySize(value.Text, out var size)

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Api.Boards.Explorer;
 using ClusterMonitor.Seed.PromQL;
 
@@ -38,16 +39,25 @@ internal static class BoardWarnings
         }
     }
 
-    /// <exception cref="HoconException">A panel shows a percentage, and one of its limits is a number above 1 without a unit.</exception>
+    /// <exception cref="HoconException">A limit has another unit than its panel, or is a percentage above 1 without its sign.</exception>
     public static void RejectMisleadingLimits(Board board, ConfigBlock body)
     {
         foreach (var (panel, fields) in board.Panels.Zip(body.GetSections("panels")))
         {
-            foreach (var key in LimitKeys.Where(_ => panel.Unit == PanelUnits.Parse(PercentName)))
+            foreach (var key in LimitKeys.Where(fields.Contains))
             {
-                if (double.TryParse(fields.GetOptionalString(key), CultureInfo.InvariantCulture, out var value) && value > 1)
+                var text = fields.GetString(key);
+                if (panel.Unit == PanelUnits.Parse(PercentName) && double.TryParse(text, CultureInfo.InvariantCulture, out var value)
+                    && value > 1)
                 {
-                    throw fields.CreateError(key, FormattableString.Invariant($"must include a unit, such as {value}% or {value * 100}%"));
+                    throw fields.CreateError(key, $"must include a unit, such as {text}%");
+                }
+
+                var panelUnit = panel.Unit == "By/s" ? "By" : panel.Unit;
+                if (panelUnit is "1" or "By" or "s" && ThresholdParser.GetUnit(text) is { } unit && unit != panelUnit)
+                {
+                    var (name, example) = ThresholdParser.DescribeUnit(panelUnit);
+                    throw fields.CreateError(key, $"must be {name} such as {example}, which is what the panel shows");
                 }
             }
         }

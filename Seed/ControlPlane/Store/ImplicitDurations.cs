@@ -4,10 +4,22 @@ namespace ClusterMonitor.Seed.ControlPlane.Store;
 /// <param name="Text">The error message, which starts with the path of the value.</param>
 internal sealed record MisleadingValue(HoconOrigin Origin, string Text)
 {
+    /// <summary>Throws an error that lists all values, if there are any.</summary>
+    public static void ThrowIfAny(IReadOnlyList<MisleadingValue> values)
+    {
+        if (values is [var first, ..])
+        {
+            throw new HoconException(first.Origin, first.Text + string.Concat(values.Skip(1).Select(v => $". {v.Origin}: {v.Text}")));
+        }
+    }
+
     public HoconException ToException() => new(Origin, Text);
 }
 
-/// <summary>Adds the unit to durations that have none. Releases up to 0.6.0 accepted and stored them as milliseconds.</summary>
+/// <summary>
+/// Makes the units explicit that releases up to 0.6.0 assumed. They read a duration without a unit as milliseconds, and a size that was
+/// written as a duration or percentage as bytes.
+/// </summary>
 internal static class ImplicitDurations
 {
     private const string AnyKey = "*";
@@ -35,6 +47,8 @@ internal static class ImplicitDurations
         ("seed-settings/*/outputs/*/value", ["samples"]),
     ];
 
+    private static readonly string[] CheckSizeKeys = ["min-size", "max-size"];
+
     private static readonly PathNode Root = CreateTree();
 
     public static IEnumerable<string> Kinds => Root.Children.Keys;
@@ -61,18 +75,38 @@ internal static class ImplicitDurations
 
         var stored = previous.ParseRawBody();
         var body = HoconReader.Read(change.Body, change.Name).ReplaceScalars(
-            (path, value) => stored.FindAt(path) is HoconScalar original && value.Text == AppendUnit(original) ? original : value);
+            (path, value) => stored.FindAt(path) is HoconScalar original && IsExplicitForm(value, original) ? original : value);
         return change with { Body = ConfigJson.Serialize(body) };
     }
 
     /// <summary>The space distinguishes the result from a correction such as <c>500ms</c>.</summary>
     private static string AppendUnit(HoconScalar number) => $"{number.Text.Trim()} ms";
 
+    private static bool IsExplicitForm(HoconScalar value, HoconScalar original) =>
+        value.Text == AppendUnit(original) || value.Text == ConvertToBytes(original);
+
+    /// <summary>Returns the size that a duration or percentage was read as, or null for any other value.</summary>
+    private static string? ConvertToBytes(HoconScalar size)
+    {
+        if (size.Text.Trim() is [.. var number, '%'] && double.TryParse(number, CultureInfo.InvariantCulture, out var percent))
+        {
+            return $"{(long)(percent / 100)} B";
+        }
+
+        return size.Text.Any(char.IsLetter) && HoconUnits.TryDuration(size.Text, out var duration) && duration >= TimeSpan.Zero
+            ? $"{(long)duration.TotalSeconds} B"
+            : null;
+    }
+
     private static HoconValue Visit(HoconValue value, PathNode node, string path, ICollection<MisleadingValue>? found)
     {
         switch (value)
         {
-            case HoconScalar scalar when node.Children.Count == 0 && HoconUnits.GetMissingUnitError(scalar.Text) is { } error:
+            case HoconScalar scalar when node.IsSize && ConvertToBytes(scalar) is { } bytes:
+                found?.Add(new MisleadingValue(
+                    scalar.Origin, $"{path} is {scalar.Text}, which is read as {bytes}; it must be a size such as 10KiB"));
+                return new HoconScalar(bytes, quoted: true, scalar.Origin);
+            case HoconScalar scalar when node.IsDuration && HoconUnits.GetMissingUnitError(scalar.Text) is { } error:
                 found?.Add(new MisleadingValue(scalar.Origin, $"{path} is {scalar.Text}, which is read as milliseconds; it {error}"));
                 return new HoconScalar(AppendUnit(scalar), quoted: true, scalar.Origin);
             case HoconArray list when node.Find(AnyKey) is { } itemNode:
@@ -109,13 +143,21 @@ internal static class ImplicitDurations
             }
         }
 
+        foreach (var key in CheckSizeKeys)
+        {
+            root.GetOrAdd("checks").GetOrAdd(AnyKey).GetOrAdd(key).IsSize = true;
+        }
+
         return root;
     }
 
-    /// <summary>A node without children is a duration.</summary>
     private sealed class PathNode
     {
         public Dictionary<string, PathNode> Children { get; } = new(StringComparer.Ordinal);
+
+        public bool IsSize { get; set; }
+
+        public bool IsDuration => Children.Count == 0 && !IsSize;
 
         public PathNode? Find(string key) => Children.GetValueOrDefault(key) ?? Children.GetValueOrDefault(AnyKey);
 

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace ClusterMonitor.Seed.ControlPlane.Store;
 
-/// <summary>Finds the stored entries that have a duration without a unit. Each entry is parsed once. Not thread-safe.</summary>
+/// <summary>Finds the stored entries that have a value with an implicit unit. Each entry is parsed once. Not thread-safe.</summary>
 internal sealed class StoredDurationProblems
 {
     private readonly ConditionalWeakTable<ConfigEntry, List<MisleadingValue>> _valuesByEntry = [];
@@ -20,8 +20,8 @@ internal sealed class StoredDurationProblems
             from kind in ImplicitDurations.Kinds
             from entry in snapshot.GetAll(kind).Values
             from value in _valuesByEntry.GetValue(entry, key => key.FindDurationsWithoutUnit()).Take(1)
-            select new ConfigProblem($"{kind}/{entry.Name} (duration)", $"edit the stored entry {kind}/{entry.Name}: {value.Text}");
+            select new ConfigProblem($"{kind}/{entry.Name} (unit)", $"edit the stored entry {kind}/{entry.Name}: {value.Text}");
         _snapshot = snapshot;
-        return _problems = ConfigProblems.Truncate("stored durations", [.. problems]);
+        return _problems = ConfigProblems.Truncate("stored units", [.. problems]);
     }
 }

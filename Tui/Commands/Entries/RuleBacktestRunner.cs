@@ -47,7 +47,7 @@ internal static class RuleBacktestRunner
             run.Context.WriteError($"output truncated to the first {response.Firings.Count} results");
         }
 
-        if (response is { Total: 0, SeriesTotal: 0, Nodes: > 0, NodesFailed: 0 })
+        if (response is { Total: 0, SeriesTotal: 0, Nodes: > 0, NodesFailed: 0, Warnings.Count: 0 })
         {
             run.Context.WriteError("warning: no stored data matches the rule");
         }

@@ -147,7 +147,7 @@ public sealed class SettingsTests : IDisposable
             var file = WriteConfigFile($"{key} = 20");
             var error = Assert.Throws<UserError>(() => Load([], (SettingsLoader.ConfigKey, file)));
             Assert.StartsWith(file + ":1:", error.Message, StringComparison.Ordinal);
-            Assert.EndsWith($"{key} must include a unit, such as 20s, 20m or 20h", error.Message, StringComparison.Ordinal);
+            Assert.Contains($"{key} must include a unit, such as 20", error.Message, StringComparison.Ordinal);
         });
     }
 

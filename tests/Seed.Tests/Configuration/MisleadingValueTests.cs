@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Catalog;
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
@@ -118,6 +119,14 @@ public sealed class MisleadingValueTests : ConfigTestBase
     [InlineData("""query = "avg(max_over_time(system_memory_utilization[5m]))", below = 5""", "below", "did you mean 5%?")]
     [InlineData("query = \"system_cpu_utilization_ratio > 95\"", "query", "did you mean 0.95?")]
     [InlineData("metric = hw.ups.utilization, above = 95", "above", "did you mean 95%?")]
+    [InlineData("query = \"95 < system_cpu_utilization_ratio\"", "query", "did you mean 0.95?")]
+    [InlineData("query = \"up > 0 and system_cpu_utilization_ratio > 95\"", "query", "did you mean 0.95?")]
+    [InlineData("query = system_cpu_utilization_ratio, above = 90%, overrides.db.above = 95", "overrides.db.above", "did you mean 95%?")]
+    [InlineData("query = \"100 * system_cpu_utilization_ratio\", above = 95%", "above", "did you mean 95?")]
+    [InlineData("query = \"100 - avg(100 * free / total)\", above = 95%", "above", "did you mean 95?")]
+    [InlineData("metric = check.duration, above = 500", "above", "such as 500ms")]
+    [InlineData("metric = check.duration, above = 1s, clear = 0.5", "clear", "such as 0.5ms, 0.5s")]
+    [InlineData("metric = system.uptime, below = 10", "below", "10s or 10m")]
     public void An_unreachable_threshold_is_refused_but_a_stored_one_is_loaded_and_reported(string body, string field, string hint)
     {
         var error = PutInvalid("rules", "hot", body);
@@ -132,13 +141,92 @@ public sealed class MisleadingValueTests : ConfigTestBase
     }
 
     [Fact]
+    public void A_threshold_of_every_duration_metric_requires_a_unit()
+    {
+        var metrics = KnownMetric.All.Values.Where(metric => metric is { Unit: "s", Name: not "system.linux.boot_time" }).ToList();
+
+        Assert.NotEmpty(metrics);
+        Assert.All(metrics, metric =>
+        {
+            Assert.Contains("must include a unit", PutInvalid("rules", "it", $"metric = {metric.Name}, above = 6").Message);
+            Put("rules", "it", $"metric = {metric.Name}, above = 6s");
+            Put("rules", "it", $"metric = {metric.Name}, above = 0");
+        });
+        Put("rules", "it", "metric = system.linux.clock.offset, below = -500ms");
+    }
+
+    [Fact]
+    public void The_threshold_of_every_default_rule_on_a_duration_can_be_changed()
+    {
+        var rules = DefaultRules.RuleSet.Rules
+            .Where(rule => rule.Comparison is not null && KnownMetric.All.GetValueOrDefault(rule.Metric)?.Unit == "s").ToList();
+
+        Assert.NotEmpty(rules);
+        Assert.All(rules, rule => Put("rules", rule.Name, rule.Comparison!.Above ? "above = 7m" : "below = 7m"));
+        Assert.Empty(Reload(Files).Rules.Problems);
+    }
+
+    [Theory]
+    [InlineData("min-size", "10m", 600)]
+    [InlineData("max-size", "5s", 5)]
+    [InlineData("max-size", "250%", 2)]
+    public void A_size_with_another_unit_is_refused_but_a_stored_one_is_loaded_and_reported(string key, string size, long bytes)
+    {
+        var body = $"http = \"http://a/\", {key} = \"{size}\"";
+        var problems = new StoredDurationProblems();
+        Assert.Equal("must be a size such as 10KiB", PutInvalid("checks", "it", body).Detail);
+
+        Store.Update("0.6.0", _ => [new ConfigChange("checks", "it", body)]);
+        Put("checks", "it", Service.Get("checks", "it").Body);
+
+        var http = Assert.Single(Reload(Files).Checks.Enabled).Task.Http;
+        Assert.Equal(bytes, http.MinBytes + http.MaxBytes);
+        Assert.Contains($"{key} is {size}, which is read as {bytes} B", Assert.Single(problems.Find(Store.Current)).Text);
+    }
+
+    [Theory]
+    [InlineData("checks", "ping = a, slower-than = 500", "500ms")]
+    [InlineData("checks", "ping = a, every = 30", "30s or 30m")]
+    public void Only_units_that_give_a_valid_duration_are_suggested(string kind, string body, string examples) =>
+        Assert.EndsWith($"such as {examples}", PutInvalid(kind, "it", body).Detail);
+
+    [Fact]
+    public void Every_retention_suggests_days()
+    {
+        var number = new HoconScalar("400", quoted: false, default);
+
+        Assert.All(
+            SettingDefinition.All.Where(setting => setting.IsRetention),
+            setting => Assert.EndsWith("400h or 400d", Assert.Throws<HoconException>(() => setting.Parse(number)).Message));
+    }
+
+    [Fact]
+    public void Validation_reports_every_misleading_value_of_a_file()
+    {
+        File.WriteAllText(Folder.RulesFile, $"rules.hot {{ {Cpu}, above = 95, for = 60 }}");
+
+        Assert.Matches("for is 60.*above is 95", Assert.Throws<HoconException>(() => CreateRulesFile().Read()).Message);
+    }
+
+    [Theory]
+    [InlineData("bytes", "10m")]
+    [InlineData("seconds", "90%")]
+    [InlineData("percent", "1GiB")]
+    public void A_limit_must_have_the_unit_of_its_panel(string unit, string limit)
+    {
+        var board = $"panels = [{{ title = Load, type = value, query = load, unit = {unit}, critical = \"{limit}\" }}]";
+
+        Assert.Equal("panels.0.critical", PutInvalid("boards", "it", board).Field);
+    }
+
+    [Fact]
     public void A_limit_of_a_percentage_panel_requires_a_unit_above_1()
     {
         const string Board = "panels = [{ title = Load, type = value, query = load_ratio, unit = percent, warning = # }]";
 
         var error = PutInvalid("boards", "it", Board.Replace("#", "80", StringComparison.Ordinal));
 
-        Assert.Equal(("panels.0.warning", "must include a unit, such as 80% or 8000%"), (error.Field, error.Detail));
+        Assert.Equal(("panels.0.warning", "must include a unit, such as 80%"), (error.Field, error.Detail));
         Assert.True(Put("boards", "it", Board.Replace("#", "150%", StringComparison.Ordinal)).Created);
     }
 

@@ -53,6 +53,10 @@ internal sealed class RuleBacktester(INodeHistory history)
         var resultsByNode = await history.ReadManyAsync(
             rules.Keys, readFromMs, query.ToMs, node => CreateBacktest(node).Run(), cancellationToken).ConfigureAwait(false);
         var answer = ReplayResponseBuilder.Build(rule, query, fromMs, matchingNodes, resultsByNode);
+        if (answer is { SeriesTotal: 0, Nodes: > 0, NodesFailed: 0 } && rule.Condition is SeriesCondition)
+        {
+            answer.Warnings.Add(DescribeMissingData(rule.Metric));
+        }
 
         // Only the few series in the answer are drawn, so their values are read in a second pass.
         var nodeIds = matchingNodes.DistinctBy(n => n.Identity.Name).ToDictionary(n => n.Identity.Name, n => n.NodeId);
@@ -91,6 +95,19 @@ internal sealed class RuleBacktester(INodeHistory history)
         }
 
         return ReplayResponseBuilder.Build(rule, query, query.FromMs, matchingNodes, resultsByNode);
+    }
+
+    private static string DescribeMissingData(string metric)
+    {
+        if (KnownMetric.All.ContainsKey(metric))
+        {
+            return "no stored data matches the rule";
+        }
+
+        var hint = SummaryColumn.Find(metric) is { } column
+            ? $"; did you mean {column.Metric}?"
+            : SpellingSuggester.FormatHint(metric, KnownMetric.All.Keys);
+        return $"no stored data matches the rule's metric \"{metric}\"{hint}";
     }
 
     /// <summary>An absent ephemeral node raises no alert, and neither does pausing or removing the check of a device.</summary>

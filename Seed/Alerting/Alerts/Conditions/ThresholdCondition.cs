@@ -41,7 +41,7 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
     /// <summary>Returns the window, 0 if averaging is turned off, or null if the key is not set.</summary>
     public static long? ReadAverageMs(ConfigBlock fields)
     {
-        fields.RejectMissingUnit(AverageKey);
+        fields.RejectMissingUnit(AverageKey, TimeSpan.FromSeconds(2), TimeSpan.FromDays(1));
         return fields.GetValue<long>(AverageKey, TryParseAverage, "a duration from 2s to 1d, such as 5m, or off");
     }
 

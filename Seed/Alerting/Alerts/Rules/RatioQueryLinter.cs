@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.PromQL.Syntax;
 
 namespace ClusterMonitor.Seed.Alerting.Alerts.Rules;
 
-/// <summary>Finds query rules that compare a ratio with a number that was meant as a percentage.</summary>
+/// <summary>Finds query rules that confuse a ratio with a percentage.</summary>
 internal static class RatioQueryLinter
 {
     /// <summary>The query names of the built-in ratios. The summary series have the suffix <c>_ratio</c>.</summary>
@@ -18,24 +18,53 @@ internal static class RatioQueryLinter
     public static IEnumerable<RuleWarning> Lint(string path, HoconObject block, QueryCondition condition)
     {
         var root = condition.Query.Root;
-        foreach (var key in new[] { "above", "below" })
+        foreach (var (keyPath, key, threshold) in RuleLinter.GetThresholds(path, block))
         {
-            if (block.Find([key]) is HoconScalar threshold && ThresholdParser.GetUnit(threshold.Text) is null
-                && ThresholdParser.TryParse(threshold.Text, out var value)
-                && (value > 1 || (value == 1 && key == "above")) && IsRatio(root))
+            if (LintThreshold(root, key, threshold.Text) is { } problem)
             {
-                var problem = $"but the query is a ratio, which is at most 1; did you mean {threshold.Text}%?";
-                yield return RuleWarning.ForValue(threshold, $"{path}.{key}", problem) with { IsError = true };
+                yield return RuleWarning.ForValue(threshold, keyPath, problem) with { IsError = true };
             }
         }
 
-        if (root is BinaryExpression { Operator: ">" or ">=" or "<" or "<=", Children: [var left, NumberLiteral { Value: > 1 } limit] }
-            && IsBuiltInRatio(left) && block.Find(["query"]) is HoconScalar query)
+        if (root.DescendantsAndSelf().Select(FindRatioLimit).FirstOrDefault(limit => limit > 1) is { } percent
+            && block.Find(["query"]) is HoconScalar query)
         {
-            var problem = FormattableString.Invariant($"which compares a ratio with {limit.Value}; did you mean {limit.Value / 100}?");
+            var problem = FormattableString.Invariant($"which compares a ratio with {percent}; did you mean {percent / 100}?");
             yield return RuleWarning.ForValue(query, $"{path}.query", problem) with { IsError = true };
         }
     }
+
+    private static string? LintThreshold(Expression root, string key, string text)
+    {
+        ThresholdParser.TryParse(text, out var value);
+        return ThresholdParser.GetUnit(text) switch
+        {
+            null when (value > 1 || (value == 1 && key == "above")) && IsRatio(root) =>
+                $"but the query is a ratio, which is at most 1; did you mean {text}%?",
+            "1" when value != 0 && IsPercentage(root) => FormattableString.Invariant(
+                $"which is {value:0.######}, but the query is multiplied by 100; did you mean {text.TrimEnd('%', ' ')}?"),
+            _ => null,
+        };
+    }
+
+    /// <summary>Returns the number that a built-in ratio is compared with, or null for any other expression.</summary>
+    private static double? FindRatioLimit(Expression expression) =>
+        (expression is BinaryExpression { Operator: ">" or ">=" or "<" or "<=" } ? expression.Children : []) switch
+        {
+            [var ratio, NumberLiteral limit] when IsBuiltInRatio(ratio) => limit.Value,
+            [NumberLiteral limit, var ratio] when IsBuiltInRatio(ratio) => limit.Value,
+            _ => null,
+        };
+
+    /// <summary>Recognizes the usual forms of a value from 0 to 100, such as <c>100 * a / b</c> and <c>100 - a * 100</c>.</summary>
+    private static bool IsPercentage(Expression expression) => expression switch
+    {
+        BinaryExpression { Operator: "*" } => expression.Children.Any(factor => factor is NumberLiteral { Value: 100 }),
+        BinaryExpression { Operator: "/", Children: [var dividend, not NumberLiteral] } => IsPercentage(dividend),
+        BinaryExpression { Operator: "-", Children: [NumberLiteral { Value: 100 }, var rest] } => IsPercentage(rest),
+        AggregateExpression { Operator: "avg" or "min" or "max", Children: [var inner] } => IsPercentage(inner),
+        _ => false,
+    };
 
     private static bool IsRatio(Expression expression) => IsBuiltInRatio(expression) || IsErrorRatio(expression);
 

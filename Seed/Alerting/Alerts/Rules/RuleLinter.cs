@@ -50,6 +50,23 @@ internal static class RuleLinter
             value is HoconArray list ? list.Items : value is null ? [] : [value];
     }
 
+    /// <summary>Returns the thresholds that are written in a rule and in its overrides.</summary>
+    public static IEnumerable<(string Path, string Key, HoconScalar Value)> GetThresholds(string path, HoconObject rule)
+    {
+        var overrides = ((rule.Find(["overrides"]) as HoconObject)?.Fields ?? [])
+            .Select(o => (Path: $"{path}.overrides.{HoconPath.Render([o.Key])}", Block: o.Value as HoconObject));
+        var thresholds =
+            from block in overrides.Prepend((Path: path, Block: rule))
+            from key in ThresholdKeys
+            let value = block.Block?.Find([key]) as HoconScalar
+            where value is { IsNull: false }
+            select (Path: $"{block.Path}.{key}", Key: key, Value: value);
+
+        // An inherited clear threshold is derived from the threshold, and has its origin.
+        return thresholds.Where(threshold => threshold.Key != "clear"
+            || (threshold.Value.Origin != rule.Find(["above"])?.Origin && threshold.Value.Origin != rule.Find(["below"])?.Origin));
+    }
+
     /// <summary>Returns why a text cannot be the name of a metric, or null if it can.</summary>
     public static string? GetMetricNameError(string name) =>
         name.Length > 0 && name.All(c => char.IsLetterOrDigit(c) || c is '_' or '.' or ':' or '-')
@@ -151,29 +168,27 @@ internal static class RuleLinter
                     + $"{metric.Name}; add a state, or use state = \"*\" if this is intended");
         }
 
-        var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
-            .Select(o => (Path: $"{path}.overrides.{HoconPath.Render([o.Key])}", Block: o.Value as HoconObject));
-        foreach (var (blockPath, thresholdBlock) in overrides.Prepend((path, block)))
+        foreach (var (keyPath, key, threshold) in GetThresholds(path, block))
         {
-            foreach (var key in ThresholdKeys)
+            var text = threshold.Text;
+            if ((LintUnit(text, metric) ?? LintRange(key, text, metric, condition) ?? LintMissingUnit(text, metric)) is { } problem)
             {
-                if (thresholdBlock?.Find([key]) is not HoconScalar { IsNull: false } threshold)
-                {
-                    continue;
-                }
-
-                if ((LintUnit(threshold.Text, metric) ?? LintRange(key, threshold.Text, metric, condition)) is { } problem)
-                {
-                    yield return RuleWarning.ForValue(threshold, $"{blockPath}.{key}", problem) with { IsError = true };
-                }
-                else if (key == "above" && ThresholdParser.TryParse(threshold.Text, out var value) && value < metric.MinValue)
-                {
-                    // This is a way to test notifications, and it cannot go unnoticed.
-                    yield return RuleWarning.ForValue(threshold, $"{blockPath}.{key}", $"but {metric.Name} is always above this threshold");
-                }
+                yield return RuleWarning.ForValue(threshold, keyPath, problem) with { IsError = true };
+            }
+            else if (key == "above" && ThresholdParser.TryParse(text, out var value) && value < metric.MinValue)
+            {
+                // This is a way to test notifications, and it cannot go unnoticed.
+                yield return RuleWarning.ForValue(threshold, keyPath, $"but {metric.Name} is always above this threshold");
             }
         }
     }
+
+    /// <summary>Returns an error if a threshold of a duration is a plain number. The boot time is a Unix time, not a duration.</summary>
+    private static string? LintMissingUnit(string text, KnownMetric metric) =>
+        metric is { Unit: "s", Name: not "system.linux.boot_time" } && ThresholdParser.GetUnit(text) is null
+            && ThresholdParser.TryParse(text, out var seconds) && seconds != 0 && seconds >= metric.MinValue
+            ? $"which is read as seconds; it must include a unit, such as {text}ms, {text}s or {text}m"
+            : null;
 
     /// <summary>Returns an error if a threshold is a percentage, size or duration but the metric has a different unit.</summary>
     private static string? LintUnit(string text, KnownMetric metric)

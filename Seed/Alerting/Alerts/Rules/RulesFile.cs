@@ -35,7 +35,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     {
         var store = config.Current;
         var content = ReadContent(store, getOverride: null, filter: null);
-        return content.MisleadingValues is [var value, ..] ? throw value.ToException() : Merge(new(content), store).RuleSet;
+        MisleadingValue.ThrowIfAny(content.MisleadingValues);
+        return Merge(new(content), store).RuleSet;
     }
 
     /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>

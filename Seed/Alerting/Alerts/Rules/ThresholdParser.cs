@@ -26,9 +26,11 @@ internal static class ThresholdParser
             return true;
         }
 
-        if (HoconUnits.TryDuration(text, out var duration) && duration >= TimeSpan.Zero)
+        // A clock offset can be negative.
+        var isNegative = text.StartsWith('-');
+        if (HoconUnits.TryDuration(isNegative ? text[1..] : text, out var duration) && duration >= TimeSpan.Zero)
         {
-            value = duration.TotalSeconds;
+            value = isNegative ? -duration.TotalSeconds : duration.TotalSeconds;
             return true;
         }
 

@@ -173,12 +173,15 @@ internal static class CheckReader
         return check;
     }
 
-    private static int ReadDurationMs(ConfigBlock fields, string key, int defaultMs, int minMs, int maxMs) =>
-        fields.ReadDurationMs(key, defaultMs) is var durationMs && durationMs >= minMs && durationMs <= maxMs ? (int)durationMs
+    private static int ReadDurationMs(ConfigBlock fields, string key, int defaultMs, int minMs, int maxMs)
+    {
+        fields.RejectMissingUnit(key, TimeSpan.FromMilliseconds(minMs), TimeSpan.FromMilliseconds(maxMs));
+        return fields.ReadDurationMs(key, defaultMs) is var durationMs && durationMs >= minMs && durationMs <= maxMs ? (int)durationMs
             : throw fields.CreateError(
                 key,
                 $"has invalid value \"{fields.GetOptionalString(key)}\"; must be between {FormatLimit(minMs)} and {FormatLimit(maxMs)}"
                     + (key == "every" ? "" : " (limited by the check's interval and timeout)"));
+    }
 
     private static string FormatLimit(int durationMs) => ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(durationMs));
 

@@ -67,7 +67,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         var store = config.Current;
         var isMissing = PathProbe.GetKind(path) == PathKind.Missing;
         var content = isMissing ? null : ReadContent(store, getOverride: null, filter: null);
-        return content?.MisleadingValues is [var value, ..] ? throw value.ToException() : Merge(new(content), store);
+        MisleadingValue.ThrowIfAny(content?.MisleadingValues ?? []);
+        return Merge(new(content), store);
     }
 
     /// <exception cref="HoconException">The file is invalid. Viewers can see the message, so tokens in URLs are masked.</exception>

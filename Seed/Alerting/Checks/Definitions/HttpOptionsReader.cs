@@ -133,12 +133,13 @@ internal static partial class HttpOptionsReader
 
     private static long ReadSize(ConfigBlock fields, string key)
     {
-        if (fields.ReadQuantity(key) is not { } bytes)
+        if (fields.GetOptionalString(key) is not { } text)
         {
             return 0;
         }
 
-        if (bytes is >= 0 and <= long.MaxValue / 2)
+        if (ThresholdParser.GetUnit(text) is null or "By" && ThresholdParser.TryParse(text, out var bytes)
+            && bytes is >= 0 and <= long.MaxValue / 2)
         {
             return (long)bytes;
         }

@@ -15,7 +15,7 @@ public sealed class RuleCoverageTests
     [InlineData(Disk + ", average = 5m", "waiting", 0, "")]
     [InlineData(Disk + ", nodes = c", "no-data", 0, "")]
     [InlineData(Disk + ", attributes.mountpoint = /srv", "no-data", 0, "system.filesystem.utilization matches mountpoint=/srv")]
-    [InlineData("metric = system.uptime, above = 1", "no-data", 0, "rules.x.metric: no node reports \"system.uptime\"")]
+    [InlineData("metric = system.uptime, above = 1s", "no-data", 0, "rules.x.metric: no node reports \"system.uptime\"")]
     [InlineData("metric = shop_erors, above = 1", "no-data", 0, "shop_errors")]
     [InlineData("metric = shop_errors, above = 1, nodes = a", "no-data", 0, "none of the nodes that the rule applies to reports")]
     [InlineData("metric = cpu, above = 1", "no-data", 0, "did you mean system.cpu.utilization?")]
