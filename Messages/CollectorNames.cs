@@ -12,6 +12,9 @@ public static class CollectorNames
     /// <summary>The collector of log matches. The subject is the name of a rule.</summary>
     public const string LogRules = "log-rules";
 
+    /// <summary>The collector of the resource usage of programs. The subject is the name of a program.</summary>
+    public const string Programs = "programs";
+
     /// <summary>The collector of the resource usage of systemd units.</summary>
     public const string Units = "units";
 }

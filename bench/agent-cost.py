@@ -1,16 +1,17 @@
 #!/usr/bin/env python3
 """What an agent costs the machine that it watches, beside other builds of it and the agents of others, all in one run.
 
-usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--large 0] [--containers 0] [--beside PROGRAM]… [--baseline PROGRAM]
-                           [--no-publish]
+usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--large 0] [--programs 0] [--containers 0] [--beside PROGRAM]…
+                           [--baseline PROGRAM] [--no-publish | --built Release]
 
 --processes N   starts so many idle processes first
 --large N       starts N large processes whose memory changes every second, and five small ones that use more CPU time
+--programs N    keeps N programs running, each of which is replaced by one with a new name after 10 to 120 s
 --containers N  measures once more with so many idle containers of Podman; needs root. A second agent sees no control groups: the difference
                 between the two is the cost of the containers without that of their processes
 --beside        another build of NodeAgent, such as that of the commit before a change
 --baseline      like --beside, and prints how much more CPU time and memory the agent uses. The exit code is 1 if either grows by more than
-                5%, or by more than 15% with containers
+                5%, 10% with programs, or 15% with containers
 """
 import json
 import os
@@ -26,7 +27,7 @@ from cluster import ROOT, Cluster, cpu_seconds, private_mib, program, publish, u
 from idle import measure, option, others
 
 SETTLED = 75  # seconds: a container is measured when it has lived for a minute
-MAX_IDLE_GROWTH, MAX_CONTAINER_GROWTH = 0.05, 0.15
+MAX_IDLE_GROWTH, MAX_PROGRAM_GROWTH, MAX_CONTAINER_GROWTH = 0.05, 0.10, 0.15
 ENGINE = os.path.join(ROOT, ".ci", "container-engine")
 BUSY = """import time
 while True:
@@ -37,6 +38,19 @@ LARGE = """import mmap, random, time
 memory = b"x" * (300 << 20)
 while True:
     with mmap.mmap(-1, random.randint(1, 256) << 12, mmap.MAP_PRIVATE | mmap.MAP_POPULATE): time.sleep(1)"""
+PROGRAMS = """import itertools, os, random, sys, time
+parent = os.getpid()
+for number in itertools.count():
+    if number >= int(sys.argv[1]): os.wait()
+    if os.fork() == 0:
+        with open("/proc/self/comm", "w") as f: f.write(f"job-{number}")
+        memory = b"x" * int(2 ** random.uniform(20, 26))
+        for _ in range(random.randint(10, 120)):
+            end = time.process_time() + (0.03 if number % 20 == 0 else 0)
+            while time.process_time() < end: pass
+            time.sleep(1)
+            if os.getppid() != parent: break
+        os._exit(0)"""
 
 
 def report_archive(c: Cluster, agents: dict[str, subprocess.Popen[bytes]]) -> None:
@@ -87,6 +101,8 @@ def main():
         if large := option("--large", 0):
             for script in [BUSY] * 5 + [LARGE] * large:
                 c.start(sys.executable, "-c", script)
+        if programs := option("--programs", 0):
+            c.start(sys.executable, "-c", PROGRAMS, str(programs))
         c.seed("--no-agent")
         # With containers, each agent gets a private /run, in which it finds the API socket of the engine.
         run = os.path.join(c.dir, "run")
@@ -106,7 +122,7 @@ def main():
             measured[name] = process.pid, path, lambda: 0
         until("the agents to be up", lambda: list(c.states().values()).count("up") == len(agents))
         time.sleep(SETTLED)
-        passed = measure_growth(measured, seconds, MAX_IDLE_GROWTH)
+        passed = measure_growth(measured, seconds, MAX_PROGRAM_GROWTH if programs else MAX_IDLE_GROWTH)
         if not containers:
             report_archive(c, processes)
             return passed

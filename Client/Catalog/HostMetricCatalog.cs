@@ -35,6 +35,12 @@ internal static class HostMetricCatalog
         new("system.processes.created", "Processes and threads created", "{process}/s") { Label = "new processes" },
         new("system.processes.count", "Processes", "{process}"),
         new("process.watched.count", "Processes that match a process rule", "{process}", "command"),
+        new(ProgramMetrics.Cpu, "CPU usage of a program, where 100% is one core", "1", ProgramMetrics.Attribute)
+        {
+            Label = "program {program} CPU",
+            Sentence = "the CPU usage of a program is {value}",
+        },
+        new(ProgramMetrics.Memory, "Resident memory of a program", "By", ProgramMetrics.Attribute) { Label = "program {program} memory" },
 
         // The label omits the pattern, which would match again if a receiver writes the notification to the monitored log.
         new(LogRuleMetrics.Matches, "Log lines that match a log rule within its window", "{line}", "pattern", "rule", "source", "window")

@@ -30,6 +30,7 @@ internal readonly struct BusyWorkloadDto(BusyWorkload workload)
     public string Kind => workload.Kind;
     public string Name => workload.Name;
     public string Text => workload.Text;
+    public DateTimeOffset? Since => Json.ToTimestamp(workload.SinceMs);
 }
 
 internal readonly struct MetricChangeDto(MetricChange change)

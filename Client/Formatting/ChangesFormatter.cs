@@ -34,7 +34,7 @@ internal static class ChangesFormatter
         var events = collapsePackages ? CollapsePackages(changes.Events) : changes.Events;
         AddSection("Top consumers", [.. changes.Consumers.Except(changes.Summary).Select(text => new ChangesLine("", text))]);
         AddSection("Events", [.. events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
-        AddSection("Processes and containers", [.. changes.Workloads.Select(w => new ChangesLine("", w.Text))]);
+        AddSection("Processes and containers", [.. changes.Workloads.Select(FormatWorkload)]);
         AddSection(
             $"Metrics, compared with the previous {Durations.Format(changes.BaselineMs)}", [.. changes.Metrics.SelectMany(FormatMetric)]);
         return lines;
@@ -46,6 +46,9 @@ internal static class ChangesFormatter
                 lines.AddRange([new("", ""), new("", heading, ChangesLineStyle.Heading), .. items]);
             }
         }
+
+        ChangesLine FormatWorkload(BusyWorkload workload) =>
+            new(workload.SinceMs > 0 ? $"since {FormatTime(workload.SinceMs, clock)}  " : "", workload.Text);
 
         IEnumerable<ChangesLine> FormatMetric(MetricChange metric)
         {

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Holds the commands and systemd units referenced by a seed's alert rules. The seed sends the names, so adding a rule requires no agent
-/// configuration. The agent reports only a process count for each command. The uplink writes this state and the sampler reads it.
+/// Holds the commands, systemd units and programs referenced by a seed's alert rules. The seed sends the names, so adding a rule requires
+/// no agent configuration. The agent reports only a process count for each command. The uplink writes this state and the sampler reads it.
 /// </summary>
 internal sealed class WatchList
 {
@@ -13,6 +13,8 @@ internal sealed class WatchList
     private volatile object _commands = ImmutableArray<string>.Empty;
 
     private volatile object _units = ImmutableArray<string>.Empty;
+
+    private volatile object _programs = ImmutableArray<string>.Empty;
 
     private volatile object _measuredUnits = ImmutableArray<string>.Empty;
 
@@ -31,16 +33,20 @@ internal sealed class WatchList
     /// <summary>Gets the commands referenced by alert rules, in column order.</summary>
     public ImmutableArray<string> Commands => (ImmutableArray<string>)_commands;
 
+    /// <summary>Gets the names and wildcard patterns of the programs that alert rules select.</summary>
+    public ImmutableArray<string> Programs => (ImmutableArray<string>)_programs;
+
     /// <summary>Gets the collector errors for the names that are not monitored. The instance changes only with its contents.</summary>
     public IReadOnlyList<CollectorError> Errors => _errors;
 
     public static bool IsValidName(string text) => text.Length is > 0 and <= MaxNameLength;
 
-    public void Update(IEnumerable<string> commands, IEnumerable<string> units)
+    public void Update(IEnumerable<string> commands, IEnumerable<string> units, params IEnumerable<string> programs)
     {
         List<CollectorError> errors = [];
         _commands = GetUpdatedNames(Commands, SelectNames(commands, "process", errors));
         _units = GetUpdatedNames(Units, SelectNames(units, "unit", errors));
+        _programs = GetUpdatedNames(Programs, SelectNames(programs, "program", errors));
         if (!errors.SequenceEqual(_errors))
         {
             _errors = errors;

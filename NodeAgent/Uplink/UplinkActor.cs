@@ -63,7 +63,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<HelloRequest>(_ => Disconnect("seed requested a new handshake"), _ => _seed is null || Sender.Equals(_seed));
         Receive<WatchProcesses>(watch =>
         {
-            _state.WatchList.Update(watch.Commands, watch.Units);
+            _state.WatchList.Update(watch.Commands, watch.Units, watch.Programs);
             _state.LogRules?.Assign(_settings.SeedKey, watch.Logs);
             _session.HasWatchList = true;
         });

@@ -138,6 +138,11 @@ internal sealed class InProcessSeed
             {
                 _replyTo = Sender;
                 _lastSequence = batch.Block.Sequence;
+                if (batch.NewSchema is not null)
+                {
+                    _aggregate.Tell(batch.NewSchema, Self);
+                }
+
                 foreach (var live in batch.Live)
                 {
                     _aggregate.Tell(live, Self);
@@ -159,7 +164,11 @@ internal sealed class InProcessSeed
 
 /// <summary>The data that an agent sends for an interval of several seconds.</summary>
 /// <param name="Live">One live sample per second.</param>
-internal sealed record AgentBatch(IReadOnlyList<LiveSample> Live, BlockOffered Block);
+internal sealed record AgentBatch(IReadOnlyList<LiveSample> Live, BlockOffered Block)
+{
+    /// <summary>Gets the schema of the samples if it differs from that of the previous batch.</summary>
+    public SchemaAnnounced? NewSchema { get; init; }
+}
 
 /// <summary>A time provider whose wall clock is set manually. Timers still use the system clock.</summary>
 internal sealed class ManualWallClock : TimeProvider

@@ -7,6 +7,7 @@ using ClusterMonitor.Benchmarks;
 //   query-fleet REC.csv JOURNAL.DB END_MS BLOCK_S URL URL ID=NAME...  loads a seed and two peers (bench/rivals.py --queries)
 //   past JOURNAL.DB DAYS                             generates history for a stopped seed (bench/memory-cap.py)
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
+//   programs day|month                               storage and memory for program history (bench/programs.py)
 //   promql-suite DIR                                 runs PromQL test scripts (bench/promql-suite.sh)
 //   outbox [metrics=120] [hours=24]                  outbox retention during a seed outage
 //   collectors [root]                                CPU time per collector
@@ -28,6 +29,12 @@ switch (args)
         return;
     case ["changes", var database]:
         await ChangesBenchmark.MeasureLatencyAsync(database);
+        return;
+    case ["programs", "day"]:
+        await ProgramHistoryBenchmark.MeasureStorageAsync();
+        return;
+    case ["programs", "month"]:
+        await ProgramHistoryBenchmark.MeasureMemoryAsync();
         return;
     case ["promql-suite", var folder]:
         Environment.ExitCode = await PromQLScript.RunFolderAsync(folder, Console.Out);

@@ -36,7 +36,15 @@ public sealed class NodePageTests : ChromiumTestBase
         await agent.KillAsync();
         await WaitForExpressionAsync("/stale, .* ago/.test(document.querySelector('#processes.stale header')?.textContent)");
         await VerifyLastMinutesAsync();
+        await VerifyProgramChartsAsync();
         AssertNoBrowserErrors();
+    }
+
+    private async Task VerifyProgramChartsAsync()
+    {
+        await WaitForExpressionAsync("document.querySelector('#processes tbody a')");
+        await Page.EvaluateExpressionAsync("document.querySelector('#processes tbody a').click()");
+        await WaitForExpressionAsync("document.querySelectorAll('#charts a[href*=\"query=avg_over_time\"]').length === 2");
     }
 
     /// <summary>The default range of an hour is shortened to the age of the node, and ends at its last sample.</summary>

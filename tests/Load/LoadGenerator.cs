@@ -38,6 +38,9 @@ internal sealed record LoadOptions(
     /// <summary>Whether live samples include the series of <see cref="HostHealthSampleSource"/>.</summary>
     public bool HasHostHealth { get; init; }
 
+    /// <summary>Whether live samples include the series of <see cref="ProgramSampleSource"/>.</summary>
+    public bool HasPrograms { get; init; }
+
     /// <summary>The number of seconds of unsent samples in each agent's outbox at startup.</summary>
     public int BacklogSeconds { get; init; }
 
@@ -112,7 +115,17 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, ProgramContext cont
         await Task.Run(() => FillBacklog(outbox, source, number), cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var liveSource = (ISampleSource?)recordingSource ?? source;
-        var state = new AgentState(profile, loadOptions.HasHostHealth ? new HostHealthSampleSource(liveSource) : liveSource, outbox);
+        if (loadOptions.HasHostHealth)
+        {
+            liveSource = new HostHealthSampleSource(liveSource);
+        }
+
+        if (loadOptions.HasPrograms)
+        {
+            liveSource = new ProgramSampleSource(liveSource, number);
+        }
+
+        var state = new AgentState(profile, liveSource, outbox);
         recordingSource?.Attach(state);
         lock (_agents)
         {

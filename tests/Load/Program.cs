@@ -25,6 +25,8 @@ var probe = new Option<bool>("--probe")
 command.Add(probe);
 var hostHealth = new Option<bool>("--host-health") { Description = "Add the series of the rules for host faults to live samples" };
 command.Add(hostHealth);
+var programs = new Option<bool>("--programs") { Description = "Add the series of 100 programs that come and go to live samples" };
+command.Add(programs);
 var logAgents = new Option<bool>("--log-agents") { Description = "Write the log of every agent to standard error" };
 command.Add(logAgents);
 var flood = command.Add("--flood", "N", "Live samples per second sent by the first agent, or 0 for the normal rate", 0);
@@ -69,6 +71,7 @@ runner.Root.SetHandler(async run =>
         SampleFile = run.Arguments.GetValue(samples),
         LogsAgents = run.Arguments.GetValue(logAgents),
         HasHostHealth = run.Arguments.GetValue(hostHealth),
+        HasPrograms = run.Arguments.GetValue(programs),
         BacklogSeconds = run.Arguments.GetValue(backlog),
         Recording = run.Arguments.GetValue(recording) is { } file
             ? (SeriesSource.Load(file), run.Arguments.GetValue(recordingStart))

@@ -2,6 +2,7 @@ using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Guests;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
+using ClusterMonitor.NodeAgent.Collectors.Programs;
 using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
@@ -54,6 +55,7 @@ internal sealed class LinuxMachine(
         var oomKills = new OomKillTracker(root, _systemd);
         var network = new NetDevCollector(_procPath, _sysPath);
         var filesystems = new FilesystemCollector(root, helper, hardware, time);
+        var processes = new ProcessCollector(_procPath, _sysPath);
         return
         [
             .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware, filesystems, oomKills),
@@ -67,7 +69,8 @@ internal sealed class LinuxMachine(
             new UpsCollector(root, hardware),
             new InventoryCollector(hardware),
             new UptimeCollector(_procPath),
-            new ProcessCollector(_procPath, _sysPath),
+            processes,
+            new ProgramCollector(processes, watched),
             new WatchedProcessCollector(_procPath, watched),
             new UpdatesCollector(root, helper, time),
             new CgroupCollector(root, _containerNameResolver) { OomKills = oomKills },

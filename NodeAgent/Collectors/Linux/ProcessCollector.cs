@@ -1,11 +1,12 @@
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+using ClusterMonitor.NodeAgent.Collectors.Programs;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
 /// Collects the process count and the top programs by CPU and memory from /proc/PID/stat, using <see cref="ProcessScanner"/>.
 /// </summary>
-internal sealed class ProcessCollector : ICollector, IProcessSource
+internal sealed class ProcessCollector : ICollector, IProcessSource, IProgramSource
 {
     // CPU times in /proc are in units of USER_HZ, which is 100 on all architectures that .NET supports.
     private const int ClockTicksPerSecond = 100;
@@ -23,7 +24,7 @@ internal sealed class ProcessCollector : ICollector, IProcessSource
     private TimeSpan _lastScanInterval;
     private TimeSpan _elapsedSinceScan;
     private long _nextScanTick;
-    private long _tick;
+    private ImmutableArray<ProcessSample> _top = [];
 
     public ProcessCollector(string procPath, string sysPath)
     {
@@ -35,6 +36,10 @@ internal sealed class ProcessCollector : ICollector, IProcessSource
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.ProcessCount];
 
+    public long LastReadTick { get; private set; } = -1;
+
+    public ReadOnlySpan<ProcessSample> Programs => _programs.Samples;
+
     /// <summary>Converts the clock ticks used during an interval to CPU usage in units of 1/10000 of a core.</summary>
     public static int ToCpuPermyriad(long ticks, TimeSpan elapsed) =>
         elapsed <= TimeSpan.Zero
@@ -43,22 +48,24 @@ internal sealed class ProcessCollector : ICollector, IProcessSource
 
     public void Read(in CollectorTick tick)
     {
-        _tick = tick.Number;
         _elapsedSinceScan += tick.Elapsed;
-        if (tick.Number < _nextScanTick)
+        if (tick.Number >= _nextScanTick)
         {
-            return;
+            _scanner.Scan();
+            _lastScanInterval = _elapsedSinceScan;
+            _elapsedSinceScan = TimeSpan.Zero;
+            _nextScanTick = tick.Number + 1 + (_scanner.Count / ProcessCountPerBackoffStep);
         }
 
-        _scanner.Scan();
-        _lastScanInterval = _elapsedSinceScan;
-        _elapsedSinceScan = TimeSpan.Zero;
-        _nextScanTick = tick.Number + 1 + (_scanner.Count / ProcessCountPerBackoffStep);
+        _top = _programs.GetTop(tick.Number, _lastScanInterval);
+        LastReadTick = tick.Number;
     }
 
     public void Write(Span<long> values) => values[0] = _scanner.Count;
 
-    public ImmutableArray<ProcessSample> GetTopProcesses() => _programs.GetTop(_tick, _lastScanInterval);
+    public ImmutableArray<ProcessSample> GetTopProcesses() => _top;
+
+    public long MeasureMemory(int index) => _programs.MeasureMemory(index, LastReadTick, _lastScanInterval);
 
     public void Dispose() => _scanner.Dispose();
 }

@@ -2,12 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Groups the scanned processes by program, and measures the memory of only those programs that rank at the top.</summary>
+/// <summary>Groups the scanned processes by program, and measures the memory of only those that are reported.</summary>
 internal sealed class ProgramTable(ProcessScanner scanner, ProgramMemoryReader memoryReader)
 {
     private readonly Dictionary<(string Name, string Script), ProgramUsage> _programs = [];
     private readonly List<ProgramUsage> _running = [];
     private readonly List<ProcessSample> _samples = [];
+
+    /// <summary>Gets all programs as of the last call to <see cref="GetTop"/>.</summary>
+    public ReadOnlySpan<ProcessSample> Samples => CollectionsMarshal.AsSpan(_samples);
 
     /// <param name="interval">The time between the last two scans.</param>
     public ImmutableArray<ProcessSample> GetTop(long tick, TimeSpan interval)
@@ -25,13 +28,7 @@ internal sealed class ProgramTable(ProcessScanner scanner, ProgramMemoryReader m
             hasMeasured = false;
             foreach (var i in indexes[..count])
             {
-                var program = _running[i];
-                if (program.NeedsMeasurement(tick))
-                {
-                    program.SetMemory(memoryReader.Read(program), tick);
-                    samples[i] = program.ToSample(tick, interval);
-                    hasMeasured = true;
-                }
+                hasMeasured |= MeasureSharedMemory(i, tick, interval);
             }
         }
         while (hasMeasured);
@@ -39,19 +36,40 @@ internal sealed class ProgramTable(ProcessScanner scanner, ProgramMemoryReader m
         var top = ImmutableArray.CreateBuilder<ProcessSample>(count);
         foreach (var i in indexes[..count])
         {
-            var sample = samples[i];
-            if (sample.Count == 1)
-            {
-                // The scanner skips sleeping processes, so one that was swapped out would otherwise remain among the largest.
-                ref var process = ref scanner.Processes[_running[i].ProcessIndex];
-                process.ResidentPages = scanner.ReadMemoryPages(process).Resident;
-                sample = sample with { ResidentBytes = process.ResidentPages * Environment.SystemPageSize };
-            }
-
-            top.Add(sample);
+            var bytes = MeasureMemory(i, tick, interval);
+            top.Add(samples[i] with { ResidentBytes = bytes });
         }
 
         return top.MoveToImmutable();
+    }
+
+    /// <summary>Returns the resident memory of one of the <see cref="Samples"/> in bytes.</summary>
+    public long MeasureMemory(int index, long tick, TimeSpan interval)
+    {
+        if (_running[index].Count > 1)
+        {
+            MeasureSharedMemory(index, tick, interval);
+            return _samples[index].ResidentBytes;
+        }
+
+        // The scanner skips sleeping processes, so one that was swapped out would otherwise remain among the largest.
+        ref var process = ref scanner.Processes[_running[index].ProcessIndex];
+        process.ResidentPages = scanner.ReadMemoryPages(process).Resident;
+        return process.ResidentPages * Environment.SystemPageSize;
+    }
+
+    /// <summary>Returns false if the last measurement is still valid.</summary>
+    private bool MeasureSharedMemory(int index, long tick, TimeSpan interval)
+    {
+        var program = _running[index];
+        if (!program.NeedsMeasurement(tick))
+        {
+            return false;
+        }
+
+        program.SetMemory(memoryReader.Read(program), tick);
+        _samples[index] = program.ToSample(tick, interval);
+        return true;
     }
 
     private void Group(long tick, TimeSpan interval)

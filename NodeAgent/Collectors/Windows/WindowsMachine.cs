@@ -1,4 +1,5 @@
 using System.Net.NetworkInformation;
+using ClusterMonitor.NodeAgent.Collectors.Programs;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
@@ -31,18 +32,23 @@ internal sealed class WindowsMachine(IWindowsApi windows, IProgramRunner program
             time.GetUtcNow().ToUnixTimeMilliseconds() - (long)windows.Uptime.TotalMilliseconds);
     }
 
-    public IEnumerable<ICollector> CreateCollectors(WatchList watched) =>
-    [
-        new ProcessorCollector(windows),
-        new MemoryCollector(windows),
-        new PagingCollector(windows),
-        new VolumeCollector(windows),
-        new PhysicalDiskCollector(windows),
-        new InterfaceCollector(windows),
-        new WindowsUptimeCollector(windows),
-        new WindowsProcessCollector(windows, watched),
-        new UnitCollector("services", new WindowsServiceWatcher(windows), watched),
-    ];
+    public IEnumerable<ICollector> CreateCollectors(WatchList watched)
+    {
+        var processes = new WindowsProcessCollector(windows, watched);
+        return
+        [
+            new ProcessorCollector(windows),
+            new MemoryCollector(windows),
+            new PagingCollector(windows),
+            new VolumeCollector(windows),
+            new PhysicalDiskCollector(windows),
+            new InterfaceCollector(windows),
+            new WindowsUptimeCollector(windows),
+            processes,
+            new ProgramCollector(processes, watched),
+            new UnitCollector("services", new WindowsServiceWatcher(windows), watched),
+        ];
+    }
 
     public int? CountProcesses(string program)
     {

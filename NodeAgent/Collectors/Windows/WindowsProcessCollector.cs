@@ -1,9 +1,11 @@
+using ClusterMonitor.NodeAgent.Collectors.Programs;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>
 /// Collects the process count, the top programs, and the number of processes that match each command referenced by alert rules.
 /// </summary>
-internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList watched) : ICollector, IProcessSource
+internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList watched) : ICollector, IProcessSource, IProgramSource
 {
     private const string AccessDeniedMessage =
         "cannot read the command line: access denied; specify only the .exe file name or use a unit rule";
@@ -13,6 +15,7 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
     private IReadOnlyList<CollectorError> _watchErrors = [];
     private long[] _counts = [];
     private TimeSpan _elapsed;
+    private ProcessSample[] _programs = [];
 
     public string Name => "processes";
 
@@ -20,10 +23,16 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
 
     public IReadOnlyList<CollectorError> Errors { get; private set; } = [];
 
+    public long LastReadTick { get; private set; } = -1;
+
+    public ReadOnlySpan<ProcessSample> Programs => _programs;
+
     public void Read(in CollectorTick tick)
     {
         _elapsed = tick.Elapsed;
         _processScanner.Refresh();
+        _programs = [.. _processScanner.Processes.Values.GroupBy(p => (p.Name, p.GetCommandLine(windows).Script)).Select(Sum)];
+        LastReadTick = tick.Number;
         if (_commands != watched.Commands)
         {
             _commands = watched.Commands;
@@ -56,14 +65,12 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
 
     public ImmutableArray<ProcessSample> GetTopProcesses()
     {
-        var programs = _processScanner.Processes.Values
-            .GroupBy(p => (p.Name, p.GetCommandLine(windows).Script))
-            .Select(Sum)
-            .ToArray();
         var indexes = new int[ProgramRanking.MaxCount];
-        var count = ProgramRanking.SelectTop(programs, indexes);
-        return [.. indexes.Take(count).Select(i => programs[i])];
+        var count = ProgramRanking.SelectTop(_programs, indexes);
+        return [.. indexes.Take(count).Select(i => _programs[i])];
     }
+
+    public long MeasureMemory(int index) => _programs[index].ResidentBytes;
 
     // The processes of a program share the same libraries, so only the largest shareable part is counted.
     private ProcessSample Sum(IEnumerable<WindowsProcess> processes)

@@ -40,6 +40,8 @@ internal sealed class ChangeAnalysis
 
     private string? MemoryConsumers { get; init; }
 
+    private IReadOnlyList<BusyWorkload> GrowingPrograms { get; init; } = [];
+
     public static long GetEventsFromMs(long fromMs, long atMs) => Math.Min(fromMs, atMs - EventPeriodMs);
 
     public static ChangeAnalysis Read(
@@ -57,6 +59,7 @@ internal sealed class ChangeAnalysis
             Latest = forNotification && window.BaselineMs >= ReliableBaselineMs
                 ? LatestValues.Read(reader, atMs, cancellationToken)
                 : new LatestValues(window.History),
+            GrowingPrograms = ProgramGrowthDetector.Read(reader, window.History, GetEventsFromMs(fromMs, atMs), atMs, cancellationToken),
             MemoryConsumers = TopConsumers.DescribeMemory(reader.ReadProcesses(fromMs, atMs + 1, cancellationToken)),
         };
     }
@@ -76,7 +79,7 @@ internal sealed class ChangeAnalysis
             ToMs = _atMs,
             BaselineMs = Window.CanCompare ? Window.BaselineMs : 0,
             Events = { events.GroupBy(e => e.Kind).SelectMany(kind => kind.Take(MaxEventsPerKind)).OrderByDescending(e => e.TimeMs) },
-            Workloads = { GetWorkloads(Metrics, _processes ?? []) },
+            Workloads = { GetWorkloads(Metrics, _processes ?? []), GrowingPrograms },
             Metrics = { Metrics.Take(MaxMetrics).Select(ToMessage) },
             Notes = { GetNotes() },
             Consumers = { GetConsumers(alertSeries).OfType<string>() },
@@ -98,7 +101,7 @@ internal sealed class ChangeAnalysis
             processes = processes.Where(process => isBaselineReliable && process.IsStillBusy);
         }
 
-        var workloads = GetWorkloads(metrics, processes);
+        var workloads = ProgramGrowthDetector.AddToSummary(GetWorkloads(metrics, processes), GrowingPrograms, alertSeries);
         if (alertSeries is not null && Fault.Find(alertSeries.Metric, alertSeries.Attributes) is { } fault)
         {
             metrics = metrics.Where(change => fault.IsRelated(change.Metric));

@@ -16,6 +16,7 @@ internal static class MetricChangeDetector
     public static IEnumerable<ChangedSeries> FindAll(ChangeWindow window) =>
         from series in window.CanCompare ? window.History.Series : []
         where !SeriesEventDetector.IsEventSeries(series.Metric) && series.Metric.Name != RecentWritesMetric.Name
+        where !ProgramMetrics.IsProgramMetric(series.Metric.Name)
         let defaultBaseline =
             ChangeMetrics.IsZeroWhenAbsent(series.Metric) && SeriesEventDetector.HasAppeared(window.History, series) ? 0 : double.NaN
         let score = ChangeScore.Calculate(series.Min, series.Max, window.FirstStep, defaultBaseline)

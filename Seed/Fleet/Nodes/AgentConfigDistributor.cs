@@ -74,7 +74,7 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
         }
 
         var watch = _processWatches.GetWatchList(admission.Hello.Name, AssignedLabels.Merge(admission.Hello, admission.AssignedLabels));
-        var hasWatches = watch.Commands.Count + watch.Units.Count + watch.Logs.Count > 0;
+        var hasWatches = watch.Commands.Count + watch.Units.Count + watch.Programs.Count + watch.Logs.Count > 0;
         if (hasWatches || node.HasProcessWatches)
         {
             node.HasProcessWatches = hasWatches;

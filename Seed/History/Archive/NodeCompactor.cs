@@ -425,8 +425,18 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         return lastSamples;
     }
 
-    private MetricSchema? FindSchema(ulong hash) =>
-        _schemas.GetValueOrDefault(hash) ?? job.Schemas.FindUnion(hash) ?? session.FindSchema(hash) ?? job.Schemas.Find(hash);
+    /// <summary>Bypasses the cache of queries, which changing series would otherwise fill with the union of every hour.</summary>
+    private MetricSchema? FindSchema(ulong hash)
+    {
+        var schema = _schemas.GetValueOrDefault(hash) ?? job.Schemas.FindUnion(hash) ?? session.FindSchema(hash, addToCache: false)
+            ?? job.Schemas.Find(hash);
+        if (schema is not null)
+        {
+            AddSchema(schema);
+        }
+
+        return schema;
+    }
 
     private void AddSchema(MetricSchema schema) => _schemas.TryAdd(schema.Hash, schema);
 

@@ -84,6 +84,22 @@ internal sealed class ExplorerView : IView
         state.Show(view);
     }
 
+    /// <summary>Charts the memory and CPU usage of a program on one node.</summary>
+    /// <param name="processName">The name of a process, including its script.</param>
+    public static void ShowProgram(AppState state, string nodeId, string processName)
+    {
+        var view = state.Views.OfType<ExplorerView>().First();
+        view._markedIds = [.. state.Nodes.MarkedIds];
+        view._selected = 0;
+        view.SelectNodes(state, [nodeId]);
+        view.Change(choices =>
+        {
+            choices.Metric = $"program {processName}";
+            choices.Combine = "";
+        });
+        state.Show(view);
+    }
+
     public long? GetArrowStepMs(AppState state) => GetRange(state).PanStepMs;
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>

@@ -1,5 +1,7 @@
+using ClusterMonitor.Messages.Metrics;
 using ClusterMonitor.Tui.Views.Actions;
 using ClusterMonitor.Tui.Views.CommandPalette;
+using ClusterMonitor.Tui.Views.Explorer;
 using ClusterMonitor.Tui.Views.NodeDetails;
 
 namespace ClusterMonitor.Tui.Views.Processes;
@@ -30,6 +32,7 @@ internal sealed class ProcessesView : IView
     {
         Keys = new KeyMap
         {
+            { "chart the program's memory and CPU", new KeyboardShortcut(Key.Enter, "chart", 1, ChartSelected) },
             {
                 "sort by another column",
                 new('s', "sort", 1, _ => _rows.CycleSortOrder(1)),
@@ -214,6 +217,15 @@ internal sealed class ProcessesView : IView
         return _rows.Selected?.Process is { } process && state.LiveFleet.Find(state.Node.Id) is { } node
             ? new ActionTarget(node, "") { Process = process }
             : null;
+    }
+
+    private void ChartSelected(AppState state)
+    {
+        // The name of a row includes the number of processes.
+        if (_list?.Processes.FirstOrDefault(process => process.Pid == _rows.Selected?.Process.Pid) is { } selected)
+        {
+            ExplorerView.ShowProgram(state, _loadedKey.Node, ProcessSample.FormatName(selected.Name, selected.Script));
+        }
     }
 
     private void BeginFilter(AppState state) =>

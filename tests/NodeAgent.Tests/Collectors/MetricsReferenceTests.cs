@@ -208,6 +208,7 @@ public sealed class MetricsReferenceTests : IDisposable
             .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n"
                 + $"37 36 0:44 / {_machine.Root}/var rw - btrfs /dev/vdc rw\n")
             .WithFile("sys/block/vda/device/x", "").WithFile("etc/fstab", "/dev/vdb /srv ext4 defaults 0 2\n")
+            .WithFile("proc/7/stat", "7 (db) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
             .WithFile("proc/swaps", "Filename Type Size Used Priority\n/dev/zram0 partition 1024 0 100\n")
             .WithFile("sys/fs/ext4/vda1/errors_count", "0\n").WithFile("sys/dev/block/x", "")
             .WithFile("sys/class/net/eth0/type", "1\n").WithFile("sys/class/hwmon/hwmon0/temp1_crit", "100000\n")

@@ -38,6 +38,20 @@ public sealed class ProgramTableTests : IDisposable
     }
 
     [Fact]
+    public void Shared_pages_also_count_once_for_a_followed_program_outside_the_top()
+    {
+        AddPool("nginx", 4, resident: 100, shared: 90);
+        foreach (var pid in Enumerable.Range(1, 8))
+        {
+            AddProcess(pid, $"app{pid}", 2_000);
+        }
+
+        Assert.DoesNotContain(Collect(0), program => program.Name == "nginx");
+        var index = Array.FindIndex(_collector.Programs.ToArray(), program => program.Name == "nginx");
+        Assert.Equal(130, _collector.MeasureMemory(index) / PageSize);
+    }
+
+    [Fact]
     public void Pages_that_are_shared_after_a_fork_count_once_if_the_proportional_size_is_readable()
     {
         AddPool("gunicorn", 10, resident: 1_000, shared: 0);

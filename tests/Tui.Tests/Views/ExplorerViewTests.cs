@@ -15,6 +15,21 @@ public sealed class ExplorerViewTests : ViewTestBase
     }
 
     [Fact]
+    public void Enter_on_a_process_charts_its_program_on_that_node()
+    {
+        var node = _state.Nodes.Selected!.Name;
+        Type("p");
+        _state.View.GetRequests(_state).First().OnResponse(
+            new ProcessList { Total = 1, Processes = { new ProcessLine { Pid = 7, Name = "python3", Script = "leak.py", Count = 4 } } });
+
+        Type("\n");
+        Assert.Equal(new() { Metric = "program python3 leak.py", Nodes = node }, Choices);
+
+        Press(Key.Esc);
+        Assert.Equal("processes", _state.View.Name);
+    }
+
+    [Fact]
     public void Enter_takes_the_best_match_unless_it_is_for_older_text()
     {
         Type("5yreq");

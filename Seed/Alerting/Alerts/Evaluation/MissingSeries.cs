@@ -14,7 +14,7 @@ internal enum MissingReason
     /// <summary>A successful scrape did not contain the series.</summary>
     NotScraped,
 
-    /// <summary>The container, unit or custom metric is gone, but it may be restarting.</summary>
+    /// <summary>The container, unit, program or custom metric is gone, but it may be restarting.</summary>
     Stopped,
 }
 
@@ -76,6 +76,11 @@ internal static class MissingSeries
         if (metric.StartsWith("container.", StringComparison.Ordinal))
         {
             return CollectorNames.Containers;
+        }
+
+        if (ProgramMetrics.IsProgramMetric(metric))
+        {
+            return CollectorNames.Programs;
         }
 
         return metric.StartsWith("systemd.unit.", StringComparison.Ordinal) ? CollectorNames.Units : null;

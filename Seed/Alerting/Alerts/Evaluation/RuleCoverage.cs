@@ -113,6 +113,14 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
             return null;
         }
 
+        if (RulePrograms.Find(condition).FirstOrDefault() is { } program)
+        {
+            return RuleWarning.ForRule(
+                rule.Name,
+                "attributes",
+                $"no node reports the program \"{program}\" yet; agents follow it within 10 s if `process list` shows that name");
+        }
+
         if (GetDefaultCondition(rule) is { } inherited && !GetSeries(rule).Any(inherited.Matches))
         {
             // The default rule would have no data either, so the user's attributes are not the cause.

@@ -21,7 +21,9 @@ internal sealed class RuleInstance(RuleTarget target, ConditionState state)
     /// <summary>The list of nodes that are missing from the result of a query rule, or an empty string.</summary>
     public string MissingNodes { get; set; } = "";
 
-    /// <summary>The container or unit that the series describes, such as <c>container web</c>, or null for other series.</summary>
-    public string? Workload =>
-        Target.Attributes.Where(a => a.Key is "container" or "unit").Select(a => $"{a.Key} {a.Value}").FirstOrDefault();
+    /// <summary>The container, unit or program that the series describes, such as <c>container web</c>, or null.</summary>
+    public string? Workload => Target.Attributes
+        .Where(a => a.Key is "container" or "unit" || ProgramMetrics.IsProgramMetric(State.Rule.Metric))
+        .Select(a => $"{a.Key} {a.Value}")
+        .FirstOrDefault();
 }

@@ -81,7 +81,7 @@ internal sealed record RuleSet(
         MaintenanceSchedules.Select(m => m.GetActiveWindow(nowMs)).Concat(MaintenanceSchedules.Select(m => m.GetUpcomingWindow(nowMs)))
             .OfType<MaintenanceDue>();
 
-    /// <summary>Returns the processes, units and logs that the rules require a node to monitor.</summary>
+    /// <summary>Returns the processes, units, programs and logs that the rules require a node to monitor.</summary>
     public WatchProcesses GetWatchList(string name, IReadOnlyDictionary<string, string> labels)
     {
         var conditions = Rules.Where(r => r.ResolveFor(name, labels) is not null).Select(r => r.Condition).ToList();
@@ -89,6 +89,7 @@ internal sealed record RuleSet(
         {
             Commands = { conditions.OfType<ProcessCondition>().Select(c => c.Command).Distinct().Order(StringComparer.Ordinal) },
             Units = { conditions.OfType<UnitCondition>().Select(c => c.Unit).Distinct().Order(StringComparer.Ordinal) },
+            Programs = { conditions.SelectMany(RulePrograms.Find).Distinct().Order(StringComparer.Ordinal) },
             Logs = { conditions.OfType<LogCondition>().Select(c => c.Watch).Take(LogRuleMetrics.MaxRulesPerNode) },
         };
     }

@@ -10,6 +10,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
 {
     public const string Overview = "overview";
 
+    /// <summary>Charts the memory and CPU usage of all programs, or of the one whose name follows.</summary>
+    public const string Program = "program";
+
     private const int MaxUnmatchedTerms = 3;
     private const int MinVisibleSteps = 10;
     private const long MaxOffsetMs = 3650 * TimeSpan.MillisecondsPerDay;
@@ -160,11 +163,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         }
 
         List<Chart> charts = [];
-        var metrics = choices.Metric.Trim() is { Length: > 0 } chosen and not Overview ? [chosen] : OverviewMetrics;
-        foreach (var text in metrics)
+        foreach (var (text, subject) in GetMetrics(choices.Metric.Trim()))
         {
             var (metric, attributes) = await ResolveAsync(catalog, text, combination).ConfigureAwait(false);
-            var subject = choices.Metric.Trim() == text ? text : SummaryColumn.Find(text)!.Title;
             var isEach = combination.Function == Combination.Each;
             var query = Build(metric, nodeTerms.Concat(attributes), combination, ignoreNodeCase, averageGauges);
             var labels = combination.By.IsEmpty ? [] : await catalog.ListLabelsAsync(metric.QueryName).ConfigureAwait(false);
@@ -174,7 +175,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
                 RuleQuery = Build(metric, nodeTerms.Concat(attributes), combination, ignoreNodeCase, averageGauges: true),
                 Description = metric.Summary,
                 LineName = !combination.By.IsEmpty ? $"no {string.Join(", ", combination.By)}" : combination.Function,
-                EmptyText = $"no selected node has reported {text} in this time range",
+                EmptyText = ProgramMetrics.IsProgramMetric(metric.Name) && attributes.Count > 0
+                    ? "the program was not followed in this time range; a rule on it starts its history"
+                    : $"no selected node has reported {text} in this time range",
                 Warnings =
                 [
                     .. unmatched.Take(MaxUnmatchedTerms).Select(term => $"no node matches {FreeTextTruncator.Truncate(term)}"),
@@ -184,6 +187,23 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         }
 
         return charts;
+    }
+
+    private static IEnumerable<(string Metric, string Title)> GetMetrics(string choice)
+    {
+        switch (choice.Split(' ', 2))
+        {
+            case [""] or [Overview]:
+                return OverviewMetrics.Select(metric => (metric, SummaryColumn.Find(metric)!.Title));
+            case [Program]:
+                return [(ProgramMetrics.Memory, "memory of programs"), (ProgramMetrics.Cpu, "CPU of programs")];
+            case [Program, var process]:
+                var name = ProgramMetrics.GetProgramName(process);
+                var attributes = $"{{{ProgramMetrics.Attribute}={name}}}";
+                return [(ProgramMetrics.Memory + attributes, $"{name} memory"), (ProgramMetrics.Cpu + attributes, $"{name} CPU")];
+            default:
+                return [(choice, choice)];
+        }
     }
 
     private static async Task<(CatalogMetric Metric, List<(string Label, string Pattern)> Attributes)> ResolveAsync(

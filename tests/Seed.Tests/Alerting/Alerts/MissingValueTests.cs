@@ -7,6 +7,7 @@ public sealed class MissingValueTests
     [InlineData("container.memory.working_set", "container", "", "container hog is no longer running")]
     [InlineData("container.memory.working_set", "container", ", average = 10m", "container hog is no longer running")]
     [InlineData("systemd.unit.memory.working_set", "unit", "", "unit hog is no longer running")]
+    [InlineData("program.memory.usage", "program", "", "program hog is no longer running")]
     [InlineData("queue_bytes", "queue", "", "queue_bytes for queue hog is no longer reported")]
     public void The_alert_of_a_stopped_workload_resolves_and_can_fire_again(string name, string attribute, string options, string reason)
     {

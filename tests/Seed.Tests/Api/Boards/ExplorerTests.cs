@@ -39,6 +39,17 @@ public sealed class ExplorerTests
     }
 
     [Theory]
+    [InlineData("program", "{node=\"web-1\"}")]
+    [InlineData("program python3 a=b.py", "{node=\"web-1\", program=\"python3 a=b.py\"}")]
+    [InlineData("program !a,{b}*", "{node=\"web-1\", program=\"_a__b__\"}")]
+    public async Task A_program_has_charts_for_memory_and_cpu(string metric, string matchers)
+    {
+        var frame = await EvaluateAsync(new() { Metric = metric, Nodes = "web-1" });
+
+        Assert.Equal([$"program_memory_usage{matchers}", $"program_cpu_usage{matchers}"], frame.Explorer.Charts.Select(c => c.Query));
+    }
+
+    [Theory]
     [InlineData("nginx.request", "", "did you mean nginx.requests?")]
     [InlineData("shop_queue{code}", "", "use KEY=VALUE")]
     [InlineData("rate(shop_queue{code=\"5\"}[1m])", "", "enter PromQL as the query")]
@@ -203,17 +214,26 @@ public sealed class ExplorerTests
             _requests.Add(request);
         }
 
-        return Task.FromResult(request.Operation switch
+        return Task.FromResult(Answer(request));
+    }
+
+    private PromQLResult Answer(PromQLRequest request)
+    {
+        return request.Operation switch
         {
+            PromQLOperation.Batch => new PromQLResult { Batch = { request.Batch.Select(Answer) } },
             PromQLOperation.Catalog => List(
-                "__name__ nginx_requests_total source nginx.requests type counter", "__name__ shop_queue job shop type gauge"),
+                "__name__ nginx_requests_total source nginx.requests type counter",
+                "__name__ shop_queue job shop type gauge",
+                "__name__ program_memory_usage source program.memory.usage type gauge",
+                "__name__ program_cpu_usage source program.cpu.usage type gauge"),
             PromQLOperation.Series => List("node web-1 role web", "node web-3 role web"),
             PromQLOperation.LabelNames => new PromQLResult { Strings = { "__name__", "dc", "node", "role" } },
             PromQLOperation.LabelValues => new PromQLResult { Strings = { "db", "web" } },
             _ => request.EndMs < _firstSampleMs
                 ? new PromQLResult()
                 : new PromQLResult { Series = { Enumerable.Range(1, 12).Select(number => CreateSeries(request, number)) } },
-        });
+        };
 
         static PromQLResult List(params string[] series) =>
             new() { Series = { series.Select(labels => new PromQLSeries { Labels = { labels.Split(' ') } }) } };

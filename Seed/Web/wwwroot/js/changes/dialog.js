@@ -31,7 +31,7 @@ import { createAlertQuery, loadChanges } from './query.js';
  * @property {string[]} notes
  * @property {string[]} consumers
  * @property {ChangeEvent[]} events
- * @property {{ text: string }[]} workloads
+ * @property {{ text: string, since: string | null }[]} workloads
  * @property {MetricChange[]} metrics
  */
 
@@ -102,7 +102,8 @@ function renderChanges(changes) {
     changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, note))),
     renderSection('Top consumers', changes.consumers.filter(line => !changes.summary.includes(line)).map(line => h('li', {}, line))),
     renderSection('Events', renderEvents(changes.events)),
-    renderSection('Processes and containers', changes.workloads.map(({ text }) => h('li', {}, text))),
+    renderSection('Processes and containers', changes.workloads.map(({ text, since }) =>
+      h('li', {}, since ? `${text}, since ${formatDateTime(since)}` : text))),
     renderSection(`Metrics, compared with the previous ${formatDuration(changes.baseline_seconds * SECOND)}`,
       changes.metrics.map(change => renderMetric(change, changes))));
 }

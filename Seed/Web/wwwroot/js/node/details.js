@@ -96,13 +96,23 @@ function renderFacts(node) {
 
 /**
  * @param {string} nodeName
+ * @param {string} program The name of a process, including its script.
+ * @param {number} [count]
+ */
+function renderProgramLink(nodeName, program, count) {
+  const href = getPageUrl('explorer', { metric: `program ${program}`, node: nodeName });
+  return h('a', { href, title: `Chart the memory and CPU of ${program}` }, count ? `${program} ×${count}` : program);
+}
+
+/**
+ * @param {string} nodeName
  * @param {(selector: string) => void} addChart
  */
 export function initDetails(nodeName, addChart) {
   const updateFilesystems = initFilesystems(find('#filesystems'), nodeName);
   const updateProcesses = createList(find('#processes tbody'), process => String(process.pid),
     (/** @type {NodeDetail['processes'][number]} */ { pid, name, script, count, cpu, memory_bytes: memory }) => h('tr', {},
-      h('td', { title: script ?? name }, [name, script, count && `×${count}`].filter(Boolean).join(' ')),
+      h('td', { title: script ?? name }, renderProgramLink(nodeName, [name, script].filter(Boolean).join(' '), count)),
       h('td', { class: 'num quiet' }, pid),
       h('td', { class: 'num' }, formatPercent(cpu * 100)),
       h('td', { class: 'num' }, formatSize(memory))));

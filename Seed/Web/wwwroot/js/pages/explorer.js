@@ -85,6 +85,14 @@ function showBuiltQuery(query) {
   }
 }
 
+/**
+ * @param {Chart} chart
+ * @param {string} title
+ */
+function getRuleUrl(chart, title) {
+  return withQuery('rule', { query: chart.rule_query, above: chart.threshold, title });
+}
+
 /** @param {Chart} chart */
 async function downloadCsv({ file_name: fileName }) {
   const { csv } = await get('explorer/export', { ...getChoices(), zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
@@ -102,7 +110,12 @@ function renderActions(chart, title, isOverview) {
   const className = 'btn sm ghost';
   if (isOverview) {
     const explore = () => choose('metric', [chart.metric]);
-    return [h('button', { class: className, 'aria-label': `Explore ${title}`, onclick: explore }, 'Explore')];
+    const exploreButton = h('button', { class: className, 'aria-label': `Explore ${title}`, onclick: explore }, 'Explore');
+    if (!chart.metric.startsWith('program.')) {
+      return [exploreButton];
+    }
+    const href = getRuleUrl(chart, title);
+    return [h('a', { class: className, href, 'data-needs': 'configure', 'data-unscoped': true }, 'New rule'), exploreButton];
   }
   const addToBoard = () => openAddToBoard({ title, query: chart.query, unit: chart.unit || undefined }, getParam('earlier') !== '')
     .catch(showErrorToast);
@@ -142,7 +155,7 @@ function render({ panels, start_ms: start, step_ms: step }, charts, { from, to }
   // Each value covers the step that ends at its time.
   panels.forEach(({ data }, index) => views[index].update(/** @type {PanelData} */ (data), { from, to, step, start: start - step }));
   if (!isOverview) {
-    ruleLink.href = withQuery('rule', { query: charts[0].rule_query, above: charts[0].threshold, title: panels[0].title });
+    ruleLink.href = getRuleUrl(charts[0], panels[0].title);
     renderSummary(/** @type {PanelData} */ (panels[0].data));
   }
 }

@@ -1,0 +1,58 @@
+using System.Buffers;
+
+namespace ClusterMonitor.Messages.Metrics;
+
+/// <summary>The series of the programs that an agent follows.</summary>
+public static class ProgramMetrics
+{
+    /// <summary>The mean CPU usage between two readings, where 1 is one core.</summary>
+    public const string Cpu = "program.cpu.usage";
+
+    /// <summary>The resident memory at the last reading.</summary>
+    public const string Memory = "program.memory.usage";
+
+    /// <summary>The attribute that names the program. See <see cref="GetProgramName"/>.</summary>
+    public const string Attribute = "program";
+
+    /// <summary>The resolution of the stored memory. Finer values would mostly store noise.</summary>
+    public const long MemoryResolutionBytes = 100_000;
+
+    /// <summary>The length at which process lists truncate a name, so that such a name still identifies its series.</summary>
+    private const int MaxNameLength = 60;
+
+    /// <summary>The characters that have a meaning in selectors and patterns.</summary>
+    private static readonly SearchValues<char> ReservedCharacters = SearchValues.Create(",{}*?!\"'");
+
+    /// <summary>Determines whether a metric is <see cref="Cpu"/> or <see cref="Memory"/>.</summary>
+    public static bool IsProgramMetric(string name) => name is Cpu or Memory;
+
+    /// <summary>Describes the CPU usage of a program, in thousandths of a core.</summary>
+    public static MetricDescriptor DescribeCpu(string program) => MetricDescriptor.Of(Cpu, "1", MetricKind.Gauge, -3, (Attribute, program));
+
+    /// <summary>Describes the memory of a program, in units of <see cref="MemoryResolutionBytes"/>.</summary>
+    public static MetricDescriptor DescribeMemory(string program) =>
+        MetricDescriptor.Of(Memory, "By", MetricKind.Gauge, 5, (Attribute, program));
+
+    /// <summary>Returns the attribute value for the name of a process, which includes its script.</summary>
+    public static string GetProgramName(string processName)
+    {
+        // The kernel renames its worker threads after each work item.
+        if (processName.StartsWith("kworker/", StringComparison.Ordinal))
+        {
+            return "kworker";
+        }
+
+        var name = processName.Trim();
+        if (name.Length > MaxNameLength)
+        {
+            name = name[..(char.IsHighSurrogate(name[MaxNameLength - 1]) ? MaxNameLength - 1 : MaxNameLength)].TrimEnd();
+        }
+
+        if (name.AsSpan().ContainsAny(ReservedCharacters))
+        {
+            name = string.Concat(name.Select(character => ReservedCharacters.Contains(character) ? '_' : character));
+        }
+
+        return name.Length == 0 ? "_" : name;
+    }
+}
