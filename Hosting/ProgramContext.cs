@@ -21,6 +21,9 @@ public sealed record ProgramContext(
     /// </summary>
     public Func<bool, string?> ReadLine { get; init; } = TerminalStatus.ReadLine;
 
+    /// <summary>Gets the function that opens standard input, for commands that read a file from it.</summary>
+    public Func<Stream> OpenInput { get; init; } = Console.OpenStandardInput;
+
     /// <summary>Gets a token that requests a graceful shutdown, equivalent to a termination signal.</summary>
     public CancellationToken StopToken { get; init; }
 

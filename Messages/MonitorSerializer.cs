@@ -174,6 +174,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d158", typeof(ConfigResult), () => ConfigResult.Parser),
         ("d159", typeof(ExportConfig), () => ExportConfig.Parser),
         ("d160", typeof(ConfigExport), () => ConfigExport.Parser),
+        ("d560", typeof(ApplyConfig), () => ApplyConfig.Parser),
+        ("d561", typeof(ConfigApplyResult), () => ConfigApplyResult.Parser),
         ("d165", typeof(ListIncidents), () => ListIncidents.Parser),
         ("d166", typeof(OpenIncident), () => OpenIncident.Parser),
         ("d167", typeof(UpdateIncident), () => UpdateIncident.Parser),

@@ -32,6 +32,10 @@ public static class HoconFile
         string path, Func<string, string?> environment, HoconObject? fallback, Func<string, string?>? getOverride) =>
         Parse(path, environment, fallback, file => getOverride?.Invoke(file) ?? Load(file, beforeRead: null));
 
+    /// <summary>Like <see cref="Read"/>, but multiline strings do not depend on the line endings with which a file was saved.</summary>
+    public static HoconObject ReadWithUnixLineEndings(string path, Func<string, string?> environment) =>
+        Parse(path, environment, fallback: null, file => Load(file, beforeRead: null)?.Replace("\r\n", "\n", StringComparison.Ordinal));
+
     private static HoconObject Parse(string path, Func<string, string?> environment, HoconObject? fallback, Func<string, string?> load)
     {
         path = ExpandHomePath(path, environment);

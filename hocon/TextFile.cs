@@ -26,9 +26,12 @@ public static class TextFile
     /// <summary>Reads a text file up to a length limit. Invalid UTF-8 sequences are replaced with <see cref="Unreadable"/>.</summary>
     /// <param name="most">The maximum number of characters to read.</param>
     /// <returns>The file contents, or null if the file exceeds the limit.</returns>
-    public static string? Read(string path, int most)
+    public static string? Read(string path, int most) => Read(Open(path), most);
+
+    /// <summary>Like <see cref="Read(string, int)"/>, for a stream that is closed afterward.</summary>
+    public static string? Read(Stream stream, int most)
     {
-        using var reader = CreateReader(Open(path));
+        using var reader = CreateReader(stream);
         var text = new StringBuilder();
         var buffer = new char[16 * 1024];
         int length;

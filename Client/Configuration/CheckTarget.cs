@@ -60,6 +60,10 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
     public static string RedactMessage(string message) => QuotedQueryRegex().Replace(
         message, query => query.Value.Contains('=', StringComparison.Ordinal) ? RedactUrl(query.Value) : query.Value);
 
+    /// <summary>Returns the block for a check that is written as only an address.</summary>
+    public static HoconObject ExpandAddress(HoconScalar address) =>
+        new([new((ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).ToName(), address)], address.Origin);
+
     public static CheckTarget Read(ConfigBlock fields)
     {
         string[] keys = [.. Kinds.Select(k => k.Key)];

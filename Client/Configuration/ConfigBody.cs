@@ -17,6 +17,20 @@ internal static class ConfigBody
     public static HoconObject WithValue(this HoconObject body, IReadOnlyList<string> path, HoconValue? value) =>
         Replace(body, [.. path], value) as HoconObject ?? HoconObject.Empty;
 
+    public static HoconObject Without(this HoconObject body, params string[] keys) =>
+        new([.. body.Fields.Where(field => !keys.Contains(field.Key))], body.Origin);
+
+    /// <summary>Sorts the keys whose order has no meaning. It has one in other blocks, such as the groups of a status page.</summary>
+    public static HoconObject SortKeys(this HoconObject body) => new(
+        [
+            .. body.Fields.OrderBy(field => field.Key, StringComparer.Ordinal).Select(field =>
+                field is { Key: "labels" or "headers" or "match", Value: HoconObject block } ? new(field.Key, block.SortKeys()) : field),
+        ],
+        body.Origin);
+
+    /// <summary>Ignores quotes, because HOCON converts between strings, numbers and booleans.</summary>
+    public static bool HasSameContent(this HoconObject body, HoconObject other) => body.SortKeys().ToHocon() == other.SortKeys().ToHocon();
+
     private static HoconValue? Replace(HoconValue? current, ReadOnlySpan<string> path, HoconValue? value)
     {
         if (path.IsEmpty)

@@ -134,6 +134,10 @@ internal sealed class ConfigResultDto(ConfigResult result, bool isDryRun)
 
     public bool Created => result.Created;
 
+    /// <summary>Gets whether nothing was stored, because the entry already had this content. Omitted if false.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unchanged => result.IsUnchanged;
+
     public bool DryRun => isDryRun;
 
     public IEnumerable<string> Warnings => result.Warnings;

@@ -121,6 +121,7 @@ internal static class Json
 [JsonSerializable(typeof(WallLinkDto))]
 [JsonSerializable(typeof(IEnumerable<ConfigItemDto>))]
 [JsonSerializable(typeof(ConfigResultDto))]
+[JsonSerializable(typeof(ConfigApplyResultDto))]
 [JsonSerializable(typeof(EmptyRequest))]
 [JsonSerializable(typeof(ReasonRequest))]
 [JsonSerializable(typeof(DurationRequest))]

@@ -7,7 +7,10 @@ internal static class UnavailableCommands
 {
     /// <summary>The verbs that require the seed, although the client provides the other verbs of their noun.</summary>
     private static readonly string[] SeedVerbs =
-        ["seed run", "seed stop", "seed install", "seed join", "seed drain", "rule validate", "receiver test-heartbeat", "output test"];
+    [
+        "seed run", "seed stop", "seed install", "seed join", "seed drain", "rule validate", "config validate", "receiver test-heartbeat",
+        "output test",
+    ];
 
     public static void AddTo(Command root)
     {

@@ -100,6 +100,7 @@ internal static class CommandDescriptions
         GetConfig r => new("config.read", $"{r.Kind}/{r.Name}"),
         PutConfig r => new("config.set", $"{r.Kind}/{r.Name}", "dry run"),
         DeleteConfig r => new("config.delete", $"{r.Kind}/{r.Name}", "dry run"),
+        ApplyConfig => new("config.apply", "", "dry run"),
         ImportConfig r => new("config.import", r.Format, "dry run"),
         KumaDatabasePart => new("config.import", "uptime-kuma", "upload"),
         RenameNode r => new("node.rename", r.Node, "dry run"),

@@ -104,6 +104,10 @@ internal static class RequestCatalog
         Command<InviteUser>(Administer, RequestTarget.Local, CommandDescriptions.Describe),
         Query<ListOutputs>(Administer, RequestTarget.Local),
         Command<ImportConfig>(Configure, RequestTarget.Local, r => r.DryRun ? null : CommandDescriptions.Describe(r)),
+
+        // The handler checks the permissions of each kind.
+        Command<ApplyConfig>(
+            Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.apply", ""), ConfigApplyScopeRules.ApplyAsync),
         Query<KumaDatabasePart>(Configure, RequestTarget.Local),
         Command<RenderReport>(
             r => r.HasReceiver ? Configure : Read, RequestTarget.Local, r => r.HasReceiver ? new("report.send", r.Receiver) : null),
@@ -112,7 +116,7 @@ internal static class RequestCatalog
         Query<ListConfigKinds>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),
         Query<ListConfig>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),
         Query<GetConfig>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),
-        Query<ExportConfig>(Read, RequestTarget.Local),
+        Query<ExportConfig>(Read, RequestTarget.Local, ConfigApplyScopeRules.ApplyAsync),
         Command<PutConfig>(
             Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.set", $"{r.Kind}/{r.Name}"), ConfigScopeRules.ApplyAsync),
         Command<DeleteConfig>(

@@ -216,38 +216,18 @@ internal sealed class RequestPipeline : ReceiveActor
         var startTime = _dependencies.Time.GetUtcNow();
         var (request, remark) = ApplyCallerName(original, caller);
         var (response, outcome, item) = await ExecuteAsync(definition, caller, request, CommandTimeout).ConfigureAwait(false);
-
-        // Audit the stored body, because the request body may contain secrets.
-        if (request is PutConfig && item is not null)
-        {
-            auditEvent = auditEvent with { Detail = item.Body };
-        }
-
-        if (request is PutConfig && response is ConfigResult { IsToggled: true, Item: { } toggled })
-        {
-            var isEnabled = HoconReader.Read(toggled.Body, toggled.Name).IsEnabled();
-            auditEvent = auditEvent with { Action = isEnabled ? "config.resume" : "config.pause" };
-        }
-
-        if (response is ImportReport report)
-        {
-            auditEvent = auditEvent with { Detail = CommandDescriptions.AddImportedEntries(auditEvent.Detail, report) };
-        }
-
-        if (response is CommandSucceeded done && done.Node.Length + done.Check.Length > 0)
-        {
-            auditEvent = auditEvent with { Node = done.Node, Check = done.Check };
-        }
-
-        // The request contains only the ID of the plan.
-        if (response is Rollout rollout)
-        {
-            auditEvent = auditEvent with { Target = rollout.Summary };
-        }
-
         auditEvent = auditEvent with { Remark = remark, Outcome = outcome, Error = (response as QueryRefused)?.Text ?? "" };
-        _dependencies.AuditLog.Append(auditEvent.ToEntry(caller.Name, caller.Credential, startTime));
-        await _dependencies.AuditLog.FlushAsync().ConfigureAwait(false);
+        var events = CommandOutcomes.Describe(auditEvent, request, response, item, _dependencies.FindConfigKind);
+        foreach (var batch in events.Chunk(AuditLog.MaxBatchSize))
+        {
+            foreach (var completed in batch)
+            {
+                _dependencies.AuditLog.Append(completed.ToEntry(caller.Name, caller.Credential, startTime));
+            }
+
+            await _dependencies.AuditLog.FlushAsync().ConfigureAwait(false);
+        }
+
         return response;
     }
 

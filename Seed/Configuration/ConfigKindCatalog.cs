@@ -16,4 +16,16 @@ internal static class ConfigKindCatalog
         SharedKinds.Outputs, SharedKinds.SeedSettings, SharedKinds.Settings, SharedKinds.StatusPages, User.Kind, WallLink.Kind,
         ScrapeTargetCatalog.Kind,
     ];
+
+    /// <summary>The kinds that can be written. Each follows the kinds to which its entries can refer.</summary>
+    public static readonly ImmutableArray<string> Writable =
+    [
+        SharedKinds.Settings, ListenersKind.Kind, SharedKinds.Outputs, User.Kind, ApiToken.Kind, NodeLabelsKind.Kind, ChecksFile.Kind,
+        ScrapeTargetCatalog.Kind, RulesDocument.RulesKey, RulesDocument.ReceiversKey, RulesDocument.RoutesKey, BoardFormat.Kind,
+        WallLink.Kind, SharedKinds.StatusPages, RulesDocument.MaintenanceKey, SharedKinds.Incidents,
+    ];
+
+    /// <summary>Listeners belong to one seed, and applying an old export of the incidents would reopen those resolved since.</summary>
+    public static bool IsExportedByDefault(string kind) =>
+        Writable.Contains(kind) && kind is not (ListenersKind.Kind or SharedKinds.Incidents);
 }

@@ -1,8 +1,9 @@
-using System.Security.Cryptography;
+using ClusterMonitor.Seed.Configuration.Applying;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
+using static ClusterMonitor.Seed.Configuration.EntryValidator;
 
 namespace ClusterMonitor.Seed.Configuration;
 
@@ -35,6 +36,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
                 {
                     Name = kind.Name,
                     Writable = caller.Has(kind.WritePermission),
+                    IsOmittedFromExport = !ConfigKindCatalog.IsExportedByDefault(kind.Name),
                     EntryTypes = { kind.Name == typesOf ? EntryTypes.Describe(typesOf) : [] },
                 }),
         },
@@ -47,13 +49,13 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         var fileEntries = kind.GetFileEntries(snapshot);
         var problems = kind.GetProblems(snapshot);
         var names = GetNames(kind, fileEntries, snapshot).Where(name => !disabledOnly || GetBody(name)?.IsEnabled() == false);
-        return new ConfigList { Items = { names.Select(name => Find(kind, name, fileEntries, problems, snapshot)!) } };
+        return new ConfigList { Items = { names.Select(name => ConfigItemBuilder.Find(kind, name, fileEntries, problems, snapshot)!) } };
 
         HoconObject? GetBody(string name) =>
             fileEntries.GetValueOrDefault(name) ?? (snapshot.Find(kind.Name, name) is { } entry ? ReadBody(entry) : null);
     }
 
-    public ConfigItem? Find(string kindName, string name) => Find(GetKind(kindName), name, store.Current);
+    public ConfigItem? Find(string kindName, string name) => ConfigItemBuilder.Find(GetKind(kindName), name, store.Current);
 
     public ConfigItem Get(string kindName, string name) =>
         Find(kindName, name) ?? throw CreateNotFoundError(GetKind(kindName), name, store.Current);
@@ -70,12 +72,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
     {
         var kind = GetKind(request.Kind);
         var name = request.Name;
-        if (name.Length > MaxNameLength || name.All(c => c == '.') || name.Any(c => c == '/' || char.IsControl(c)))
-        {
-            var detail = $"must be 1 to {MaxNameLength} printable characters, must not contain '/' and must not consist only of dots";
-            throw new ConfigError(QueryRefusal.Unspecified, $"the name {detail}") { IsInvalidName = true, Detail = detail };
-        }
-
+        ValidateName(name);
         var body = ParseBody(kind, name, request.Body);
         return Change(kind, name, request.DryRun, GetAuthor(request.User, caller), (current, snapshot) =>
         {
@@ -83,8 +80,8 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             CheckPrecondition(kind, name, request.Precondition, current);
             var complete = kind.KeepsOmittedKeys ? AddOmittedKeys(body, current) : body;
             var prepared = PrepareBody(kind, name, complete, snapshot, caller);
-            EnsureCapacity(kind, prepared, snapshot);
-            return prepared;
+            EnsureCapacity(kind, snapshot, Apply(prepared, snapshot, "", 0));
+            return IsUnchanged(prepared, snapshot) ? prepared with { Changes = [] } : prepared;
         });
     }
 
@@ -119,7 +116,9 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
                     entry.OnPrepared?.Invoke(outcomes[^1]);
                 }
 
-                snapshot = EnsureCapacity(group.Key, new PreparedChange([.. changes]), snapshot);
+                var updated = Apply(new PreparedChange([.. changes]), snapshot, "", 0);
+                EnsureCapacity(group.Key, snapshot, updated);
+                snapshot = updated;
                 allChanges.AddRange(changes);
             }
 
@@ -142,14 +141,15 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             try
             {
                 // Creating the item parses, redacts and serializes the stored body, which an unchanged entry does not need.
-                var current = new Lazy<ConfigItem?>(() => Find(kind, entry.Name, fileEntries, kind.GetProblems(snapshot), snapshot));
+                var current = new Lazy<ConfigItem?>(
+                    () => ConfigItemBuilder.Find(kind, entry.Name, fileEntries, kind.GetProblems(snapshot), snapshot));
                 if (fileEntries.ContainsKey(entry.Name))
                 {
                     EnsureNotInFile(kind, current.Value);
                 }
 
                 var prepared = PrepareBody(kind, entry.Name, entry.GetBody(current), snapshot, caller);
-                var isUnchanged = prepared.Changes.All(change => snapshot.Find(change.Kind, change.Name)?.Body == change.Body);
+                var isUnchanged = IsUnchanged(prepared, snapshot);
                 changes.AddRange(isUnchanged ? [] : prepared.Changes);
                 if (entry.Origin is not null)
                 {
@@ -203,21 +203,26 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
     public ConfigExport Export(string kindName)
     {
         var kind = GetKind(kindName);
-        var snapshot = store.Current;
-        var fileEntries = kind.GetFileEntries(snapshot);
-        var text = kind.Export(
-        [
-            .. snapshot.GetAll(kind.Name).Values.Where(entry => !fileEntries.ContainsKey(entry.Name))
-                .Select(entry => KeyValuePair.Create(entry.Name, ConfigSecrets.Redact(kind, ReadBody(entry)))),
-        ]);
-        var hasSecrets = text.Contains(ConfigSecrets.Placeholder, StringComparison.Ordinal);
-        return new ConfigExport
-        {
-            Text = hasSecrets
-            ? $"# Secrets are not exported. Replace each {ConfigSecrets.Placeholder} with the actual value.\n{text}"
-            : text
-        };
+        return new ConfigExport { Text = ConfigDocument.Render(kind.Name, PortableEntries.GetAll(kind, store.Current)) };
     }
+
+    /// <summary>Stores all changes of a request in one transaction, or none if the result has an error.</summary>
+    /// <exception cref="DatabaseUnavailableError">The database cannot be accessed.</exception>
+    public ConfigApplyResult ApplyAll(ApplyConfig request, Caller caller)
+    {
+        if (request.DryRun)
+        {
+            return Plan(request, store.Refresh(), caller).Result;
+        }
+
+        ConfigPlan? plan = null;
+        store.Update(GetAuthor(request.User, caller), snapshot => (plan = Plan(request, snapshot, caller)).Changes);
+        return plan!.Result;
+    }
+
+    /// <summary>Validates a request against a snapshot, without accessing the database.</summary>
+    public ConfigPlan Plan(ApplyConfig request, ConfigSnapshot snapshot, Caller caller) =>
+        new ConfigPlanner(GetKind, snapshot, caller).Plan(request);
 
     /// <param name="user">The author set by the request pipeline, or an empty string if the request bypassed the pipeline.</param>
     private static string GetAuthor(string user, Caller caller) => user.Length > 0 ? user : caller.Name;
@@ -225,59 +230,6 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
     private static IEnumerable<string> GetNames(
         IConfigKind kind, IReadOnlyDictionary<string, HoconObject> fileEntries, ConfigSnapshot snapshot) =>
         kind.Sort(fileEntries.Keys.Union(snapshot.GetAll(kind.Name).Keys).Union(kind.DefaultEntries.Keys), snapshot);
-
-    private static ConfigItem? Find(IConfigKind kind, string name, ConfigSnapshot snapshot) =>
-        Find(kind, name, kind.GetFileEntries(snapshot), kind.GetProblems(snapshot), snapshot);
-
-    private static ConfigItem? Find(
-        IConfigKind kind,
-        string name,
-        IReadOnlyDictionary<string, HoconObject> fileEntries,
-        IReadOnlyDictionary<string, string> problems,
-        ConfigSnapshot snapshot)
-    {
-        var defaultBody = kind.DefaultEntries.TryGetValue(name, out var builtIn) ? Serialize(builtIn) : "";
-        if (fileEntries.TryGetValue(name, out var block))
-        {
-            var body = Serialize(block);
-            return new ConfigItem
-            {
-                Name = name,
-                Body = body,
-                Source = ConfigItemSource.File,
-                Revision = Hash(body),
-                File = block.Origin.Source,
-                Line = block.Origin.Line,
-                DefaultBody = defaultBody,
-            };
-        }
-
-        if (snapshot.Find(kind.Name, name) is { } entry)
-        {
-            return new ConfigItem
-            {
-                Name = name,
-                Body = Serialize(ReadBody(entry)),
-                Source = ConfigItemSource.Store,
-                Revision = entry.Revision.ToString(CultureInfo.InvariantCulture),
-                Author = entry.Author,
-                UpdatedMs = entry.UpdatedMs,
-                Problem = problems.GetValueOrDefault(name, ""),
-                DefaultBody = defaultBody,
-            };
-        }
-
-        return builtIn is null
-            ? null
-            : new ConfigItem { Name = name, Body = defaultBody, Source = ConfigItemSource.Default, Revision = Hash(defaultBody) };
-
-        string Serialize(HoconObject body) => ConfigJson.Serialize(ConfigSecrets.Redact(kind, body));
-
-        static string Hash(string body) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(body)).AsSpan(0, 8));
-    }
-
-    private static HoconObject? ReadStored(IConfigKind kind, string name, ConfigSnapshot snapshot) =>
-        snapshot.Find(kind.Name, name) is { } entry ? ReadBody(entry) : null;
 
     public static HoconObject ReadBody(ConfigEntry entry)
     {
@@ -292,118 +244,6 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         }
     }
 
-    private static HoconObject ParseBody(IConfigKind kind, string name, string text)
-    {
-        try
-        {
-            return Encoding.UTF8.GetByteCount(text) <= MaxBodyBytes
-                ? HoconReader.Read(text, $"{kind.Name}/{name}")
-                : throw new ConfigError(QueryRefusal.TooLarge, $"the entry exceeds the maximum size of {MaxBodyBytes >> 10} KiB");
-        }
-        catch (HoconException e)
-        {
-            throw new ConfigError(QueryRefusal.Unspecified, e.Message, e);
-        }
-    }
-
-    /// <summary>The current item is redacted, so its secrets are kept only if their destination is unchanged.</summary>
-    private static HoconObject AddOmittedKeys(HoconObject body, ConfigItem? current)
-    {
-        var stored = current is null ? HoconObject.Empty : HoconReader.Read(current.Body, current.Name);
-        return new HoconObject([.. body.Fields.UnionBy(stored.Fields, field => field.Key)], body.Origin);
-    }
-
-    private static PreparedChange PrepareBody(IConfigKind kind, string name, HoconObject body, ConfigSnapshot snapshot, Caller caller)
-    {
-        var text = ConfigJson.Serialize(body);
-        if (text.Contains(ConfigSecrets.Placeholder, StringComparison.Ordinal))
-        {
-            text = ConfigJson.Serialize(ConfigSecrets.Restore(kind, body, ReadStored(kind, name, snapshot)));
-        }
-
-        // Parse the body again so that each value has a unique position, which identifies the field in errors.
-        return Prepare(kind, name, ParseBody(kind, name, text), snapshot, caller);
-    }
-
-    private static PreparedChange Prepare(IConfigKind kind, string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
-    {
-        var fields = body ?? HoconObject.Empty;
-        try
-        {
-            FormerKeys.Reject(fields, [kind.Name, name]);
-            var prepared = kind.Prepare(name, body, snapshot, caller);
-            return prepared with
-            {
-                Warnings = [.. prepared.Warnings.Select(Scrub)],
-                FieldWarnings =
-                [
-                    .. prepared.FieldWarnings
-                        .Select(warning => new FieldWarning(warning) { Text = Scrub(warning.Text), Detail = Scrub(warning.Detail) }),
-                ],
-            };
-        }
-        catch (HoconException e)
-        {
-            throw new ConfigError(QueryRefusal.Unspecified, Scrub(e.Problem))
-            {
-                Field = ConfigFields.GetFieldPath(fields, e.Origin, e.MissingKey),
-                Detail = Scrub(e.Detail ?? ""),
-                IsInvalidName = e.IsInvalidName,
-            };
-        }
-
-        string Scrub(string text) => ConfigSecrets.Scrub(kind, fields, text);
-    }
-
-    private static void EnsureNotInFile(IConfigKind kind, ConfigItem? current)
-    {
-        if (current is { Source: ConfigItemSource.File })
-        {
-            throw new ConfigError(
-                QueryRefusal.Conflict,
-                $"{kind.Name}/{current.Name} is defined in {current.File}{(current.Line > 0 ? $":{current.Line}" : "")} and is read-only; "
-                    + "edit the file instead");
-        }
-    }
-
-    private static void CheckPrecondition(IConfigKind kind, string name, ConfigPrecondition? precondition, ConfigItem? current)
-    {
-        if (precondition is not null && precondition.HasChanged(current))
-        {
-            throw new ConfigError(
-                QueryRefusal.PreconditionFailed,
-                current is null ? $"{kind.Name}/{name} does not exist" : $"{kind.Name}/{name} has changed; reload it and retry");
-        }
-
-        if (precondition is not null && precondition.IsExcluded(current))
-        {
-            throw new ConfigError(QueryRefusal.PreconditionFailed, $"{kind.Name}/{name} already exists; choose a different name");
-        }
-    }
-
-    /// <returns>The snapshot after the change.</returns>
-    private static ConfigSnapshot EnsureCapacity(IConfigKind kind, PreparedChange prepared, ConfigSnapshot snapshot)
-    {
-        var before = snapshot.GetAll(kind.Name);
-        var updated = Apply(prepared, snapshot, "", 0);
-        var after = updated.GetAll(kind.Name);
-        if (after.Count > Math.Max(before.Count, MaxEntriesPerKind))
-        {
-            throw new ConfigError(QueryRefusal.Conflict, $"too many {kind.Name} (max {MaxEntriesPerKind}); delete unused entries first");
-        }
-
-        if (GetSize(after) is var size && size > MaxBytesPerKind && size > GetSize(before))
-        {
-            throw new ConfigError(
-                QueryRefusal.Conflict, $"the stored {kind.Name} would exceed {MaxBytesPerKind >> 20} MiB; delete unused entries first");
-        }
-
-        return updated;
-
-        static long GetSize(ImmutableSortedDictionary<string, ConfigEntry> entries) =>
-            entries.Values.Sum(entry => (long)Encoding.UTF8.GetByteCount(entry.Body!));
-    }
-
     /// <param name="before">The stored body, or null for a built-in entry that has no stored changes.</param>
     private static bool IsToggled(HoconObject? before, HoconObject? after)
     {
@@ -412,9 +252,6 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             && before.IsEnabled() != after.IsEnabled()
             && ConfigJson.Serialize(before.WithoutEnabledKey()) == ConfigJson.Serialize(after.WithoutEnabledKey());
     }
-
-    private static ConfigSnapshot Apply(PreparedChange prepared, ConfigSnapshot snapshot, string author, long nowMs) =>
-        prepared.Changes.Aggregate(snapshot, (current, change) => current.With(current.CreateEntry(change, author, nowMs)));
 
     private static ConfigError CreateNotFoundError(IConfigKind kind, string name, ConfigSnapshot snapshot)
     {
@@ -432,11 +269,12 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         try
         {
             var updated = isDryRun ? Simulate(store.Refresh()) : store.Update(author, snapshot => PrepareFor(snapshot).Changes);
-            var item = Find(kind, name, updated);
+            var item = ConfigItemBuilder.Find(kind, name, updated);
             return new ConfigResult
             {
                 Item = item,
                 Created = previous is null && item is not null,
+                IsUnchanged = prepared.Changes.IsEmpty,
                 IsToggled = previous is not null && IsToggled(previousBody, ReadStored(kind, name, updated)),
                 Warnings = { prepared.Warnings },
                 FieldWarnings = { prepared.FieldWarnings },
@@ -446,7 +284,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
         catch (DatabaseUnavailableError e) when (e.Failure == DatabaseFailure.UnconfirmedCommit)
         {
             var updated = Apply(prepared, store.Current, author, time.GetUtcNow().ToUnixTimeMilliseconds());
-            throw new ConfigError(QueryRefusal.Unavailable, e.Message, e) { UnconfirmedItem = Find(kind, name, updated) };
+            throw new ConfigError(QueryRefusal.Unavailable, e.Message, e) { UnconfirmedItem = ConfigItemBuilder.Find(kind, name, updated) };
         }
         catch (DatabaseUnavailableError e)
         {
@@ -459,7 +297,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
 
         PreparedChange PrepareFor(ConfigSnapshot snapshot)
         {
-            previous = Find(kind, name, snapshot);
+            previous = ConfigItemBuilder.Find(kind, name, snapshot);
             previousBody = ReadStored(kind, name, snapshot);
             return prepared = prepare(previous, snapshot);
         }

@@ -29,18 +29,20 @@ internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
 
         // A batch skips invalid entries, so validate with a dry run first to prevent a partial update.
         Put(isDryRun: true);
-        Put(isDryRun: false);
+        var isUnchanged = Put(isDryRun: false).TrueForAll(outcome => outcome.Change == "unchanged");
         var others = rows.Count > MaxListedNodes ? $" and {rows.Count - MaxListedNodes} more" : "";
         var names = string.Join(", ", rows.Take(MaxListedNodes).Select(row => row.Name));
-        return new CommandSucceeded { Text = $"Updated the labels of {Quantity.FormatCount(rows.Count, "node")}: {names}{others}" };
+        var nodes = $"{Quantity.FormatCount(rows.Count, "node")}: {names}{others}";
+        return new CommandSucceeded
+        {
+            Text = isUnchanged ? $"The labels are already set for {nodes}" : $"Updated the labels of {nodes}",
+            IsUnchanged = isUnchanged,
+        };
 
-        void Put(bool isDryRun)
+        List<BatchOutcome> Put(bool isDryRun)
         {
             var outcomes = service.PutAll(NodeLabelsKind.Kind, entries, isDryRun, request.User, caller).Outcomes;
-            if (outcomes.Find(outcome => outcome.Error is not null) is { } failure)
-            {
-                throw new UserError(failure.Error!);
-            }
+            return outcomes.Find(outcome => outcome.Error is not null) is { } failure ? throw new UserError(failure.Error!) : outcomes;
         }
     }
 

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerting.Alerts;
 using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Applying;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
@@ -53,12 +54,10 @@ internal sealed class RuleRequestHandler(ICanTell router)
         }
 
         var draft = service.Preview(request.Kind, request.Name, request.Body, caller);
-        var warnings = await GetWarningsAsync(request.Name, ConfigJson.Serialize(draft)).ConfigureAwait(false);
-        if (warnings.Exists(warning => warning.Field == "metric") && draft.Find(["metric"]) is HoconScalar metric
-            && SummaryColumn.All.FirstOrDefault(column => column.FilterWord == metric.Text) is { } column)
+        var warnings = (await GetWarningsAsync(new() { [request.Name] = draft }).ConfigureAwait(false))[request.Name].ToList();
+        if (FindShorthandError(draft, warnings) is { } error)
         {
-            var detail = $"must be a full name, such as {column.Metric}; only `rule add` and the forms accept {metric.Text}";
-            throw new ConfigError(QueryRefusal.Unspecified, $"metric {detail}") { Field = "metric", Detail = detail };
+            throw error;
         }
 
         var result = service.Put(request, caller);
@@ -66,6 +65,42 @@ internal sealed class RuleRequestHandler(ICanTell router)
         result.Warnings.Add(warnings.Select(warning => warning.Text));
         result.FieldWarnings.Add(warnings.Where(warning => warning.Field.Length > 0));
         return result;
+    }
+
+    /// <summary>Applies a request, and compares its changed rules with the metrics that the nodes report.</summary>
+    public async Task<IMessage> ApplyAsync(ApplyConfig request, ConfigService service, Caller caller)
+    {
+        var rules = new ApplyConfig { Entries = { request.Entries.Where(entry => entry.Kind == RulesDocument.RulesKey) }, DryRun = true };
+        var drafts = service.Plan(rules, service.Snapshot, caller).Changes
+            .ToDictionary(change => change.Name, change => HoconReader.Read(change.Body!, change.Name));
+        var warnings = await GetWarningsAsync(drafts).ConfigureAwait(false);
+        foreach (var (name, draft) in drafts)
+        {
+            if (FindShorthandError(draft, warnings[name]) is { } error)
+            {
+                return ConfigDocument.CreateFailure([new() { Kind = RulesDocument.RulesKey, Name = name, Refusal = error.ToResponse() }]);
+            }
+        }
+
+        var result = service.ApplyAll(request, caller);
+        if (result.ErrorCount == 0)
+        {
+            result.Warnings.Add(warnings.SelectMany(rule => rule).Select(warning => warning.Text).Take(ConfigPlanner.MaxWarnings));
+        }
+
+        return result;
+    }
+
+    private static ConfigError? FindShorthandError(HoconObject draft, IEnumerable<FieldWarning> warnings)
+    {
+        if (warnings.Any(warning => warning.Field == "metric") && draft.Find(["metric"]) is HoconScalar metric
+            && SummaryColumn.All.FirstOrDefault(column => column.FilterWord == metric.Text) is { } column)
+        {
+            var detail = $"must be a full name, such as {column.Metric}; only `rule add` and the forms accept {metric.Text}";
+            return new ConfigError(QueryRefusal.Unspecified, $"metric {detail}") { Field = "metric", Detail = detail };
+        }
+
+        return null;
     }
 
     private static ConfigItem Describe(ConfigItem item, RuleStatus? status)
@@ -104,22 +139,20 @@ internal sealed class RuleRequestHandler(ICanTell router)
         }
     }
 
-    /// <summary>Returns a warning if no node reports the metric of a valid rule.</summary>
-    private async Task<List<FieldWarning>> GetWarningsAsync(string name, string body)
+    /// <summary>Returns a warning for each valid rule whose metric no node reports, by rule name.</summary>
+    private async Task<ILookup<string, FieldWarning>> GetWarningsAsync(Dictionary<string, HoconObject> drafts)
     {
-        var block = HoconReader.Read(body, name);
-        if (StoredRuleReader.ReadRule(name, block).Rule is not { } rule || RuleStatusReader.CreateValidationQuery([rule]) is not { } query)
-        {
-            return [];
-        }
-
-        var response = await AskAsync(query).ConfigureAwait(false);
+        var rules = drafts.Select(draft => StoredRuleReader.ReadRule(draft.Key, draft.Value).Rule).OfType<Rule>();
+        var query = RuleStatusReader.CreateValidationQuery(rules);
+        var response = query is null ? new RuleStatusList() : await AskAsync(query).ConfigureAwait(false);
         if (response is not RuleStatusList statuses)
         {
-            return [new() { Text = $"cannot verify that a node reports the metrics of the rule: {(response as QueryRefused)?.Text}" }];
+            var text = $"cannot verify that a node reports the metrics of the rule: {(response as QueryRefused)?.Text}";
+            return query!.Drafts.Keys.Take(1).ToLookup(name => name, _ => new FieldWarning { Text = text });
         }
 
-        return [.. statuses.Rules.Values.Select(status => status.FieldWarning).OfType<FieldWarning>()];
+        return statuses.Rules.Where(rule => rule.Value.FieldWarning is not null)
+            .ToLookup(rule => rule.Key, rule => rule.Value.FieldWarning);
     }
 
     private async Task<IMessage> AskAsync(IMessage query)

@@ -30,6 +30,7 @@ internal static class TestCli
             CliProgram.Name, output, error, TimeProvider.System, new Random(1), DiscoveryOptOut.CreateEnvironment(environment), terminals)
         {
             ReadLine = _ => terminalInput!.Dequeue(),
+            OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', terminalInput ?? []))),
         };
         return (await build(context).RunAsync(args), output.ToString(), error.ToString());
     }

@@ -33,6 +33,9 @@ internal static class CheckNodeRules
             : null;
     }
 
+    /// <summary>Returns whether the value at a key path can name a hidden node.</summary>
+    public static bool NamesNodes(string path) => NodeKeys.Contains(path.Split('.')[0]);
+
     /// <param name="json">The body of a check.</param>
     public static string RemoveHidden(string name, string json, ScopeContext context)
     {

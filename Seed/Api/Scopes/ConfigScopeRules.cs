@@ -109,6 +109,7 @@ internal static class ConfigScopeRules
         {
             Created = result.Created,
             IsToggled = result.IsToggled,
+            IsUnchanged = result.IsUnchanged,
             Item = result.Item is { } item ? Filter(item, context) : null,
         });
 

@@ -35,6 +35,10 @@ internal sealed class ScopeContext
     public ScopeMatcher Matcher { get; }
     public ResponseFilter Responses { get; }
 
+    /// <summary>Returns a context in which <paramref name="intercept"/> answers the requests for which it does not return null.</summary>
+    public ScopeContext WithInterceptor(Func<IMessage, IMessage?> intercept) =>
+        new(Scope, Resolved, request => intercept(request) is { } response ? Task.FromResult(response) : _send(request));
+
     /// <summary>Sends a request whose response describes only the requested node or alert.</summary>
     public Task<IMessage> SendAsync(IMessage request) => SendAsync<IMessage>(request, response => response);
 

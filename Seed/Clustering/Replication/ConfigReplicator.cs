@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 namespace ClusterMonitor.Seed.Clustering.Replication;
 
 /// <summary>
-/// Replicates the configuration store between seeds. Changes are pushed immediately. To recover from lost messages, a standby seed also
+/// Replicates the configuration store between seeds. Small changes are pushed at once. To recover from lost messages, a standby seed also
 /// performs a full sync with a peer if their digests differ on connection or the mismatch persists. Seeds that share a database push only
 /// unsaved entries. This type is not thread-safe.
 /// </summary>
@@ -71,7 +71,14 @@ internal sealed class ConfigReplicator(
             return;
         }
 
-        foreach (var page in Paginate(change.Entries).Where(page => page.Count > 0))
+        // A peer could receive only some of the pages, so a large transaction is left to the next transfer, which is merged at once.
+        var pages = Paginate(change.Entries);
+        if (change.IsPersisted && pages.Count > 1)
+        {
+            return;
+        }
+
+        foreach (var page in pages.Where(page => page.Count > 0))
         {
             var message = new ConfigEntriesChanged { Entries = { page } };
             foreach (var name in _peers.Keys)

@@ -64,7 +64,8 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
         }
 
         var stored = snapshot.GetAll(Name);
-        if (!stored.ContainsKey(name) && FindNameInOtherCase(name, stored.Keys) is { } similar)
+        var fileEntries = files.ReadCheckEntries();
+        if (!stored.ContainsKey(name) && FindNameInOtherCase(name, snapshot, fileEntries) is { } similar)
         {
             throw caller.Scope is null
                 ? new ConfigError(QueryRefusal.Conflict, $"the name differs only in case from the check {similar}; choose a different name")
@@ -83,13 +84,11 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
         }
 
         return stored.ContainsKey(name)
-            || stored.Count + files.ReadCheckEntries().Keys.Count(key => !stored.ContainsKey(key)) < CheckReader.MaxChecks
+            || stored.Count + fileEntries.Count < CheckReader.MaxChecks
+            || stored.Count + fileEntries.Keys.Count(key => !stored.ContainsKey(key)) < CheckReader.MaxChecks
             ? KindHelpers.CreateChange(Name, name, body, warnings)
             : throw new ConfigError(QueryRefusal.Conflict, $"too many checks (max {CheckReader.MaxChecks}); delete unused checks first");
     }
-
-    public string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) =>
-        new HoconObject([.. entries.Select(entry => KeyValuePair.Create(entry.Key, (HoconValue)entry.Value))], default).ToHocon();
 
     private static IEnumerable<string> GetKeys(Func<FieldDefinition, bool> predicate) =>
         CheckCatalog.Types.SelectMany(type => type.Fields).Where(predicate).Select(field => field.RootKey).Distinct();
@@ -127,8 +126,9 @@ internal sealed class ChecksKind(AlertingConfigService files) : IConfigKind
         }
     }
 
-    private string? FindNameInOtherCase(string name, IEnumerable<string> storedNames) => storedNames.Concat(files.ReadCheckEntries().Keys)
-        .FirstOrDefault(other => other != name && other.Equals(name, StringComparison.OrdinalIgnoreCase));
+    private string? FindNameInOtherCase(string name, ConfigSnapshot snapshot, IReadOnlyDictionary<string, HoconObject> fileEntries) =>
+        snapshot.FindNameIgnoringCase(Name, name)
+            ?? fileEntries.Keys.FirstOrDefault(other => other != name && other.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>A device that is down or in maintenance suppresses the alerts of the checks that run on it.</summary>
     private bool BecomesHostOfHiddenCheck(Check device, ControlPlane.Auth.Scope scope, ConfigSnapshot snapshot)

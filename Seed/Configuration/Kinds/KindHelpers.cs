@@ -12,7 +12,7 @@ internal static class KindHelpers
     /// <summary>
     /// Removes the <c>enabled</c> key so that a disabled entry, which the parsers would otherwise skip, can be validated.
     /// </summary>
-    public static HoconObject WithoutEnabledKey(this HoconObject body) => new([.. body.Fields.Where(f => f.Key != "enabled")], body.Origin);
+    public static HoconObject WithoutEnabledKey(this HoconObject body) => body.Without(ConfigBody.EnabledKey);
 
     /// <summary>Lists show a URL with masked query values, and saving that text would overwrite the actual values.</summary>
     public static void RejectMaskedUrl(HoconObject body, string key)

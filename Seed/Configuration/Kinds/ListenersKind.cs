@@ -50,6 +50,9 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
         return KindHelpers.CreateChange(Kind, name, body);
     }
 
+    public string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller) =>
+        caller.Credential == "certificate" ? "you may be connected through it" : null;
+
     /// <summary>Returns how remote agents connect, or null if the stored entry is missing, disabled or overridden.</summary>
     /// <param name="port">The port that the seed listens on.</param>
     /// <exception cref="HoconException">The stored entry is invalid.</exception>

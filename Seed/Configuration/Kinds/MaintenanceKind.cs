@@ -34,6 +34,9 @@ internal sealed class MaintenanceKind(AlertingConfigService files, SharedSetting
         return prepared with { Changes = [.. prepared.Changes, .. cancellations] };
     }
 
+    public HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) =>
+        MaintenancePages.MakeExplicit(body, settings.Resolve(snapshot).StatusPages);
+
     /// <summary>An invalid entry counts as missing, so that it can be replaced or deleted.</summary>
     private MaintenanceSchedule? FindStored(string name, ConfigSnapshot snapshot)
     {

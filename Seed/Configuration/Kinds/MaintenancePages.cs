@@ -52,6 +52,15 @@ internal static class MaintenancePages
         return published.Count == 0 ? body : WithPages(body, published);
     }
 
+    /// <summary>Lists the pages of an announcement that has none, and therefore appears on all of them.</summary>
+    public static HoconObject MakeExplicit(HoconObject body, IEnumerable<SharedEntry> statusPages)
+    {
+        var names = statusPages.Where(page => page.IsStored || page.Body.IsEnabled()).Select(page => page.Name).ToList();
+        return names.Count > 0 && body.Find(Key) is null && body.Find("public") is HoconScalar { Text.Length: > 0 }
+            ? WithPages(body, names)
+            : body;
+    }
+
     /// <summary>Returns the changes that keep announcements off a page that is created, now or under the name of a deleted one.</summary>
     /// <param name="before">The names of all pages before the change.</param>
     /// <param name="after">The names of all pages after the change.</param>

@@ -29,8 +29,7 @@ internal sealed class NodeLabelsKind : IConfigKind
         if (body is not null)
         {
             _ = Read(name, body);
-            if (snapshot.GetAll(Kind).Keys.FirstOrDefault(key => key != name && key.Equals(name, StringComparison.OrdinalIgnoreCase))
-                is { } existing)
+            if (snapshot.Find(Kind, name) is null && snapshot.FindNameIgnoringCase(Kind, name) is { } existing)
             {
                 throw new ConfigError(QueryRefusal.Conflict, $"labels for this node already exist; edit \"{existing}\" instead");
             }

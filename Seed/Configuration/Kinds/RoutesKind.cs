@@ -122,12 +122,9 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
     public IEnumerable<string> Sort(IEnumerable<string> names, ConfigSnapshot snapshot) =>
         GetRoutes(snapshot).Select(route => route.Name).Union(names);
 
-    /// <summary>Exports the routes as <c>+=</c> statements to preserve their evaluation order.</summary>
-    public string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) => string.Concat(entries
-        .Select(entry => (Name: entry.Key, Route: StoredRuleReader.ReadRouteOrder(entry.Key, entry.Value)))
-        .OrderBy(entry => entry.Route.Order)
-        .Select(entry =>
-            $"# {entry.Name}\n{Name} += {new HoconObject([new(Name, entry.Route.Block)], default).ToHocon()[(Name.Length + 1)..]}"));
+    public HoconObject FromPortable(HoconObject body) => body.TryGet(AddCatchAllKey, out _)
+        ? throw new ConfigBlock(body, "").CreateError(AddCatchAllKey, "cannot be applied; add a route without \"match\" instead")
+        : body.WithValue([AddCatchAllKey], new HoconScalar("false", quoted: false, body.Origin));
 
     /// <summary>Returns all routes in evaluation order.</summary>
     public List<(string Name, HoconObject Block)> GetRoutes(ConfigSnapshot snapshot)

@@ -41,7 +41,7 @@ internal sealed class WallLinksKind(AccountStore accounts, Func<string> getWebUr
         var block = new ConfigBlock(body, name);
         var link = WallLink.Read(name, block);
         block.RejectUnknownKeys();
-        var scope = stored is null ? caller.Scope : stored.Scope;
+        var scope = stored is null ? caller.Scope ?? link.Scope : stored.Scope;
         if (link.Hash.Length > 0 && link.Hash != stored?.Hash)
         {
             throw block.CreateError(WallLink.HashKey, "is read-only; to get a new URL, revoke the link and create it again");
@@ -49,7 +49,8 @@ internal sealed class WallLinksKind(AccountStore accounts, Func<string> getWebUr
 
         if (link.Scope is not null && link.Scope.Describe() != scope?.Describe())
         {
-            throw block.CreateError(block.Contains("nodes") ? "nodes" : "checks", "is read-only; a link has the scope of its creator");
+            throw block.CreateError(
+                block.Contains("nodes") ? "nodes" : "checks", "is read-only; a link keeps the scope that it was created with");
         }
 
         ValidateSelection(link, block, snapshot);
@@ -65,6 +66,8 @@ internal sealed class WallLinksKind(AccountStore accounts, Func<string> getWebUr
             GeneratedSecret = $"{getWebUrl()}wall#{secret}",
         };
     }
+
+    public HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) => body.Without(WallLink.HashKey);
 
     private static bool HasBoard(WallLink link, ConfigSnapshot snapshot) =>
         snapshot.Find(BoardFormat.Kind, link.Board) is not null || new BoardsKind().DefaultEntries.ContainsKey(link.Board);

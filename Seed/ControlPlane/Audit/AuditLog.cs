@@ -11,13 +11,13 @@ namespace ClusterMonitor.Seed.ControlPlane.Audit;
 internal sealed class AuditLog(AuditStore store, TimeProvider time, ILogger<AuditLog> logger) : IAsyncDisposable
 {
     public const int MaxPendingEntries = 10_000;
+    public const int MaxBatchSize = 1_000;
 
     /// <summary>The user and credential name for system-generated entries.</summary>
     public const string SystemName = "system";
 
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
-    private const int MaxBatchSize = 1_000;
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();

@@ -63,6 +63,9 @@ internal sealed class SettingsKind(
         };
     }
 
+    public string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller) =>
+        name == SharedKinds.SignIn && caller.Credential == "session" ? "you may need it to sign in" : null;
+
     private void Validate(string name, HoconObject body)
     {
         if (name == SharedKinds.SignIn)

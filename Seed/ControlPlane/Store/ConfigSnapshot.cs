@@ -28,6 +28,9 @@ internal sealed class ConfigSnapshot
     /// <summary>A lower bound for the earliest expiry time.</summary>
     private readonly long _nextExpiryMs;
 
+    /// <summary>The names by kind, indexed on first use. A derived snapshot inherits them, so a batch takes linear time.</summary>
+    private ImmutableDictionary<string, ImmutableHashSet<string>> _namesIgnoringCase = [];
+
     private ConfigSnapshot(
         ImmutableDictionary<string, ImmutableSortedDictionary<string, ConfigEntry>> entriesByKind,
         ImmutableDictionary<(string Kind, string Name), ConfigEntry> entriesAndTombstones,
@@ -57,6 +60,13 @@ internal sealed class ConfigSnapshot
 
     public ConfigEntry? Find(string kind, string name) => GetAll(kind).GetValueOrDefault(name);
 
+    public string? FindNameIgnoringCase(string kind, string name)
+    {
+        var names = ImmutableInterlocked.GetOrAdd(
+            ref _namesIgnoringCase, kind, key => GetAll(key).Keys.ToImmutableHashSet(StringComparer.OrdinalIgnoreCase));
+        return names.TryGetValue(name, out var stored) ? stored : null;
+    }
+
     public ConfigEntry? FindEntryOrTombstone(string kind, string name) => _entriesAndTombstones.GetValueOrDefault((kind, name));
 
     public ConfigSnapshot With(ConfigEntry entry)
@@ -73,7 +83,12 @@ internal sealed class ConfigSnapshot
             _entriesAndTombstones.SetItem((entry.Kind, entry.Name), entry),
             _suspended.Remove((entry.Kind, entry.Name)),
             Digest ^ Hash(previous) ^ Hash(entry),
-            entry.ExpiresMs == 0 ? _nextExpiryMs : Math.Min(_nextExpiryMs, entry.ExpiresMs));
+            entry.ExpiresMs == 0 ? _nextExpiryMs : Math.Min(_nextExpiryMs, entry.ExpiresMs))
+        {
+            _namesIgnoringCase = entry.Body is not null && _namesIgnoringCase.TryGetValue(entry.Kind, out var names)
+                ? _namesIgnoringCase.SetItem(entry.Kind, names.Add(entry.Name))
+                : _namesIgnoringCase.Remove(entry.Kind),
+        };
     }
 
     /// <summary>Adds an entry or tombstone unless the snapshot has the same or a later version.</summary>

@@ -43,12 +43,18 @@ internal interface IConfigKind
     /// <summary>Returns the names in the order in which the entries are listed.</summary>
     IEnumerable<string> Sort(IEnumerable<string> names, ConfigSnapshot snapshot) => names.Order(StringComparer.Ordinal);
 
-    /// <summary>Renders entries in the syntax of the file that can define them.</summary>
-    string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) => string.Concat(
-        entries.Select(entry => $"{HoconPath.Render([Name])}.{new HoconObject([new(entry.Key, entry.Value)], default).ToHocon()}"));
+    /// <summary>Removes the generated keys from a body for an export. Returns null if the whole entry is generated.</summary>
+    HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) => body;
+
+    /// <summary>Adapts a body from a file, so that its result depends neither on the time nor on the order of the changes.</summary>
+    /// <exception cref="HoconException">The body cannot be applied repeatedly.</exception>
+    HoconObject FromPortable(HoconObject body) => body;
+
+    /// <summary>Returns why an entry is kept although the applied files lack it, or null if it can be deleted.</summary>
+    string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller) => null;
 }
 
-/// <param name="Changes">The change itself and any dependent changes, which are stored atomically.</param>
+/// <param name="Changes">The change itself, followed by any dependent changes, which are stored atomically.</param>
 internal sealed record PreparedChange(ImmutableArray<ConfigChange> Changes)
 {
     public ImmutableArray<string> Warnings { get; init; } = [];

@@ -2,12 +2,13 @@ using ClusterMonitor.Tui.Commands.Entries;
 
 namespace ClusterMonitor.Seed.Host.Cli;
 
-/// <summary>The parts of <c>clustermonitor rule</c> and <c>clustermonitor receiver</c> that require the seed program.</summary>
+/// <summary>The parts of the commands <c>rule</c>, <c>config</c> and <c>receiver</c> that require the seed program.</summary>
 internal sealed class SeedEntryCommands : ISeedHostReceivers
 {
     public static void AddTo(ProgramCommand root)
     {
         ValidateRulesCommand.AddTo(root.GetOrAddGroup("rule"));
+        ValidateConfigCommand.AddTo(root.GetOrAddGroup("config"));
         TestHeartbeatCommand.AddTo(root.GetOrAddGroup("receiver"));
     }
 

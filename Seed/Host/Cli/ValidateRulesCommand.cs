@@ -22,7 +22,7 @@ internal static class ValidateRulesCommand
         command.SetHandler(run => CheckAsync(run, run.Arguments.GetValue(file)));
     }
 
-    private static async Task<int> CheckAsync(CommandInvocation run, string? path)
+    public static async Task<int> CheckAsync(CommandInvocation run, string? path)
     {
         var rules = LoadRules(run, path, out var resolvedPath);
         var line = $"{resolvedPath}: {ReportFormatter.FormatCount(rules.Rules.Length, "rule")}, "

@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.History;
@@ -62,6 +63,8 @@ internal static class ConfigServiceCollectionExtensions
                 ? provider.GetRequiredService<BoardRequestHandler>().PutAsync(request, caller)
                 : provider.GetRequiredService<RuleRequestHandler>().PutAsync(request, provider.GetRequiredService<ConfigService>(), caller))
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
+            .AddRequestHandler<ApplyConfig>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
+                .ApplyAsync(request, provider.GetRequiredService<ConfigService>(), caller))
             .AddSingleton<IConfigKind, BoardsKind>()
             .AddSingleton<LateSampleSignal>()
             .AddSingleton(provider => new BoardRequestHandler(
@@ -89,6 +92,14 @@ internal static class ConfigServiceCollectionExtensions
 
         ChannelDependencies CreateChannels() => new ChannelDependencies(options.Time, environment).WithSettings(options.Settings);
     }
+
+    /// <summary>Registers every feature that has a config kind, for use without a running seed.</summary>
+    public static IServiceCollection AddConfigKinds(this IServiceCollection services, SeedOptions options) => services
+        .AddSharedSettings(options)
+        .AddConfigRequests(options)
+        .AddSingleton<IConfigKind>(provider => new WallLinksKind(provider.GetRequiredService<AccountStore>(), getWebUrl: () => ""))
+        .AddNodeSettings(options)
+        .AddAccounts(options);
 
     public static AlertingConfigService CreateAlertingConfig(this SeedOptions options, IConfigSource store) => new(
         options.RulesFile,

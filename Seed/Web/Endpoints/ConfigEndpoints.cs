@@ -2,6 +2,7 @@ using System.Text.Json;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.History.Query;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -16,6 +17,7 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
     private const string RoutePrefix = ApiRoutes.RoutePrefix + "/config";
     private const string EntryRoute = RoutePrefix + "/{kind}/{name}";
     private const string DryRunParameter = "dry-run";
+    private const string PruneParameter = "prune";
 
     /// <summary>Must exceed the database timeout so that clients receive database errors instead of a request timeout.</summary>
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
@@ -56,6 +58,16 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
                 RequestBodyType = typeof(JsonElement),
                 CanCreate = true,
             });
+        app.MapPost(RoutePrefix, ApplyAsync).RequirePermission(Permission.Operate, Permission.Configure)
+            .WithMetadata(new ApiOperation("Apply an export, in HOCON or JSON, in one transaction", typeof(ConfigApplyResultDto))
+            {
+                RequestBodyType = typeof(JsonElement),
+                QueryParameters =
+                [
+                    (DryRunParameter, "Set to true to list the changes without storing them"),
+                    (PruneParameter, "Set to true to delete the stored entries that the body lacks, for the kinds that it contains"),
+                ],
+            });
         app.MapDelete(EntryRoute, DeleteAsync).RequirePermission(Permission.Operate, Permission.Configure)
             .WithMetadata(DescribeChange("Delete a stored entry. The built-in default, if any, is restored"));
     }
@@ -74,14 +86,14 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
 
     private static string GetRouteValue(HttpContext context, string name) => (string)context.Request.RouteValues[name]!;
 
-    private static bool IsDryRun(HttpRequest request)
+    private static bool IsSet(HttpRequest request, string parameter)
     {
         UnknownInput.RejectQueryParameters(request.HttpContext);
-        return request.Query.TryGetValue(DryRunParameter, out var value) && value.ToString() switch
+        return request.Query.TryGetValue(parameter, out var value) && value.ToString() switch
         {
             "" or "true" or "1" => true,
             "false" or "0" => false,
-            _ => throw new BadHttpRequestException($"\"{DryRunParameter}\" must be \"true\", \"false\" or empty"),
+            _ => throw new BadHttpRequestException($"\"{parameter}\" must be \"true\", \"false\" or empty"),
         };
     }
 
@@ -138,6 +150,24 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
         catch (InvalidOperationException)
         {
             throw new BadHttpRequestException($"{Expected}; it contains a string that is not valid Unicode");
+        }
+    }
+
+    /// <summary>Includes and environment variables are not available, because they would be those of the seed.</summary>
+    private static async Task<(ConfigDocument, ApplyConfig)> ReadDocumentAsync(HttpContext context, bool prune, bool isDryRun)
+    {
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = HoconFile.MaxLength;
+        using var reader = TextFile.CreateReader(context.Request.Body);
+        var text = await reader.ReadToEndAsync(context.RequestAborted).ConfigureAwait(false);
+        try
+        {
+            var document = new ConfigDocument();
+            document.Add(HoconReader.Read(text.Replace("\r\n", "\n", StringComparison.Ordinal), "request"));
+            return (document, document.CreateRequest(prune, isDryRun));
+        }
+        catch (Exception e) when (e is HoconException or UserError)
+        {
+            throw new BadHttpRequestException(CheckTarget.RedactMessage(e.Message));
         }
     }
 
@@ -225,10 +255,25 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
             Kind = GetRouteValue(context, "kind"),
             Name = GetRouteValue(context, "name"),
             Precondition = GetPrecondition(context.Request),
-            DryRun = IsDryRun(context.Request),
+            DryRun = IsSet(context.Request, DryRunParameter),
             Body = await ReadBodyAsync(context).ConfigureAwait(false),
         };
         await ChangeAsync(context, request, request.DryRun).ConfigureAwait(false);
+    }
+
+    private async Task ApplyAsync(HttpContext context)
+    {
+        var isDryRun = IsSet(context.Request, DryRunParameter);
+        var prune = IsSet(context.Request, PruneParameter);
+        var (document, request) = await ReadDocumentAsync(context, prune, isDryRun).ConfigureAwait(false);
+        var result = await AskAsync<ConfigApplyResult>(context, request, ConfigDocument.ApplyTimeout).ConfigureAwait(false);
+        if (result.Errors is [var first, ..])
+        {
+            throw new QueryRefusedException(
+                new QueryRefused { Reason = first.Refusal.Reason, Text = string.Join('\n', document.FormatErrors(result)) });
+        }
+
+        await CompressedResponse.FromJson(ConfigApplyResultDto.From(result, isDryRun)).SendAsync(context).ConfigureAwait(false);
     }
 
     private Task DeleteAsync(HttpContext context)
@@ -238,7 +283,7 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
             Kind = GetRouteValue(context, "kind"),
             Name = GetRouteValue(context, "name"),
             Precondition = GetPrecondition(context.Request),
-            DryRun = IsDryRun(context.Request),
+            DryRun = IsSet(context.Request, DryRunParameter),
         };
         return ChangeAsync(context, request, request.DryRun);
     }

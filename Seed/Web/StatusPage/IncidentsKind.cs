@@ -68,6 +68,23 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
         }
     }
 
+    public HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) => body.GetDescendants()
+        .Where(field => field.Path is ["updates", _, "who"])
+        .Aggregate(body.Without("feed-id"), (portable, field) => portable.WithValue(field.Path, null));
+
+    public HoconObject FromPortable(HoconObject body)
+    {
+        var block = new ConfigBlock(body, "");
+        if (!block.Contains("from"))
+        {
+            throw block.CreateMissingKeyError("from");
+        }
+
+        return block.GetSections("updates").FirstOrDefault(update => !update.Contains("time")) is { } incomplete
+            ? throw incomplete.CreateMissingKeyError("time")
+            : body;
+    }
+
     /// <summary>
     /// <c>services</c> lists the affected components, and <c>components</c> only assigns those names to pages. An edit without
     /// <c>pages</c> keeps the previous pages.

@@ -56,11 +56,15 @@ internal static class ConfigCommand
             Precondition = CreatePrecondition(run.Arguments.GetValue(ifMatch), mustNotExist: false),
         }));
 
-        var export = config.AddCommand(
-            "export", "Export the stored entries in HOCON format, with secrets redacted");
-        var kinds = new Argument<string[]>("KIND") { Description = "Kinds to export [default: all]", Arity = ArgumentArity.ZeroOrMore };
+        var export = config.AddCommand("export", "Print the stored entries without their secrets, in the format of `config apply`");
+        var kinds = new Argument<string[]>("KIND")
+        {
+            Description = "Kinds to export [default: all except incidents and the settings of one seed]",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         export.Add(kinds);
         export.SetHandler(run => ExportAsync(run, run.Arguments.GetValue(kinds) ?? []));
+        ConfigApplyCommands.AddTo(config);
     }
 
     private static ConfigPrecondition CreatePrecondition(string? revision, bool mustNotExist) => new()
@@ -130,8 +134,13 @@ internal static class ConfigCommand
     {
         var result = await ChangeAsync(run, request).ConfigureAwait(false);
         var entry = $"{request.Kind}/{request.Name}";
-        await run.PrintAsync(request.DryRun ? $"{entry} is valid (dry run)" : $"{(result.Created ? "Created" : "Updated")} {entry}")
-            .ConfigureAwait(false);
+        await run.PrintAsync(result switch
+        {
+            { IsUnchanged: true } => $"{entry} is unchanged",
+            _ when request.DryRun => $"{entry} is valid (dry run)",
+            { Created: true } => $"Created {entry}",
+            _ => $"Updated {entry}",
+        }).ConfigureAwait(false);
         return await PrintLinesAsync(run, result.GeneratedSecret).ConfigureAwait(false);
     }
 
@@ -146,16 +155,17 @@ internal static class ConfigCommand
         await using var link = SeedLink.Open(run);
         if (kinds.Count == 0)
         {
-            kinds = [.. (await link.AskAsync<ConfigKindList>(new ListConfigKinds()).ConfigureAwait(false)).Kinds.Select(kind => kind.Name)];
+            var readable = await link.AskAsync<ConfigKindList>(new ListConfigKinds()).ConfigureAwait(false);
+            kinds = [.. readable.Kinds.Where(kind => !kind.IsOmittedFromExport).Select(kind => kind.Name)];
         }
 
         // Print nothing until all requests have succeeded, because the output is often appended to a file.
         var sections = new List<string>();
-        foreach (var kind in kinds)
+        foreach (var kind in kinds.Distinct().Order(StringComparer.Ordinal))
         {
             if ((await link.AskAsync<ConfigExport>(new ExportConfig { Kind = kind }).ConfigureAwait(false)).Text is { Length: > 0 } text)
             {
-                sections.Add($"# Stored {kind}\n{text}");
+                sections.Add(text);
             }
         }
 

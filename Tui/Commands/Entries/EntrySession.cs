@@ -92,11 +92,15 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
             object request = isDefault && entry.Item.Source == ConfigItemSource.Store
                 ? new DeleteConfig { Kind = kind.Name, Name = name, Precondition = precondition, DryRun = isDryRun, User = UserName }
                 : CreatePut(name, body, precondition, isDryRun);
-            await ChangeAsync(run, Link, request, $"someone else has just changed {kind.Noun} {name}; review it and retry")
+            var result = await ChangeAsync(run, Link, request, $"someone else has just changed {kind.Noun} {name}; review it and retry")
                 .ConfigureAwait(false);
+            if (!result.IsUnchanged)
+            {
+                return PrintOutcome(confirmation);
+            }
         }
 
-        return PrintOutcome(confirmation);
+        return run.Report($"The {kind.Noun} {name} is unchanged");
     }
 
     public async Task<int> RemoveAsync(string name)

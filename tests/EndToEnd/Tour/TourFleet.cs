@@ -13,6 +13,7 @@ internal static class TourFleet
     public const string Route = "critical-to-on-call";
     public const string StatusPage = "customers";
     public const string Board = "fleet";
+    public const string ConfigFile = "monitor.conf";
 
     public static string[] Names { get; } =
         [TourNodes.Web, TourNodes.Database, TourNodes.Cache, TourNodes.Failing, FailingCheck, Rule, Receiver, Route, "node-unreachable"];
@@ -21,6 +22,9 @@ internal static class TourFleet
     public static async Task StageAsync(MonitoredFleet fleet, string receiverUrl)
     {
         await WriteRulesAsync(fleet);
+        await File.WriteAllTextAsync(
+            Path.Combine(fleet.Folder, ConfigFile),
+            $"checks.\"{FailingCheck}\" {{ http = \"https://{FailingCheck}/\", every = 30s }}\nchecks.db = \"db.example:5432\"");
         await fleet.StartSeedAsync("--no-agent");
         string[] agentArguments = ["agents", fleet.Port.ToString(CultureInfo.InvariantCulture), fleet.Data];
         fleet.Start(Programs.CommandHost, [.. agentArguments, TourNodes.Web, TourNodes.Database, TourNodes.Cache]);

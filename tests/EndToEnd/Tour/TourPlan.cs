@@ -13,13 +13,13 @@ internal static class TourPlan
         "run", "stop", "install", "uninstall", "join", "drain", "announce", "login", "logout", "dashboard", "job", "forget", "add", "edit",
         "remove", "retire", "rename", "label", "clone", "pause", "resume", "replace-url", "create", "revoke", "ack", "mute", "unmute",
         "test-heartbeat", "start", "end", "schedule", "open", "update", "resolve", "invite", "reset-2fa", "set", "delete", "backup",
-        "restore", "confirm", "migrate",
+        "restore", "confirm", "migrate", "apply",
     ];
 
     private static readonly string[] ActiveCommands = ["receiver add", "receiver test", "output test", "import"];
 
     /// <summary>The commands that show the machine on which the test runs. They have no golden file.</summary>
-    private static readonly string[] HostCommands = ["agent", "node disk", "node mesh", "db verify"];
+    private static readonly string[] HostCommands = ["agent", "node disk", "node mesh", "db verify", "config validate"];
 
     /// <summary>The commands whose rows depend on timing. Only their first line and their headings are compared.</summary>
     private static readonly string[] TimingCommands =
@@ -31,8 +31,8 @@ internal static class TourPlan
     /// <summary>The commands that print text to be copied, which must keep its own line breaks.</summary>
     private static readonly string[] VerbatimCommands = ["completion", "config get", "config export"];
 
-    /// <summary>The commands that exit with an error, because the check is down or the staged agents have no privileged helper.</summary>
-    private static readonly string[] FailingCommands = ["check test", "node action", "log search"];
+    /// <summary>The commands that exit with an error, because the check is down, the file differs or the agents lack a helper.</summary>
+    private static readonly string[] FailingCommands = ["check test", "config diff", "node action", "log search"];
 
     /// <summary>Returns the command lines, without the program name.</summary>
     public static List<string> GetCommandLines(TourCatalog catalog, string month) =>
@@ -73,6 +73,7 @@ internal static class TourPlan
         (_, "EXPR") => "up",
         (_, "SHELL") => "bash",
         (_, "KIND") => "routes",
+        ("config", "FILE") => TourFleet.ConfigFile,
         ("check", "NAME") => TourFleet.FailingCheck,
         ("rule", "NAME") => path == "rule show" ? "node-unreachable" : TourFleet.Rule,
         ("receiver", "NAME") => TourFleet.Receiver,

@@ -23,6 +23,30 @@ public sealed class ConfigReplicatorTests : IDisposable
         }
     }
 
+    [Fact]
+    public void Peer_never_has_a_part_of_a_large_transaction()
+    {
+        const int Count = 20;
+        var (leader, standby) = (AddSeed("a"), AddSeed("b"));
+        Settle();
+
+        leader.Store.Update("ann", _ => Enumerable.Range(0, Count).Select(i => new ConfigChange("checks", $"{i}", new string('a', 1500))));
+
+        for (var round = 0; round < 2; round++)
+        {
+            ExchangeHeartbeats();
+            while (_inFlight.Count > 0)
+            {
+                Deliver(0);
+                Assert.True(standby.Store.Current.GetAll("checks").Count is 0 or Count);
+            }
+
+            standby.Database.Time.Advance(ConfigReplicator.MismatchThreshold);
+        }
+
+        Assert.Equal(Count, standby.Store.Current.GetAll("checks").Count);
+    }
+
     [Slow]
     [Theory]
     [MemberData(nameof(RandomSeeds))]

@@ -108,7 +108,7 @@ public sealed class CatalogCoverageTests : ConfigTestBase
     }
 
     /// <summary>Returns a body with the required fields for each value of the choice on which other fields depend.</summary>
-    private static IEnumerable<string> CreateVariants(List<FieldDefinition> fields)
+    internal static IEnumerable<string> CreateVariants(List<FieldDefinition> fields)
     {
         var choice = fields.Find(field => fields.Exists(other => other.Condition?.Key == field.Key));
         return (choice?.Choices.Select(c => c.Value) ?? [""]).Select(value => string.Join('\n', fields

@@ -111,7 +111,9 @@ public sealed class ConfigApiTests : DataFolderTestBase
         Assert.Equal(412, (await SendAsync("PUT", "checks/shop", Check, ("If-Match", "\"*\""))).Status);
         Assert.Equal(412, (await SendAsync("PUT", "checks/shop", Check, past)).Status);
         Assert.Equal(200, (await SendAsync("PUT", "checks/shop?dry-run", Check, (past.Item1, "Fri, 01 Jan 2100 00:00:00 GMT"))).Status);
-        Assert.Equal(200, (await SendAsync("PUT", "checks/shop", entry.Body, ("If-Match", entry.ETag!))).Status);
+        Assert.Equal(entry.ETag, (await SendAsync("PUT", "checks/shop", entry.Body, ("If-Match", entry.ETag!))).ETag);
+        var changed = entry.Body.Replace("{\"http\"", "{\"every\":\"1m\",\"http\"", StringComparison.Ordinal);
+        Assert.Equal(200, (await SendAsync("PUT", "checks/shop", changed, ("If-Match", entry.ETag!))).Status);
         Assert.Equal(412, (await SendAsync("DELETE", "checks/shop", null, ("If-Match", entry.ETag!))).Status);
         Assert.Equal(409, (await SendAsync("PUT", "checks/in-file", Check)).Status);
         Assert.Equal(400, (await SendAsync("PUT", "checks/a", """{"ping":"a","ping":"b"}""")).Status);

@@ -199,27 +199,24 @@ public sealed class ConfigServiceTests : ConfigTestBase
     }
 
     [Fact]
-    public void Export_can_be_appended_to_the_files()
+    public void Export_can_be_appended_to_the_files_without_the_kind_of_the_checks()
     {
         File.WriteAllText(Folder.RulesFile, $"receivers.ops {{ {Webhook} }}\nroutes = [{{ match.rule = first, receivers = ops }}]\n");
         Put("checks", "shop.example", """http = "https://shop.example/", text = "${a} \" }" """);
         Put("rules", "filesystem-full", """overrides."db-1.example.org".above = 99%""");
-        Put("routes", "a", "order = 2, match.rule = third, receivers = ops");
-        Put("routes", "b", "order = 1, match.rule = second, receivers = ops");
         Put("receivers", "mail", """type = email, server = mx.example, from = "a@example.org", to = ["b@example.org"]""");
         Put("maintenance", "weekly", "days = sunday");
         var expected = Describe();
 
-        string[] ruleKinds = ["rules", "receivers", "routes", "maintenance"];
+        string[] ruleKinds = ["rules", "receivers", "maintenance"];
         var rules = string.Concat(ruleKinds.Select(kind => Service.Export(kind).Text));
-        var checks = Service.Export("checks").Text;
+        var checks = Service.Export("checks").Text["checks.".Length..];
         Store.Update("test", snapshot => ruleKinds.Append("checks").SelectMany(kind => snapshot.GetAll(kind).Keys
             .Select(name => new ConfigChange(kind, name, null))));
         File.AppendAllText(Folder.RulesFile, rules);
         File.AppendAllText(Folder.ChecksFile, checks);
 
         Assert.Equal(expected, Describe());
-        Assert.Contains("first second third", expected, StringComparison.Ordinal);
 
         string Describe() => CreateRulesFile().Read() is var set ? string.Join(
             ' ',

@@ -160,7 +160,7 @@ public sealed class InvalidFileTests : ConfigTestBase
     public void Exported_placeholder_is_rejected_and_does_not_override_the_stored_check(string body, string path)
     {
         Put("checks", "core", body);
-        File.WriteAllText(Folder.ChecksFile, Service.Export("checks").Text);
+        File.WriteAllText(Folder.ChecksFile, Service.Export("checks").Text["checks.".Length..]);
 
         var error = Assert.Throws<HoconException>(CreateChecksFile().Read);
 

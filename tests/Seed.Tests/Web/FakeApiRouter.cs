@@ -439,6 +439,9 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         ReplyTo<GetConfig>(stored);
         ReplyTo<PutConfig>(new ConfigResult { Item = stored });
         ReplyTo<DeleteConfig>(new ConfigResult());
+        var key = new ConfigKeyChange { Key = "every", Before = "\"10s\"", After = "\"30s\"" };
+        var change = new AppliedChange { Kind = "checks", Name = "shop", Type = AppliedChangeType.Changed, Keys = { key } };
+        ReplyTo<ApplyConfig>(new ConfigApplyResult { Changes = { change }, UnchangedCount = 1 });
         ReplyTo<ListReceiverTypes>(
             new ReceiverTypeList { Items = { Client.Configuration.EntryTypes.ListReceivers().Items.Single(t => t.Name == "webhook") } });
         ReplyTo<ReceiverStatusQuery>(new ReceiverStatusList

@@ -6,7 +6,6 @@ namespace ClusterMonitor.Seed.Alerting.Checks.Definitions;
 /// <summary>Parses checks from <c>checks.conf</c>. Each entry is either an address or a block.</summary>
 internal static class CheckReader
 {
-    /// <summary>The maximum number of checks. All assignments for one agent must fit in a single message.</summary>
     /// <summary>Gets the limit for all checks, which is lower if the heap cannot hold their states and alerts during a reload.</summary>
     public static int MaxChecks => (int)Math.Min(10_000, SeedMemory.HeapBytes / (32 << 10));
 
@@ -47,6 +46,7 @@ internal static class CheckReader
 
         if (value is HoconScalar address)
         {
+            SecretReferenceDetector.Reject(name, CheckTarget.ExpandAddress(address));
             var (parsedTarget, error) = CheckTarget.ParseAddress(address.Text);
             return parsedTarget is { } addressTarget
                 ? ApplyRevisionAndDefaults(
@@ -65,6 +65,7 @@ internal static class CheckReader
         }
 
         var target = CheckTarget.Read(fields);
+        SecretReferenceDetector.Reject(name, block);
         var check = (target.Kind == CheckKind.Push ? ReadPush(name, fields) : ReadProbe(name, target, fields, block)) with
         {
             Retries = fields.GetInt32("retries", CheckCatalog.Get(target.Kind).DefaultRetries, min: 0, MaxRetries),

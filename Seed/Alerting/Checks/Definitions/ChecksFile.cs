@@ -58,7 +58,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     /// <summary>Returns the entries of a file as blocks, including disabled checks. An address is expanded to a block.</summary>
     public static Dictionary<string, HoconObject> GetEntries(HoconObject file) => file.Fields
         .Where(field => field.Value is HoconObject or HoconScalar { IsNull: false })
-        .ToDictionary(field => field.Key, field => field.Value as HoconObject ?? ExpandAddress((HoconScalar)field.Value));
+        .ToDictionary(field => field.Key, field => field.Value as HoconObject ?? CheckTarget.ExpandAddress((HoconScalar)field.Value));
 
     /// <summary>Reads the file, if it exists, and combines it with the stored checks.</summary>
     /// <exception cref="HoconException">The file is invalid.</exception>
@@ -161,7 +161,4 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             }
         }
     }
-
-    private static HoconObject ExpandAddress(HoconScalar address) =>
-        new([new((CheckTarget.ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).ToName(), address)], address.Origin);
 }

@@ -24,6 +24,12 @@ internal abstract class AccountKind : IConfigKind
 
     public virtual PreparedChange? PrepareUnlistedDeletion(string name, ConfigSnapshot snapshot) => null;
 
+    public virtual HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) => body;
+
+    public virtual HoconObject FromPortable(HoconObject body) => body;
+
+    public virtual string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller) => null;
+
     /// <summary>
     /// Requires certificate authentication to delete the last admin. This prevents lockout, because certificate permissions do not depend
     /// on a user or token.

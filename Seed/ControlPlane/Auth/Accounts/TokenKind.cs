@@ -67,6 +67,30 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         };
     }
 
+    /// <summary>A token with an origin is the session of a guest or of an earlier release.</summary>
+    public override HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) =>
+        body.TryGet(ApiToken.OriginKey, out _) ? null : body.Without(ApiToken.HashKey, ApiToken.LinkHashKey, AccountEntry.CreatedByKey);
+
+    public override HoconObject FromPortable(HoconObject body) => body.TryGet("for", out _)
+        ? throw new ConfigBlock(body, "").CreateError("for", "would extend the token each time it is applied; set \"expires\" instead")
+        : body;
+
+    public override string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller)
+    {
+        var current = accounts.GetSnapshot(snapshot);
+        return current.Tokens.Values.FirstOrDefault(token => token.Key == name) switch
+        {
+            { } token when caller.Credential == "token" && token.Name == caller.Name => "it is your own token",
+            { } token when IsLastAdmin(current, token, time.GetUtcNow()) => "it is the last admin token, and there is no admin user",
+            _ => null,
+        };
+    }
+
+    private static bool IsLastAdmin(AccountSnapshot snapshot, ApiToken existing, DateTimeOffset now) =>
+        existing.Rights.IsAdmin
+        && !snapshot.HasAdmin(now)
+        && !snapshot.Tokens.Values.Any(token => token.Rights.IsAdmin && token.ExpiresAt > now && token != existing);
+
     /// <summary>A token passes its creator on to the tokens that it creates, so that they are revoked together.</summary>
     private static ApiToken? FindCallerToken(AccountSnapshot accounts, Caller caller) => caller.Credential == "token"
         ? accounts.Tokens.Values.FirstOrDefault(token => token.Name == caller.Name && token.Origin is null)
@@ -75,10 +99,7 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
     private static void EnsureAdminRemains(
         AccountSnapshot snapshot, Caller caller, ApiToken? existing, AccessRights? updated, DateTimeOffset now)
     {
-        if (existing is { Rights.IsAdmin: true }
-            && updated is not { IsAdmin: true }
-            && !snapshot.HasAdmin(now)
-            && !snapshot.Tokens.Values.Any(token => token.Rights.IsAdmin && token.ExpiresAt > now && token != existing))
+        if (existing is not null && updated is not { IsAdmin: true } && IsLastAdmin(snapshot, existing, now))
         {
             EnsureCanRemoveLastAdmin(
                 caller,

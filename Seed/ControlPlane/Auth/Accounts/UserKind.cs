@@ -83,6 +83,24 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         return new PreparedChange([user.ToChange(), .. signOutChanges]) { Warnings = [.. warnings] };
     }
 
+    /// <summary>A user of an identity provider is created and updated by signing in.</summary>
+    public override HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) =>
+        body.TryGet("issuer", out _) ? null : body.Without("id", User.PasswordHashKey, User.TwoFactorKey);
+
+    public override string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (caller.Credential == "session" && caller.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+        {
+            return "it is your own account";
+        }
+
+        var users = accounts.GetSnapshot(snapshot).Users;
+        return users.Find(name) is { Rights.IsAdmin: true } admin
+            && !users.Values.Any(user => user is { Rights.IsAdmin: true, CanSignIn: true, ExpiresAt: null } && user != admin)
+            ? "no other admin can sign in"
+            : null;
+    }
+
     /// <summary>Revokes the guest links that were imported from <c>web.json</c>, whose recipient is not a user.</summary>
     public override PreparedChange? PrepareUnlistedDeletion(string name, ConfigSnapshot snapshot)
     {

@@ -41,7 +41,7 @@ public sealed class WallLinkTests : DataFolderTestBase
         Assert.Equal(403, (await SendAsync(secret, "GET", "wall/data")).Status);
 
         var audit = (await SendAsync(_operator, "GET", "api/v1/audit")).Body;
-        Assert.Equal(3, audit.Split("walls/lobby").Length - 1);
+        Assert.Equal(2, audit.Split("walls/lobby").Length - 1);
         Assert.DoesNotMatch($"{secret}|{Secrets.Hash(secret)}", audit + entry.Body);
     });
 

@@ -41,6 +41,7 @@ const PHRASES = new Map(Object.entries({
   'audit.purge': 'Deleted expired audit entries',
   'audit.suppress': 'Omitted further denied requests',
   'check.replace-url': 'Replaced the push URL of',
+  'config.apply': 'Applied settings from files',
   'config.import': 'Imported from',
 }));
 

@@ -79,7 +79,10 @@ const BLOCKS = [
 ];
 
 /** The config kinds that can be defined in a file. */
-const EXPORTABLE_KINDS = ['checks', 'rules', 'receivers', 'routes', 'maintenance', 'applications', 'status-pages', 'outputs', 'settings'];
+const EXPORTABLE_KINDS = [
+  'checks', 'rules', 'receivers', 'routes', 'maintenance', 'applications', 'boards', 'walls', 'status-pages', 'outputs', 'node-labels',
+  'users', 'tokens', 'settings',
+];
 
 /** @param {Block} block */
 function editBlock({ name, title, fields, isRemovable, entry }) {
