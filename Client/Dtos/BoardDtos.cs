@@ -12,7 +12,13 @@ internal sealed record BoardInfoDto(string Name, string Title, bool BuiltIn, int
 internal sealed record BoardDto(
     BoardInfoDto Board, long StartMs, long StepMs, long RefreshMs, IEnumerable<BoardVariableDto> Variables, IEnumerable<PanelDto> Panels)
 {
-    public static BoardDto From(BoardFrame frame) => new(
+    /// <summary>Gets the duration that the lines cover, if it is shorter than the requested range.</summary>
+    public long? ShortenedRangeMs { get; init; }
+
+    public static BoardDto From(BoardFrame frame) =>
+        Create(frame) with { ShortenedRangeMs = frame.ShortenedRangeMs > 0 ? frame.ShortenedRangeMs : null };
+
+    private static BoardDto Create(BoardFrame frame) => new(
         BoardInfoDto.From(frame.Board),
         frame.StartMs,
         frame.StepMs,

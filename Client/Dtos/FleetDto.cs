@@ -39,6 +39,10 @@ internal readonly struct NodeDto(FleetRow row)
     public SortedList<string, string> Labels => Json.ToSortedMap(row.Identity.Labels);
     public string AgentVersion => row.Identity.AgentVersion;
     public string Os => row.Identity.Os;
+    public string Kernel => row.Identity.Kernel;
+    public int? Cores => row.Identity.Cores > 0 ? row.Identity.Cores : null;
+    public long? MemoryBytes => row.Identity.MemoryBytes > 0 ? row.Identity.MemoryBytes : null;
+    public bool? RebootRequired => row.IsRebootRequired;
     public bool Ephemeral => row.Status.Ephemeral;
 
     public string Pool => row.Status.Pool;

@@ -12,7 +12,8 @@ internal sealed record FilesystemDto(
     string? Fault,
     double? FreeBytes,
     double? SizeBytes,
-    bool Unmeasured)
+    bool Unmeasured,
+    ForecastDto? Forecast)
 {
     public static FilesystemDto From(FilesystemUsage usage) => new(
         MetricDto.GetAttributes(usage.Series),
@@ -21,8 +22,14 @@ internal sealed record FilesystemDto(
         Json.NullIfEmpty(usage.Fault),
         Json.FiniteOrNull(usage.FreeBytes),
         Json.FiniteOrNull(usage.LimitBytes),
-        usage.IsUnmeasured);
+        usage.IsUnmeasured,
+        usage.Forecast is { } forecast
+            ? new ForecastDto(Json.ToTimestamp(forecast.FullMs), Json.ToTimestamp(forecast.GrowingSinceMs), forecast.MayHaveStartedEarlier)
+            : null);
 }
+
+/// <param name="Full">The time at which the file system is expected to be full, or null if that is not within 30 days.</param>
+internal sealed record ForecastDto(DateTimeOffset? Full, DateTimeOffset? GrowingSince, bool MayHaveStartedEarlier);
 
 /// <summary>An SNMP device port. Speed and throughput are in bytes per second.</summary>
 /// <param name="Up">Null if the port is disabled or unused.</param>

@@ -12,7 +12,7 @@ internal sealed record WallDto(
         BoardFrame frame, IEnumerable<BoardPanel> panels, int omitted, BoardQuery query, StatusLineDto status) => new(
         frame.Board.Title,
         frame.Variables.Where(v => v.Selected.Count > 0).Select(v => $"{v.Name}: {string.Join(", ", v.Selected)}"),
-        query.FromMs,
+        frame.ShortenedRangeMs > 0 ? query.ToMs - frame.ShortenedRangeMs : query.FromMs,
         query.ToMs,
         frame.StartMs,
         frame.StepMs,

@@ -10,6 +10,9 @@ internal sealed record FilterFields<T>(string Noun, string[] States, string Usag
     /// <summary>Gets the names that JSON output has for states, where they differ.</summary>
     public string[] StateAliases { get; init; } = ["expected-off"];
 
+    /// <summary>Gets the fields that take a value after a colon, other than the state and the version.</summary>
+    public string[] TextFields { get; init; } = [];
+
     /// <summary>Gets the fields that can be compared with a number.</summary>
     public Func<string, bool> IsComparable { get; init; } = static _ => false;
 }

@@ -89,15 +89,20 @@ internal sealed partial class FilterTerms<T>
             // Excluding a label is useful even while no item has it.
             var keys = items.SelectMany(_fields.GetLabelKeys).Distinct().Order(StringComparer.Ordinal).ToList();
             var labels = string.Join(", ", keys.Take(MaxListedLabels)) + (keys.Count > MaxListedLabels ? " and more" : "");
-            var isField = field is "state" or "status" or "version" || _fields.IsComparable(field);
+            var isField = field is "state" or "status" or "version" || _fields.TextFields.Contains(field) || _fields.IsComparable(field);
             var hint = keys.Count == 0 || isField ? _fields.Usage : $"the labels are {labels}";
             return term.IsNegated || items.Count == 0 || keys.Contains(field)
                 ? null
                 : $"no {_fields.Noun} has the label \"{field}\"; {hint}";
         }
 
+        if (_fields.TextFields.Contains(field))
+        {
+            return $"invalid term \"{term.Text}\"; {_fields.Usage}";
+        }
+
         return separator != ":" && _fields.IsComparable(field)
-            ? $"invalid comparison \"{term.Text}\"; write it like cpu>80 or rx<10MB"
+            ? $"invalid comparison \"{term.Text}\"; write it like cpu>80, rx<10MB or ram>8GiB"
             : $"unknown field \"{field}\"; {_fields.Usage}";
     }
 

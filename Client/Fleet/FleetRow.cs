@@ -68,6 +68,9 @@ internal sealed class FleetRow(string id)
     /// <summary>Gets whether the agent runs with <c>host-metrics = off</c>, as the Kubernetes reader does.</summary>
     public bool AreHostMetricsDisabled => Identity is { Cores: 0, IsDevice: false };
 
+    /// <summary>Gets whether the node requires a reboot, or null if that is unknown.</summary>
+    public bool? IsRebootRequired => HasCurrentMetrics && Metrics.HasRebootRequired ? Metrics.RebootRequired : null;
+
     /// <summary>Returns the value that lists show for a column. The disk column shows the fullest resource.</summary>
     public static double GetValue(SummaryColumn column, NodeSummary summary) =>
         ReferenceEquals(column, SummaryColumn.Disk) && DiskResource.FindFullest(summary) is { } resource
@@ -137,6 +140,12 @@ internal sealed class FleetRow(string id)
         if (summary.HasUpdates)
         {
             Metrics.Updates = summary.Updates;
+        }
+
+        Metrics.ClearRebootRequired();
+        if (summary.HasRebootRequired)
+        {
+            Metrics.RebootRequired = summary.RebootRequired;
         }
     }
 }

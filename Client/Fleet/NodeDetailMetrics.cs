@@ -15,6 +15,7 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
     ];
 
     private readonly NodeSeriesIndex _index = new(detail);
+    private readonly IReadOnlyList<FilesystemForecast> _forecasts = detail.Forecasts;
 
     public bool ReadsKubernetes => GetAttributeValues("application.up", "type").Contains("kubernetes");
 
@@ -153,6 +154,7 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
         var usage = new FilesystemUsage(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit)
         {
             Series = series.Metric,
+            Forecast = _forecasts.FirstOrDefault(forecast => forecast.Mountpoint == mount),
             FreeBytes = Find("system.filesystem.usage", ("mountpoint", mount), ("state", "free")),
             Fault = GetFilesystemFault(mount),
             IsUnmeasured = Find("system.filesystem.unmeasured", ("mountpoint", mount)) > 0,
@@ -207,6 +209,9 @@ internal sealed record FilesystemUsage(string Mount, double SpaceUtilization, do
     public required MetricDescriptorProto Series { get; init; }
 
     public required double FreeBytes { get; init; }
+
+    /// <summary>The forecast, or null if there is not enough history.</summary>
+    public FilesystemForecast? Forecast { get; init; }
 
     /// <summary>The highest utilization among the file system's resources.</summary>
     public double Utilization { get; init; } = SpaceUtilization;

@@ -5,19 +5,20 @@ namespace ClusterMonitor.Client.Fleet;
 /// <summary>
 /// Filters nodes by space-separated terms, all of which must match. <c>web</c> matches part of the name, address or OS. <c>rack=a7</c>
 /// matches a label, with an optional trailing <c>*</c>. <c>state:down</c> matches a state. <c>cpu&gt;80</c> or <c>rx&gt;10MB</c> compares a
-/// summary metric. <c>version:1.2</c> matches the agent's version. A leading <c>!</c> negates a term. Double quotes enclose spaces.
+/// number. <c>version:1.2</c>, <c>os:debian</c>, <c>kernel:6.1</c> and <c>reboot:yes</c> match a property. A leading <c>!</c> negates a
+/// term. Double quotes enclose spaces.
 /// </summary>
 internal sealed class NodeFilter
 {
-    private const string VersionPrefix = "version:";
-
     private static readonly FilterFields<FleetRow> Fields = new(
         "node",
         ["up", "suspect", "unreachable", "down", "joining", "left", "maintenance", "unknown", FleetRow.RetiringState],
-        $"use state:, version:, LABEL=VALUE, or < and > with {string.Join(", ", SummaryColumn.All.Select(column => column.FilterWord))}",
+        "use state:, version:, os:, kernel:, reboot:yes, reboot:no, LABEL=VALUE, or < and > with "
+            + $"{string.Join(", ", SummaryColumn.All.Select(column => column.FilterWord))}, cores, ram",
         static row => row.Identity.Labels.Keys)
     {
-        IsComparable = static field => SummaryColumn.Find(field) is not null,
+        IsComparable = static field => FindNumber(field) is not null,
+        TextFields = ["os", "kernel", "reboot"],
     };
 
     private readonly FilterTerms<FleetRow> _terms;
@@ -32,7 +33,7 @@ internal sealed class NodeFilter
                 || row.DisplayStateName.StartsWith(prefix, StringComparison.OrdinalIgnoreCase),
             static (row, key) => row.Identity.Labels.TryGetValue(key, out var value) ? value : null,
             MatchesText,
-            static term => TryParseVersion(term) ?? TryParseComparison(term));
+            static term => TryParseProperty(term) ?? TryParseComparison(term));
     }
 
     public static NodeFilter None { get; } = new("");
@@ -50,34 +51,54 @@ internal sealed class NodeFilter
         Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term)
         || (term.AsSpan().ContainsAny('*', '?') && NamePattern.MatchesHost(term, row.Name));
 
+    private static Func<FleetRow, bool>? TryParseProperty(string term) => term.ToLowerInvariant().Split(':', 2) switch
+    {
+        ["version", var version] => row => MatchesVersion(row.Identity.AgentVersion, version),
+        ["kernel", var version] => row => MatchesVersion(row.Identity.Kernel, version),
+        ["os", var part] => row => Contains(row.Identity.Os, part),
+        ["reboot", "yes"] => static row => row.IsRebootRequired is true,
+        ["reboot", "no"] => static row => row.IsRebootRequired is false,
+        _ => null,
+    };
+
     /// <summary>Matches whole components, so that 1.2 matches 1.2.3 but not 1.20.0.</summary>
-    private static Func<FleetRow, bool>? TryParseVersion(string term) =>
-        term.StartsWith(VersionPrefix, StringComparison.OrdinalIgnoreCase) && term[VersionPrefix.Length..].TrimEnd('*', '.') is var prefix
-            ? row => row.Identity.AgentVersion is var version && version.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
-                && (prefix.Length == 0 || version.Length == prefix.Length || !char.IsAsciiDigit(version[prefix.Length]))
-            : null;
+    private static bool MatchesVersion(string version, string pattern)
+    {
+        var prefix = pattern.AsSpan().TrimEnd("*.");
+        return version.AsSpan().StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+            && (prefix.IsEmpty || version.Length == prefix.Length || !char.IsAsciiDigit(version[prefix.Length]));
+    }
 
     private static Func<FleetRow, bool>? TryParseComparison(string term)
     {
         var operatorIndex = term.AsSpan().IndexOfAny('<', '>');
-        if (operatorIndex <= 0 || SummaryColumn.Find(term[..operatorIndex]) is not { } column
-            || !TryParseThreshold(term[(operatorIndex + 1)..], column.Unit, out var threshold))
+        if (operatorIndex <= 0 || FindNumber(term[..operatorIndex]) is not var (getValue, unit)
+            || !TryParseThreshold(term[(operatorIndex + 1)..], unit, out var threshold))
         {
             return null;
         }
 
         // Unknown values are NaN and match neither comparison.
-        return term[operatorIndex] == '>' ? row => row.GetValue(column) > threshold : row => row.GetValue(column) < threshold;
+        return term[operatorIndex] == '>' ? row => getValue(row) > threshold : row => getValue(row) < threshold;
     }
+
+    private static (Func<FleetRow, double> GetValue, string Unit)? FindNumber(string field) => field.ToLowerInvariant() switch
+    {
+        "cores" => (NodeProperty.Cores.GetNumber!, ""),
+        "ram" => (NodeProperty.Ram.GetNumber!, "By"),
+        _ => SummaryColumn.Find(field) is { } column ? (row => row.GetValue(column), column.Unit) : null,
+    };
 
     /// <summary>Parses a threshold. Ratios are specified in percent, and rates as sizes such as <c>10MB</c>.</summary>
     private static bool TryParseThreshold(string text, string unit, out double threshold)
     {
-        if (unit == "By/s")
+        if (unit is "By" or "By/s")
         {
             var isSize = HoconUnits.TrySize(text, out var bytes);
             threshold = bytes;
-            return isSize;
+
+            // In "ram>16", the number is not meant as bytes.
+            return isSize && (unit == "By/s" || bytes == 0 || char.IsAsciiLetter(text[^1]));
         }
 
         var isNumber = double.TryParse(text.TrimEnd('%'), NumberStyles.Float, CultureInfo.InvariantCulture, out threshold);

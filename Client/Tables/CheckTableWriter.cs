@@ -95,8 +95,8 @@ internal static class CheckTableWriter
                 _ => "",
             };
             output.WriteLine(
-                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Format(outage.ToMs - outage.FromMs)}"
-                    + $"{ongoingSuffix}: {outage.Reason}");
+                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for "
+                    + $"{Durations.Write(TimeSpan.FromMilliseconds(outage.ToMs - outage.FromMs), buffer)}{ongoingSuffix}: {outage.Reason}");
         }
 
         if (check.Outages.Count == 0)

@@ -57,6 +57,19 @@ internal static class NodeTableWriter
         }
     }
 
+    /// <summary>Writes the given properties of each node instead of its metrics.</summary>
+    public static void WriteProperties(CommandOutput output, FleetState fleet, NodeFilter filter, IReadOnlyList<NodeProperty> properties)
+    {
+        const int MinTextWidth = 10;
+        var columns = properties.Select(
+            p => p.GetNumber is null ? Text(p.Heading, Required) with { MinTextWidth = MinTextWidth } : Number(p.Heading));
+        var rows = fleet.Rows.Where(filter.Matches).OrderBy(row => row.Name, NaturalOrder.Comparer);
+        output.WriteTable(
+            [Value("NODE"), Status("STATE"), .. columns],
+            rows.Select(row => (string[])[row.Name, row.DisplayStateName, .. properties.Select(property => property.Format(row))]),
+            fleet.Count == 0 ? "no nodes" : "no nodes match the filter");
+    }
+
     public static OutputColumn CreateAvailabilityColumn(IEnumerable<NodeStatus> statuses, int priority) => Number("24h", priority) with
     {
         Footnotes = statuses.Any(status => AvailabilityRatio.GetLastDay(status).IsPartial) ? [AvailabilityRatio.Footnote] : [],

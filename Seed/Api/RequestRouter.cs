@@ -43,6 +43,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     private readonly RequestRouterDependencies _dependencies;
     private readonly StaleNodeReader _staleNodes;
+    private readonly ForecastReader _forecasts;
     private readonly ViewerTracker _viewers = new();
     private KnownSeeds _seeds = new();
 
@@ -50,6 +51,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     {
         _dependencies = dependencies;
         _staleNodes = new StaleNodeReader(dependencies.History);
+        _forecasts = new ForecastReader(dependencies.History);
         var nodes = dependencies.Nodes;
         var membership = dependencies.Membership;
         var history = dependencies.History;
@@ -247,11 +249,12 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private void HandleNodeQuery(NodeQuery query)
     {
         RecordViewerActivity();
-        GetNodeDetailAsync(query.Node, _dependencies, _staleNodes).PipeTo(
+        GetNodeDetailAsync(query.Node, _dependencies, _staleNodes, query.IncludeForecasts ? _forecasts : null).PipeTo(
             Sender, Self, failure: e => ReadFailure.ToRefusal($"failed to read data for node {query.Node}", e));
     }
 
-    private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies, StaleNodeReader staleNodes)
+    private static async Task<object> GetNodeDetailAsync(
+        string node, RequestRouterDependencies dependencies, StaleNodeReader staleNodes, ForecastReader? forecasts)
     {
         var lookupResult = await dependencies.Fleet.Ask<object>(new FleetNodeQuery(node), RequestTimeout).ConfigureAwait(false);
         if (lookupResult is QueryRefused && dependencies.RetiredNodeResolver is { } resolver)
@@ -281,6 +284,11 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         detail.Maintenance.Add(availability.Maintenance);
         detail.Outages.Add(availability.Outages.Select(o => o.ToProto()));
         await staleNodes.PopulateAsync(detail).ConfigureAwait(false);
+        if (forecasts is not null)
+        {
+            await forecasts.PopulateAsync(detail).ConfigureAwait(false);
+        }
+
         return detail;
     }
 

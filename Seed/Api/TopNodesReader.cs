@@ -26,7 +26,7 @@ internal sealed class TopNodesReader(INodeHistory history)
 
         var step = GetStepMs(query.ToMs - query.FromMs);
         var response = new TopResponse { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, Nodes = nodes.Count };
-        var allEntries = new List<TopEntry>();
+        var allEntries = new List<RankedSeries>();
         QueryRefused? invalidQueryError = null;
         QueryRefused? unknownMetricError = null;
         var parallelOptions = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelism, CancellationToken = cancellationToken };
@@ -44,9 +44,9 @@ internal sealed class TopNodesReader(INodeHistory history)
                         response.NodesWithout++;
                         break;
                     case null:
-                        foreach (var e in entries)
+                        foreach (var (entry, _) in entries)
                         {
-                            e.Node = node.Identity?.Name ?? node.NodeId;
+                            entry.Node = node.Identity?.Name ?? node.NodeId;
                         }
 
                         allEntries.AddRange(entries);
@@ -76,7 +76,11 @@ internal sealed class TopNodesReader(INodeHistory history)
             return unknownMetricError;
         }
 
-        response.Entries.Add(Rank(allEntries, query));
+        // Unless the latest sample decides the rank, it is read only for the entries that are returned.
+        var candidates = query.By == TopBy.Last ? allEntries : Rank(allEntries, query);
+        await Parallel.ForEachAsync(candidates, parallelOptions, (series, token) => RefineLastAsync(series, query, step, token))
+            .ConfigureAwait(false);
+        response.Entries.Add(Rank(candidates, query).Select(series => series.Entry));
         await Parallel.ForEachAsync(response.Entries, parallelOptions, (entry, token) => RefineMaxTimeAsync(entry, query, step, token))
             .ConfigureAwait(false);
         return response;
@@ -91,14 +95,14 @@ internal sealed class TopNodesReader(INodeHistory history)
     };
 
     /// <summary>Sorts entries by the ranking value and breaks ties by name.</summary>
-    internal static IEnumerable<TopEntry> Rank(IEnumerable<TopEntry> entries, TopQuery query)
+    private static List<RankedSeries> Rank(List<RankedSeries> entries, TopQuery query)
     {
         var sign = query.Lowest ? 1 : -1;
-        return entries
-            .OrderBy(e => sign * GetRankValue(e, query.By))
-            .ThenBy(e => e.Node, StringComparer.Ordinal)
-            .ThenBy(e => string.Join('\n', e.Attributes.Values), StringComparer.Ordinal)
-            .Take(query.Count <= 0 ? DefaultCount : Math.Min(query.Count, MaxCount));
+        return [.. entries
+            .OrderBy(e => sign * GetRankValue(e.Entry, query.By))
+            .ThenBy(e => e.Entry.Node, StringComparer.Ordinal)
+            .ThenBy(e => string.Join('\n', e.Entry.Attributes.Values), StringComparer.Ordinal)
+            .Take(query.Count <= 0 ? DefaultCount : Math.Min(query.Count, MaxCount))];
     }
 
     private static double GetRankValue(TopEntry entry, TopBy by) => by switch
@@ -115,19 +119,36 @@ internal sealed class TopNodesReader(INodeHistory history)
     /// </summary>
     private async ValueTask RefineMaxTimeAsync(TopEntry entry, TopQuery query, long step, CancellationToken cancellationToken)
     {
-        var refinedQuery = query.Clone();
-        refinedQuery.FromMs = Math.Max(query.FromMs, entry.MaxMs);
-        refinedQuery.ToMs = Math.Min(query.ToMs, entry.MaxMs + step);
-        refinedQuery.Selector.Attributes.Add(entry.Attributes);
-        if (step > MinStepMs)
+        if (await RereadStepAsync(entry, query, entry.MaxMs, step, cancellationToken).ConfigureAwait(false) is { } refined)
         {
-            var refined = await ReadAsync(refinedQuery, [refinedQuery.Selector], entry.NodeId, MinStepMs, cancellationToken)
-                .ConfigureAwait(false);
-            if (refined.Entries is [var refinedEntry])
-            {
-                entry.MaxMs = refinedEntry.MaxMs;
-            }
+            entry.MaxMs = refined.MaxMs;
         }
+    }
+
+    /// <summary>Rereads the last step, which holds only the mean rate of a counter and can extend beyond the end of the range.</summary>
+    private async ValueTask RefineLastAsync(RankedSeries series, TopQuery query, long step, CancellationToken cancellationToken)
+    {
+        if (await RereadStepAsync(series.Entry, query, series.LastStepMs, step, cancellationToken).ConfigureAwait(false) is { } refined)
+        {
+            series.Entry.Last = refined.Last;
+        }
+    }
+
+    /// <summary>Aggregates one step at the finest resolution. Returns null if the step already has that resolution or is empty.</summary>
+    private async Task<TopEntry?> RereadStepAsync(
+        TopEntry entry, TopQuery query, long startMs, long step, CancellationToken cancellationToken)
+    {
+        if (step == MinStepMs)
+        {
+            return null;
+        }
+
+        var stepQuery = query.Clone();
+        stepQuery.FromMs = Math.Max(query.FromMs, startMs);
+        stepQuery.ToMs = Math.Min(query.ToMs, startMs + step);
+        stepQuery.Selector.Attributes.Add(entry.Attributes);
+        var result = await ReadAsync(stepQuery, [stepQuery.Selector], entry.NodeId, MinStepMs, cancellationToken).ConfigureAwait(false);
+        return result.Entries is [var series] ? series.Entry : null;
     }
 
     /// <summary>
@@ -142,7 +163,7 @@ internal sealed class TopNodesReader(INodeHistory history)
             return response;
         }
 
-        var allEntries = new List<TopEntry>();
+        var allEntries = new List<RankedSeries>();
         var isIncomplete = false;
         foreach (var batch in GetInstanceSelectors(rejection.Choices).Chunk(HistoryRange.MaxSeries))
         {
@@ -172,7 +193,7 @@ internal sealed class TopNodesReader(INodeHistory history)
     private async Task<ReadResult> ReadAsync(
         TopQuery query, IReadOnlyList<MetricSelector> selectors, string nodeId, long step, CancellationToken cancellationToken)
     {
-        var historyQuery = new HistoryQuery { Node = nodeId, FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step };
+        var historyQuery = new HistoryQuery { Node = nodeId, FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, IncludeLast = true };
         historyQuery.Selectors.Add(selectors);
         var accumulators = selectors.Select(_ => new RankingAccumulator()).ToList();
         var unit = "";
@@ -194,20 +215,22 @@ internal sealed class TopNodesReader(INodeHistory history)
             return new ReadResult([], "", e.Refusal, IsIncomplete: true);
         }
 
-        var entries = new List<TopEntry>();
+        var entries = new List<RankedSeries>();
         foreach (var (selector, accumulator) in selectors.Zip(accumulators))
         {
             if (accumulator.ToEntry(nodeId) is { } entry)
             {
                 entry.Attributes.Add(selector.Attributes.Where(a => !query.Selector.Attributes.ContainsKey(a.Key)).ToDictionary());
-                entries.Add(entry);
+                entries.Add(new RankedSeries(entry, accumulator.LastStepMs));
             }
         }
 
         return new ReadResult(entries, unit, null, isIncomplete);
     }
 
-    private sealed record ReadResult(List<TopEntry> Entries, string Unit, QueryRefused? Rejection, bool IsIncomplete);
+    private sealed record RankedSeries(TopEntry Entry, long LastStepMs);
+
+    private sealed record ReadResult(List<RankedSeries> Entries, string Unit, QueryRefused? Rejection, bool IsIncomplete);
 }
 
 /// <summary>Aggregates the points of a time range into a single ranking entry.</summary>
@@ -220,6 +243,9 @@ internal sealed class RankingAccumulator
     private double _last;
     private long _maxTimeMs;
 
+    /// <summary>Gets the start of the last step that has data.</summary>
+    public long LastStepMs { get; private set; }
+
     /// <summary>Adds the points of a series. Series must be added in chronological order.</summary>
     public void Add(HistorySeries series)
     {
@@ -228,7 +254,8 @@ internal sealed class RankingAccumulator
             _sum += series.Avg[i];
             _count++;
             _min = Math.Min(_min, series.MinOf(i));
-            _last = series.Avg[i];
+            _last = series.HasLast ? series.Last : series.Avg[i];
+            LastStepMs = series.TimeMs[i];
             if (series.MaxOf(i) > _max)
             {
                 _max = series.MaxOf(i);

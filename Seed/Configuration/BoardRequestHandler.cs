@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ClusterMonitor.Seed.Api.Boards;
 using ClusterMonitor.Seed.Api.Boards.Explorer;
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.PromQL;
 
@@ -14,11 +15,13 @@ internal sealed class BoardRequestHandler
     private const int MaxWarnings = 5;
 
     private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan EventsTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, Board> _parsed = new(StringComparer.Ordinal);
     private readonly ConfigService _service;
     private readonly TimeProvider _time;
     private readonly BoardEvaluator _evaluator;
+    private readonly BoardRangeFitter _rangeFitter;
     private readonly ApplicationBoardService _applications;
     private readonly MetricExplorer _explorer;
 
@@ -27,7 +30,11 @@ internal sealed class BoardRequestHandler
         _service = service;
         _time = time;
         QuerySender = new BoardQuerySender(router);
-        _evaluator = new BoardEvaluator(QuerySender.SendAsync, lateSamples, time, log);
+        _evaluator = new BoardEvaluator(QuerySender.SendAsync, lateSamples, time, log)
+        {
+            FindRenamedNode = name => AssignedNames.From(service.Snapshot).FindRenamed(name),
+        };
+        _rangeFitter = new BoardRangeFitter(query => router.Ask<object>(query, EventsTimeout));
         _applications = new ApplicationBoardService(QuerySender.SendAsync, time);
         _explorer = new MetricExplorer(_evaluator, QuerySender.SendAsync, time);
     }
@@ -53,7 +60,7 @@ internal sealed class BoardRequestHandler
         var board = isEndpoint ? await _applications.CreateEndpointBoardAsync(query).ConfigureAwait(false)
             : item.Source == ConfigItemSource.Default ? await AdaptAsync(Read(item), query).ConfigureAwait(false)
             : Read(item);
-        var frame = await _evaluator.EvaluateAsync(board, query, adaptsToFleet: true).ConfigureAwait(false);
+        var frame = await EvaluateAsync(board, query).ConfigureAwait(false);
         frame.Board = Describe(item, board);
         return frame;
     }
@@ -107,6 +114,29 @@ internal sealed class BoardRequestHandler
         PanelCount = board.Panels.Count(panel => panel.Type != BoardFormat.Heading),
         Revision = item.Revision,
     };
+
+    private async Task<BoardFrame> EvaluateAsync(Board board, BoardQuery query)
+    {
+        // The web UI rounds the end of a live range up.
+        var toMs = Math.Min(query.ToMs, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        var rangeMs = await _rangeFitter.FitAsync(query.FromMs, toMs).ConfigureAwait(false);
+        if (toMs - rangeMs == query.FromMs)
+        {
+            return await _evaluator.EvaluateAsync(board, query, adaptsToFleet: true).ConfigureAwait(false);
+        }
+
+        var fitted = new BoardQuery(query) { FromMs = toMs - rangeMs, ToMs = toMs };
+        var frame = await _evaluator.EvaluateAsync(board, fitted, adaptsToFleet: true).ConfigureAwait(false);
+        frame.ShortenedRangeMs = rangeMs;
+        var note = $"showing only the last {Durations.Format(rangeMs)}, because there is no earlier data";
+        foreach (var panel in frame.Panels.Where(panel => panel is { Type: BoardFormat.Line, Data.Series.Count: > 0 }))
+        {
+            // The evaluator shares its results between viewers.
+            panel.Data = new PanelData(panel.Data) { Warnings = { note } };
+        }
+
+        return frame;
+    }
 
     /// <summary>A variable with a single value defaults to its first option, which is known only after an evaluation.</summary>
     private async Task<Board> AdaptAsync(Board board, BoardQuery query)

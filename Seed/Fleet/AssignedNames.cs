@@ -49,6 +49,13 @@ internal sealed class AssignedNames(IReadOnlyDictionary<string, AssignedName> by
 
     public string? Find(string nodeId) => byNodeId.GetValueOrDefault(nodeId)?.Name;
 
+    /// <summary>Returns the current name of the node that most recently gave up a name, or null if no node has.</summary>
+    public string? FindRenamed(string formerName) => byNodeId.Values
+        .SelectMany(node => node.Renames.Where(rename => rename.From == formerName), (node, rename) => (node.Name, rename.TimeMs))
+        .OrderByDescending(rename => rename.TimeMs)
+        .Select(rename => rename.Name)
+        .FirstOrDefault();
+
     /// <summary>Returns the assigned name if membership still reports an earlier one; otherwise, the reported name.</summary>
     public string ApplyPendingRename(string nodeId, string name) =>
         byNodeId.TryGetValue(nodeId, out var assigned) && assigned.Renames.Any(rename => rename.From == name) ? assigned.Name : name;

@@ -47,11 +47,14 @@ internal sealed record FleetStatus(IReadOnlyList<FleetNode> Nodes)
 {
     /// <summary>Gets the periods during which nodes were shut down, keyed by node ID.</summary>
     public IReadOnlyDictionary<string, StateInterval[]> Shutdowns { get; init; } = ImmutableDictionary<string, StateInterval[]>.Empty;
+
+    /// <summary>Gets the times at which nodes were found to have stopped reporting, oldest first and keyed by node ID.</summary>
+    public IReadOnlyDictionary<string, long[]> Departures { get; init; } = ImmutableDictionary<string, long[]>.Empty;
 }
 
 /// <summary>Requests the states of every node or check in a time range. The response is <see cref="StateTimelines"/>.</summary>
 /// <param name="UseHistoricalIdentity">
-/// True to use the names and labels from that time and include nodes that have since been removed. Checks always use their latest name.
+/// True to use the names and labels from that time. Checks always use their latest name.
 /// </param>
 internal sealed record StateTimelinesQuery(long FromMs, long ToMs, bool UseHistoricalIdentity = false);
 
@@ -72,6 +75,9 @@ internal sealed record StateTimeline(string Id, string Name, IReadOnlyList<State
 
     /// <summary>The pool of an ephemeral node, or empty.</summary>
     public string Pool { get; init; } = "";
+
+    /// <summary>Whether the node has been removed, so that it has no metrics. Not set for historical identities.</summary>
+    public bool IsRemoved { get; init; }
 }
 
 /// <summary>Requests that the full state be published again, for example after a subscriber restarts.</summary>

@@ -17,6 +17,7 @@ internal sealed class NodeSummaryReader
     private readonly int[] _cpuColumns;
     private readonly int[] _inodeColumns;
     private readonly int[] _metadataColumns;
+    private readonly int[] _rebootColumns;
     private readonly int[] _allColumns;
     private readonly int[] _containerColumns;
     private readonly int _applicationCount;
@@ -29,9 +30,10 @@ internal sealed class NodeSummaryReader
         _inodeColumns = (SummaryColumn.Disk with { Metric = DiskResource.Inodes.Metric }).ColumnsOf(schema);
         _metadataColumns = (SummaryColumn.Disk with { Metric = DiskResource.Metadata.Metric }).ColumnsOf(schema);
         _containerColumns = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
+        _rebootColumns = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "system.reboot.required")];
         _applicationCount = schema.Descriptors.Count(d => d.Name == "application.up");
         _allColumns = [.. _sourceColumns.SelectMany(c => c).SelectMany(c => new[] { c, schema.Rates.Of(c) }).Where(c => c >= 0)
-            .Concat(_inodeColumns).Concat(_metadataColumns).Distinct().Order()];
+            .Concat(_inodeColumns).Concat(_metadataColumns).Concat(_rebootColumns).Distinct().Order()];
     }
 
     public static NodeSummaryReader ForSchema(MetricSchema schema) => ReadersBySchema.GetValue(schema, s => new NodeSummaryReader(s));
@@ -48,6 +50,11 @@ internal sealed class NodeSummaryReader
             Inodes = Max(_inodeColumns, sample.Values) is > 0 and var inodes ? (float)inodes : 0,
             DiskMetadata = Max(_metadataColumns, sample.Values) is > 0 and var metadata ? (float)metadata : 0,
         };
+        if (Max(_rebootColumns, sample.Values) is var reboot and not double.NaN)
+        {
+            summary.RebootRequired = reboot > 0;
+        }
+
         for (var i = 0; i < _sourceColumns.Length; i++)
         {
             var column = SummaryColumn.All[i];

@@ -9,6 +9,9 @@ internal static class NodeShowCommand
     /// <summary>The lines that a long list of alerts leaves for the file systems, including the blank line and the heading.</summary>
     private const int ReservedFilesystemLines = 5;
 
+    /// <summary>The width of a forecast, which takes precedence over the sizes.</summary>
+    private const int MaxNoteWidth = 50;
+
     public static void AddTo(ProgramCommand node)
     {
         var command = node.AddCommand("show", "Show the state, system, main values, alerts and file systems of a node");
@@ -18,7 +21,7 @@ internal static class NodeShowCommand
         command.SetHandler(async run =>
         {
             await using var link = SeedLink.Open(run);
-            var query = new NodeQuery { Node = run.Arguments.GetRequiredValue(name) };
+            var query = new NodeQuery { Node = run.Arguments.GetRequiredValue(name), IncludeForecasts = true };
             var detail = await link.AskAboutNodeAsync<NodeDetail>(query.Node, query).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
@@ -34,7 +37,7 @@ internal static class NodeShowCommand
             WriteFacts(run.Output, row, detail, metrics, clock);
             WriteValues(run.Output, row);
             WriteAlerts(run.Output, alerts, row, clock);
-            WriteFilesystems(run.Output, metrics.Filesystems, row);
+            WriteFilesystems(run.Output, metrics.Filesystems, row, clock);
             return ExitCodes.Success;
         });
     }
@@ -103,14 +106,17 @@ internal static class NodeShowCommand
         }
     }
 
-    private static void WriteFilesystems(CommandOutput output, IReadOnlyList<FilesystemUsage> filesystems, FleetRow row)
+    private static void WriteFilesystems(CommandOutput output, IReadOnlyList<FilesystemUsage> filesystems, FleetRow row, Clock clock)
     {
         if (filesystems.Count == 0)
         {
             return;
         }
 
-        var rows = filesystems.Select(filesystem => new[]
+        // A long list is truncated, so the file systems that have a fault or are filling up come first.
+        var ordered = filesystems.OrderBy(f => f.Fault.Length == 0)
+            .ThenBy(f => f.Forecast is { FullMs: > 0 } ? f.Forecast.FullMs : long.MaxValue);
+        var rows = ordered.Select(filesystem => new[]
         {
             filesystem.Mount,
             Quantity.Percent(filesystem.Utilization, new char[Quantity.BufferSize]).ToString(),
@@ -120,12 +126,14 @@ internal static class NodeShowCommand
                 ", ",
                 row.HasCurrentMetrics ? "" : "at the last sample",
                 filesystem.Remark,
+                ForecastFormatter.Format(filesystem.Forecast, clock),
                 filesystem.LimitedBy.Length > 0 ? $"limited by {filesystem.LimitedBy}" : ""),
-        });
+        }).ToList();
+        var noteWidth = Math.Clamp(rows.Max(cells => cells[^1].Length), 1, MaxNoteWidth);
         output.WriteLine();
         output.WriteTopRows(
-            [Value("FILE SYSTEM"), Number("USED"), Number("FREE", 2), Number("SIZE", 3), Text("NOTE", 1)],
-            [.. rows],
+            [Value("FILE SYSTEM"), Number("USED"), Number("FREE", 2), Number("SIZE", 3), Text("NOTE", 1) with { MinTextWidth = noteWidth }],
+            rows,
             output.RemainingLines,
             "file systems");
 

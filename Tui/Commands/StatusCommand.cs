@@ -6,6 +6,8 @@ internal static class StatusCommand
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
 
+    private static string PropertyNames => string.Join(", ", NodeProperty.All.Select(property => property.Key));
+
     public static void AddTo(ProgramCommand parent)
     {
         var command = parent.AddCommand("list", "Show the current or past status of all nodes");
@@ -17,7 +19,13 @@ internal static class StatusCommand
             HelpName = "FILTER",
             Description = "Select nodes as in the dashboard, such as 'role=db state:up !version:1.2'",
         };
-        command.Add(json, at, follow, filter);
+        var columns = new Option<string>("--columns")
+        {
+            HelpName = "NAMES",
+            Description = $"Show these columns instead of the metrics, separated by commas: {PropertyNames}",
+        };
+        columns.CompletionSources.Add([.. NodeProperty.All.Select(property => property.Key)]);
+        command.Add(json, at, follow, filter, columns);
         command.SetHandler(async run =>
         {
             var requestedTime = run.Arguments.GetValue(at) is { } text and not "now"
@@ -27,6 +35,12 @@ internal static class StatusCommand
             if (isFollowing && (requestedTime is not null || !run.Arguments.GetValue(json)))
             {
                 throw new UsageError("--follow requires --json and cannot be used with --at; run `clustermonitor` for an interactive view");
+            }
+
+            var properties = ParseColumns(run.Arguments.GetValue(columns));
+            if (properties is not null && run.Arguments.GetValue(json))
+            {
+                throw new UsageError("--columns cannot be used with --json, which always includes these fields");
             }
 
             var nodes = NodeFilter.Parse(run.Arguments.GetValue(filter) ?? "");
@@ -46,6 +60,10 @@ internal static class StatusCommand
             {
                 WriteJson(run, fleet, nodes);
             }
+            else if (properties is not null)
+            {
+                NodeTableWriter.WriteProperties(run.Output, fleet, nodes, properties);
+            }
             else
             {
                 NodeTableWriter.WriteStatus(run.Output, fleet, clock, nodes);
@@ -59,6 +77,12 @@ internal static class StatusCommand
             return ExitCodes.Success;
         });
     }
+
+    private static List<NodeProperty>? ParseColumns(string? text) => text?.Split(',', StringSplitOptions.TrimEntries)
+        .Select(name => NodeProperty.Find(name)
+            ?? throw new UsageError($"--columns: unknown column \"{ControlCharEscaper.Escape(name)}\"; the columns are {PropertyNames}"))
+        .Distinct()
+        .ToList();
 
     private static async Task<FleetState> GetCurrentFleetAsync(SeedLink link, bool includeStatus, Clock clock)
     {

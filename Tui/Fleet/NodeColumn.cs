@@ -40,7 +40,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
     public static NodeColumn? Parse(string key, out string error)
     {
         error = "";
-        if (new[] { State, CpuSparkline, Version }.FirstOrDefault(c => c.Key == key) is { } builtIn)
+        if (new[] { State, CpuSparkline, Version }.Concat(PropertyColumn.All).FirstOrDefault(c => c.Key == key) is { } builtIn)
         {
             return builtIn;
         }

@@ -126,7 +126,10 @@ internal sealed class NodeViewState
     }
 
     public SeedRequest CreateDetailRequest(string id) =>
-        new($"node {id}", new NodeQuery { Node = id }, response => HandleDetailResponse(id, response)) { Interval = DetailPollInterval };
+        new($"node {id}", new NodeQuery { Node = id, IncludeForecasts = true }, response => HandleDetailResponse(id, response))
+        {
+            Interval = DetailPollInterval,
+        };
 
     public void Open(string id)
     {

@@ -42,7 +42,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         var alignedFromMs = ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs);
         var alignedToMs = ArchiveIntervals.Floor(toMs + ArchiveIntervals.HourMs - 1, ArchiveIntervals.HourMs);
         var series = metrics.ConvertAll(
-            c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = c.Kind == MetricKind.Counter });
+            c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = true });
         var points = history.Read(series, alignedFromMs - ArchiveIntervals.HourMs, alignedToMs, ArchiveIntervals.HourMs, cancellationToken);
         var seriesPoints = metrics.Zip(points).ToList();
         return new NodeUsage(
@@ -120,12 +120,13 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
             trend.Add(hour.TimeMs, hour.Mean);
         }
 
-        var secondsUntilFull = trend.SpanMs >= MinTrendDurationMs ? trend.EstimateSecondsTo(1, hoursInRange[^1].Mean) : double.NaN;
+        var used = hoursInRange[^1].Last;
+        var secondsUntilFull = trend.SpanMs >= MinTrendDurationMs ? trend.EstimateSecondsTo(1, used) : double.NaN;
         return new ReportedDisk
         {
             Mountpoint = metric.Attribute(MountpointAttribute) ?? "",
-            Used = hoursInRange[^1].Mean,
-            Before = hoursInRange[0].Mean,
+            Used = used,
+            Before = hours[0].TimeMs < hoursInRange[0].TimeMs ? hours[0].Last : hoursInRange[0].Mean,
             FullMs = secondsUntilFull * 1000 <= MaxForecastMs ? toMs + (long)(secondsUntilFull * 1000) : 0,
         };
     }

@@ -51,7 +51,7 @@ internal sealed class ReportCsvWriter(ReportResponse report, TimeZoneInfo zone, 
 
     private IEnumerable<object[]> GetOutageRows()
     {
-        yield return ["name", "kind", $"from ({zone.Id})", $"to ({zone.Id})", "min", "lasts", "reason"];
+        yield return ["name", "kind", $"from ({zone.Id})", $"to ({zone.Id})", "min", "lasts", "reason", "seconds"];
         foreach (var outage in report.Outages)
         {
             yield return
@@ -59,12 +59,13 @@ internal sealed class ReportCsvWriter(ReportResponse report, TimeZoneInfo zone, 
                 outage.Name, outage.IsCheck ? "service" : "node", ReportFormatter.FormatTime(outage.FromMs, zone),
                 ReportFormatter.FormatTime(outage.ToMs, zone),
                 ToMinutes(outage.ToMs - outage.FromMs), outage.IsOngoing ? "yes" : "no", outage.Reason,
+                (outage.ToMs - outage.FromMs) / 1000,
             ];
         }
 
         if (report.OutagesLeftOut > 0)
         {
-            yield return ["", "note", "", "", "", "", ReportFormatter.FormatOmittedOutages(report)];
+            yield return ["", "note", "", "", "", "", ReportFormatter.FormatOmittedOutages(report), ""];
         }
     }
 

@@ -10,18 +10,16 @@ internal static class ReportFormatter
         new UptimeTotals(subjects.Sum(t => t.UpMs), subjects.Sum(t => t.DownMs), subjects.Sum(t => t.UnobservedMs)).Ratio;
 
     /// <summary>
-    /// Formats a duration to the nearest minute, for example <c>3 h 12 min</c>. Durations under one minute are shown in seconds.
+    /// Formats a duration in its two largest units, for example <c>3 h 12 min</c>. Seconds are shown below ten minutes. The value is
+    /// rounded down, as in all other views.
     /// </summary>
     public static string FormatDuration(long ms)
     {
-        if (ms < 60_000)
-        {
-            return $"{ms / 1000} s";
-        }
-
-        var minutes = (ms + 30_000) / 60_000;
+        var (minutes, seconds) = Math.DivRem(ms / 1000, 60);
         return minutes switch
         {
+            0 => $"{seconds} s",
+            < 10 when seconds > 0 => $"{minutes} min {seconds} s",
             < 60 => $"{minutes} min",
             < 1440 => minutes % 60 == 0 ? $"{minutes / 60} h" : $"{minutes / 60} h {minutes % 60} min",
             _ => minutes / 60 % 24 == 0 ? $"{minutes / 1440} d" : $"{minutes / 1440} d {minutes / 60 % 24} h",

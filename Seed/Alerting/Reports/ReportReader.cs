@@ -41,8 +41,9 @@ internal sealed class ReportReader(ReportSources sources)
         var alerts = await AskAsync<AlertsResponse>(
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
         var activeNodes = nodes.Timelines.Where(l => l.Spans.Count > 0).ToList();
-        var usage = await sources.History.ReadManyAsync(
-            [.. activeNodes.Select(l => l.Id)], fromMs, toMs, history => NodeUsage.FromHistory(history, fromMs, toMs, default))
+        var measuredIds = activeNodes.Where(l => !l.IsRemoved).Select(l => l.Id).ToList();
+        var usage = await sources.History
+            .ReadManyAsync(measuredIds, fromMs, toMs, history => NodeUsage.FromHistory(history, fromMs, toMs, default))
             .ConfigureAwait(false);
 
         var dayBoundaries = GetDayBoundaries(period, toMs);
@@ -53,7 +54,7 @@ internal sealed class ReportReader(ReportSources sources)
             FromMs = fromMs,
             ToMs = toMs,
             IsOngoing = toMs < period.ToMs,
-            NodesWithoutHistory = activeNodes.Count - usage.Count,
+            NodesWithoutHistory = measuredIds.Count - usage.Count,
         };
         var outages = new List<ReportedOutage>();
         report.Nodes.Add(CreateSubjects(nodes.Timelines, dayBoundaries, outages, isCheck: false));
@@ -95,8 +96,14 @@ internal sealed class ReportReader(ReportSources sources)
                 .Zip(dayBoundaries.Skip(1), (fromMs, toMs) => AvailabilityCalculator.GetTotals(timeline.Spans, fromMs, toMs))
                 .ToList();
             var subjectOutages = AvailabilityCalculator.GetOutages(timeline.Spans);
-            outages.AddRange(subjectOutages.Select(
-                o => new ReportedOutage { Name = timeline.Name, FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason, IsCheck = isCheck }));
+            outages.AddRange(subjectOutages.Select(outage => new ReportedOutage
+            {
+                Name = timeline.Name,
+                FromMs = outage.FromMs,
+                ToMs = outage.ToMs,
+                Reason = ReasonFormatter.FormatCurrent(outage.Reason),
+                IsCheck = isCheck,
+            }));
             yield return new ReportedSubject
             {
                 Name = timeline.Name,
@@ -182,7 +189,8 @@ internal sealed class ReportReader(ReportSources sources)
                 Severity = (int)rule.Max(a => a.Severity),
                 Alerts = rule.Count(),
                 Nodes = rule.Select(a => a.NodeId).Distinct().Count(),
-                LongestMs = rule.Max(a => (a.ResolvedMs == 0 ? report.ToMs : Math.Min(a.ResolvedMs, report.ToMs)) - a.SinceMs),
+                LongestMs = rule.Max(
+                    a => Math.Min(a.ResolvedMs == 0 ? long.MaxValue : AlertFormatter.GetListedDurationMs(a), report.ToMs - a.SinceMs)),
             });
         }
 

@@ -11,6 +11,10 @@ internal sealed class BoardEvaluator(
     private const int MaxPoints = 500;
     private const int MaxOptions = 10_000;
     private const long PendingRefreshMs = 2_000;
+
+    /// <summary>Current values are shown beside the status line, so they must not lag behind it when a long range is selected.</summary>
+    private const long ValueRefreshMs = 5_000;
+
     private const long MaxRangeMs = 3650 * 86_400_000L;
 
     private static readonly TimeSpan OptionsLifetime = TimeSpan.FromSeconds(10);
@@ -22,6 +26,9 @@ internal sealed class BoardEvaluator(
 
     private readonly ResultCache _cache = new(time);
     private readonly PanelQueryRunner _runner = new(send, lateSamples, time);
+
+    /// <summary>Gets a function that returns the current name of the node that formerly had a name, or null if there is none.</summary>
+    public Func<string, string?> FindRenamedNode { get; init; } = _ => null;
 
     /// <param name="adaptsToFleet">Whether <see cref="FleetCharts"/> applies if the board covers many nodes.</param>
     /// <exception cref="UserError">The query is invalid.</exception>
@@ -38,6 +45,11 @@ internal sealed class BoardEvaluator(
                 ? variable.Values
                 : await ListValuesAsync(variable.Label, ExpandSelector(variable), range.StartMs, query.Scope).ConfigureAwait(false);
             List<string> selected = [.. query.Variables.LastOrDefault(v => v.Name == variable.Name)?.Selected ?? [.. variable.Default]];
+            if (variable.Label == "node")
+            {
+                selected = selected.ConvertAll(name => FollowRename(name, options));
+            }
+
             if (!variable.IsMultiple)
             {
                 selected = [.. selected.Concat(options).Take(1)];
@@ -66,13 +78,18 @@ internal sealed class BoardEvaluator(
         frame.StartMs = chart.StartMs;
         frame.StepMs = chart.StepMs;
         frame.Panels.Add(board.Panels.Select(panel => Describe(panel, panel.Type == BoardFormat.Line ? chartTemplate : template)));
-        var instant = QueryRange.At(Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds() / refreshMs * refreshMs));
+        var instant = QueryRange.At(Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds() / 1000 * 1000));
         var indexes = query.Panels.Distinct().Where(i => i >= 0 && i < board.Panels.Length && !board.Panels[i].Queries.IsEmpty);
         var batch = new QueryBatch(query.Scope, query.SkipsSlowPanels, instant);
         var loads = indexes.ToDictionary(index => index, index => board.Panels[index] is { Type: BoardFormat.Line } panel
             ? EvaluatePanelAsync(panel, chartTemplate, chart, batch, refreshMs)
             : EvaluatePanelAsync(board.Panels[index], template, GetValueRange(board.Panels[index], range, instant), batch, refreshMs));
         batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope, query.SkipsSlowPanels));
+        if (board.Panels.Any(panel => panel is { Type: BoardFormat.Value, Reducer: BoardFormat.Last }))
+        {
+            frame.RefreshMs = Math.Min(refreshMs, ValueRefreshMs);
+        }
+
         var colors = new LineColors();
         foreach (var (index, load) in loads.OrderBy(load => load.Key))
         {
@@ -110,6 +127,10 @@ internal sealed class BoardEvaluator(
     /// <exception cref="UserError">The values cannot be read.</exception>
     public Task<ImmutableArray<string>> ListValuesAsync(string label, string selector, long sinceMs, ResolvedScope? scope) =>
         ListValuesAsync(CreateLabelRequest(label, selector.Length > 0 ? [selector] : [], sinceMs, scope), OptionsLifetime);
+
+    /// <summary>Keeps a shared link working, unless another node has taken the name.</summary>
+    private string FollowRename(string name, ImmutableArray<string> options) =>
+        !options.Contains(name) && FindRenamedNode(name) is { } current && options.Contains(current) ? current : name;
 
     private static PromQLRequest CreateLabelRequest(string label, List<string> selectors, long sinceMs, ResolvedScope? scope) => new()
     {
@@ -251,7 +272,8 @@ internal sealed class BoardEvaluator(
         }
 
         // The range ends at a step, which can be hours ago, so a series that has not ended needs its current value.
-        QueryRange[] ranges = panel is { Type: not BoardFormat.Line, Reducer: BoardFormat.LastKnown } ? [range, batch.Instant] : [range];
+        var current = QueryRange.At(Math.Max(range.EndMs, batch.Instant.EndMs / refreshMs * refreshMs));
+        QueryRange[] ranges = panel is { Type: not BoardFormat.Line, Reducer: BoardFormat.LastKnown } ? [range, current] : [range];
         var lifetime = TimeSpan.FromMilliseconds(Math.Min(Math.Max(refreshMs, range.StepMs), 30_000));
         var key = (panel, string.Join('\0', expressions), range, ranges[^1], batch.Scope, batch.SkipsSlowQueries);
         return _cache.GetAsync<PanelData?>(key, lifetime, async () =>

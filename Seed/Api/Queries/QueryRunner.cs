@@ -54,7 +54,9 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Ret
                 new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "failed to read the node list; see the seed log" });
         List<SeriesTarget> targets =
         [
-            .. fleet.Nodes.Select(node => SeriesTarget.ForNode(node, fleet.Shutdowns.GetValueOrDefault(node.NodeId, [])))
+            .. fleet.Nodes
+                .Select(node => SeriesTarget.ForNode(
+                    node, fleet.Shutdowns.GetValueOrDefault(node.NodeId, []), fleet.Departures.GetValueOrDefault(node.NodeId)))
                 .OrderBy(target => target.Name, StringComparer.Ordinal),
         ];
         _nodes = new NodeList(timestamp, targets);

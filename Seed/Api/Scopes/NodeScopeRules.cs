@@ -20,8 +20,8 @@ internal static class NodeScopeRules
     public static Task<IMessage> ApplyAsync(FleetAtQuery query, ScopeContext context) =>
         context.SendAsync<FleetAt>(new FleetAtQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
 
-    public static Task<IMessage> ApplyAsync(NodeQuery query, ScopeContext context) =>
-        context.WithNodeAsync(query.Node, id => context.SendAsync<NodeDetail>(new NodeQuery { Node = id }, context.Responses.Filter));
+    public static Task<IMessage> ApplyAsync(NodeQuery query, ScopeContext context) => context.WithNodeAsync(
+        query.Node, id => context.SendAsync<NodeDetail>(new NodeQuery(query) { Node = id }, context.Responses.Filter));
 
     public static Task<IMessage> ApplyAsync(ListRetiredNodes query, ScopeContext context) =>
         context.SendAsync(new ListRetiredNodes(query) { Scope = context.Resolved });

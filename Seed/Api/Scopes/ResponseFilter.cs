@@ -48,6 +48,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
             CollectorErrors = { detail.CollectorErrors },
             CollectorWarnings = { detail.CollectorWarnings },
             Coverage = detail.Coverage,
+            Forecasts = { detail.Forecasts },
             SeedShedSamples = detail.SeedShedSamples,
             TimeMs = detail.TimeMs,
             FirstSeenMs = detail.FirstSeenMs,

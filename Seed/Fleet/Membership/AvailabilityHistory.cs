@@ -28,6 +28,9 @@ internal sealed class AvailabilityHistory
     /// <summary>A transition takes about 250 bytes, so the histories of all nodes or all checks get an eighth of the heap.</summary>
     private const int HeapBytesPerTransition = 2048;
 
+    /// <summary>How long a restarted agent can be connected without sending a sample before the time counts as an outage.</summary>
+    private const long MaxStartupMs = 15_000;
+
     /// <summary>The availability windows, in the same order as the fields of <see cref="NodeStatus"/>.</summary>
     public static readonly long[] WindowsMs = [3_600_000, 24L * 3_600_000, 7L * 24 * 3_600_000, 30L * 24 * 3_600_000];
 
@@ -318,9 +321,7 @@ internal sealed class AvailabilityHistory
             var end = _transitions[i].ScaledInMs == 0 ? to : Math.Min(to, Math.Max(from, _transitions[i].ScaledInMs));
             if (end > from)
             {
-                var isResuming = IsCheck && _transitions[i].To == AvailabilityState.AvailabilityJoining;
-                var state = isResuming ? AvailabilityState.AvailabilityLeft : _transitions[i].To;
-                var observed = new StateInterval(state, from, end, _transitions[i].Reason);
+                var observed = new StateInterval(GetCountedState(i, toMs), from, end, _transitions[i].Reason);
                 if (_transitions[i].Corrections.Count == 0)
                 {
                     // Avoids an allocation for each of the up to 20,000 transitions of a flapping node.
@@ -355,6 +356,26 @@ internal sealed class AvailabilityHistory
             ? GetIntervals(fromMs, toMs).Prepend(
                 new StateInterval(AvailabilityState.AvailabilityUnknown, begin, end, "no data: outside the retention period"))
             : GetIntervals(fromMs, toMs);
+    }
+
+    /// <summary>The wait for the first result of a check, and a short wait for the first sample of an agent, start no outage.</summary>
+    private AvailabilityState GetCountedState(int index, long nowMs)
+    {
+        var transition = _transitions[index];
+        if (transition.To != AvailabilityState.AvailabilityJoining)
+        {
+            return transition.To;
+        }
+
+        if (IsCheck)
+        {
+            return AvailabilityState.AvailabilityLeft;
+        }
+
+        var endMs = index + 1 < _transitions.Count ? _transitions[index + 1].TimeMs : nowMs;
+        var isRestart = transition.From is AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityUnknown
+            or AvailabilityState.AvailabilityUp;
+        return isRestart && endMs - transition.TimeMs <= MaxStartupMs ? transition.From : transition.To;
     }
 
     private StateChanged? FindOutageBeforeGap(int index)

@@ -74,6 +74,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
     {
         var nodes = new List<FleetNode>(tracker.State.Nodes.Count);
         var shutdowns = new Dictionary<string, StateInterval[]>(StringComparer.Ordinal);
+        var departures = new Dictionary<string, long[]>(StringComparer.Ordinal);
         foreach (var (id, node) in tracker.State.Nodes)
         {
             if (node.GetStatusAt(query.TimeMs) is { } status)
@@ -82,9 +83,13 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
             }
 
             shutdowns[id] = ShutdownPeriods.Find(node);
+            departures[id] = node.IsDevice ? [] : [.. node.History.Transitions.Where(IsDeparture).Select(change => change.TimeMs)];
         }
 
-        return new FleetStatus(nodes) { Shutdowns = shutdowns };
+        return new FleetStatus(nodes) { Shutdowns = shutdowns, Departures = departures };
+
+        static bool IsDeparture(StateChanged change) => AvailabilityCalculator.Categorize(change.From) == UptimeCategory.Available
+            && AvailabilityCalculator.Categorize(change.To) is not (UptimeCategory.Available or UptimeCategory.Unobserved);
     }
 
     /// <summary>Returns an error if the maintenance duration is out of range; otherwise, null.</summary>

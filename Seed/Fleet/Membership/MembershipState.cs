@@ -26,7 +26,7 @@ internal sealed class MembershipState : IEventSourcedState
 
     /// <summary>
     /// Copies of node records taken before a removal, rename or label change, oldest first. The copies keep those changes from altering the
-    /// historical data on the status page.
+    /// historical data on the status page and in reports.
     /// </summary>
     private readonly List<NodeRecord> _formerRecords = [];
 
@@ -78,14 +78,16 @@ internal sealed class MembershipState : IEventSourcedState
     public NodeRecord? FindByName(string name) =>
         _nodeIdByName.TryGetValue(name, out var id) ? _nodes.GetValueOrDefault(id) : null;
 
-    /// <summary>Returns the state timeline of each node in a time range, including former records if the query requests them.</summary>
+    /// <summary>Returns the state timeline of each node in a time range, including the nodes that have been removed.</summary>
     public StateTimelines GetTimelines(StateTimelinesQuery query)
     {
         // A relabeled node is represented by its former record before the change and by its current record afterward.
         var timelineEndByNodeId = new Dictionary<string, long>(StringComparer.Ordinal);
         var formerTimelines = (query.UseHistoricalIdentity ? _formerRecords : []).Select(
             node => CreateTimeline(node, Math.Min(node.UntilMs, query.ToMs))).ToList();
-        return new StateTimelines([.. formerTimelines, .. _nodes.Values.Select(node => CreateTimeline(node, query.ToMs))]);
+        List<StateTimeline> timelines = [.. formerTimelines, .. _nodes.Values.Select(node => CreateTimeline(node, query.ToMs))];
+        return new StateTimelines(
+            query.UseHistoricalIdentity ? timelines : RemovedNodeTimelines.AddTo(timelines, _formerRecords, _removedNodes, query));
 
         StateTimeline CreateTimeline(NodeRecord node, long toMs)
         {
@@ -294,6 +296,11 @@ internal sealed class MembershipState : IEventSourcedState
             }
         }
 
+        if (removal.Availability is { Transitions: [.., var retirement] })
+        {
+            AddFormerRecord(new NodeRecord(removal.Availability), Math.Min(retirement.TimeMs, removal.TimeMs));
+        }
+
         // Skip automatic retirements, which would evict operator commands. A seed that misses one retires the node on its own.
         if (removal is { Retired: true, User: "" })
         {
@@ -301,7 +308,7 @@ internal sealed class MembershipState : IEventSourcedState
         }
 
         _removedNodes.RemoveAll(f => f.NodeId == removal.NodeId);
-        _removedNodes.Add(removal);
+        _removedNodes.Add(new NodeForgotten(removal) { Availability = null });
         if (_removedNodes.Count > MaxRemovedNodes)
         {
             _removedNodes.RemoveAt(0);

@@ -106,7 +106,7 @@ internal sealed class RetirementCoordinator(
                 OnCleanedUp(cleanedUp.Request, cleanedUp.Progress);
                 break;
             case RetirementResult.Deleted deleted:
-                OnDeleted(operation, deleted.Nodes);
+                OnDeleted(operation, deleted.Nodes, deleted.Availability);
                 break;
             case RetirementResult.Failed failed:
                 Fail(operation, failed.Error);
@@ -197,11 +197,14 @@ internal sealed class RetirementCoordinator(
 
     private async Task<RetirementResult> DeleteAsync(RetirementOperation operation, IReadOnlyList<NodeForgotten> removals)
     {
+        var availability = operation is RetirementOperation.Remove request
+            ? await _check.FindAvailabilityAsync(request.Removal.NodeId).ConfigureAwait(false)
+            : null;
         var deleted = await _check.DeleteAsync([.. removals.Where(r => State.Find(r.NodeId) is null)]).ConfigureAwait(false);
-        return new RetirementResult.Deleted(operation, deleted);
+        return new RetirementResult.Deleted(operation, deleted, availability);
     }
 
-    private void OnDeleted(RetirementOperation operation, IReadOnlyList<RetiredNode> deleted)
+    private void OnDeleted(RetirementOperation operation, IReadOnlyList<RetiredNode> deleted, NodeAvailability? availability)
     {
         foreach (var node in deleted.Where(IsRetired))
         {
@@ -220,7 +223,7 @@ internal sealed class RetirementCoordinator(
         }
 
         var effects = new MembershipEffects();
-        tracker.RemoveNode(new NodeForgotten(request.Removal) { Name = removed.Name }, effects);
+        tracker.RemoveNode(new NodeForgotten(request.Removal) { Name = removed.Name, Availability = availability }, effects);
         applyEffects(effects, () => request.Requester.Tell(new CommandSucceeded { Text = $"Removed {removed.Name}" }));
     }
 

@@ -18,6 +18,8 @@ internal interface IRetirementService
     /// <param name="activeNodeIds">The nodes that are not retired, even if they have a record.</param>
     Task<RetirementProgress> CleanUpAsync(IReadOnlySet<string> activeNodeIds);
 
+    Task<NodeAvailability?> FindAvailabilityAsync(string nodeId);
+
     /// <summary>Deletes all data of the nodes that were last seen before their removal, and returns those nodes.</summary>
     Task<List<RetiredNode>> DeleteAsync(IReadOnlyList<NodeForgotten> removals);
 }

@@ -25,7 +25,9 @@ internal closed record RetirementResult(RetirementOperation Operation)
 
     internal sealed record CleanedUp(RetirementOperation.CleanUp Request, RetirementProgress Progress) : RetirementResult(Request);
 
-    internal sealed record Deleted(RetirementOperation Operation, IReadOnlyList<RetiredNode> Nodes) : RetirementResult(Operation);
+    /// <param name="Availability">The history of a node that an operator has removed, which reports continue to show.</param>
+    internal sealed record Deleted(RetirementOperation Operation, IReadOnlyList<RetiredNode> Nodes, NodeAvailability? Availability)
+        : RetirementResult(Operation);
 
     internal sealed record Failed(RetirementOperation Operation, Exception Error) : RetirementResult(Operation);
 }

@@ -55,6 +55,8 @@ internal sealed class RetirementService(
         bool IsRetired(RetiredNode node) => !activeNodeIds.Contains(node.NodeId);
     });
 
+    public Task<NodeAvailability?> FindAvailabilityAsync(string nodeId) => Task.Run(() => store.FindAvailability(nodeId));
+
     public Task<List<RetiredNode>> DeleteAsync(IReadOnlyList<NodeForgotten> removals) => Task.Run(() =>
     {
         var deleted = new List<RetiredNode>();

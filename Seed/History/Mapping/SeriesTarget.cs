@@ -44,12 +44,15 @@ internal sealed class SeriesTarget
     /// <summary>Gets the times at which the agent was stopped cleanly, although the node is expected to keep running.</summary>
     public IReadOnlyList<long> StopTimesMs { get; init; } = [];
 
+    /// <summary>Gets the times at which the seed found that the node had stopped reporting, in ascending order.</summary>
+    public long[] DeparturesMs { get; init; } = [];
+
     public bool IsRetired { get; init; }
 
     /// <summary>Gets the agent's clock minus the seed's clock.</summary>
     public long ClockSkewMs { get; init; }
 
-    public static SeriesTarget ForNode(FleetNode node, IReadOnlyList<StateInterval> shutdowns)
+    public static SeriesTarget ForNode(FleetNode node, IReadOnlyList<StateInterval> shutdowns, long[]? departuresMs = null)
     {
         var isEphemeral = node.Status is { Ephemeral: true };
         var mayStop = isEphemeral || NodeLifecycle.MayBeOff(node.Identity.Labels);
@@ -57,6 +60,7 @@ internal sealed class SeriesTarget
         {
             IsEphemeral = isEphemeral,
             ClockSkewMs = node.Status?.ClockSkewMs ?? 0,
+            DeparturesMs = departuresMs ?? [],
             Shutdowns = mayStop ? shutdowns : [],
             StopTimesMs = mayStop ? [] : [.. shutdowns.Select(period => period.FromMs)],
         };

@@ -129,7 +129,9 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         CancellationToken cancellationToken)
     {
         var range = plan.Range;
-        var series = query.Selectors.Zip(plan.Metrics, (s, m) => new SeriesBuilder(s, m, range)).ToList();
+        var series = query.Selectors
+            .Zip(plan.Metrics, (s, m) => new SeriesBuilder(s, m, range, query.IncludeLast && m.Kind == MetricKind.Gauge))
+            .ToList();
         if (context.LatestSchema is { } latestSchema)
         {
             // Reject ambiguous selectors even if the range contains no samples.

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.History.Query;
 /// <param name="TimeMs">The start of the step, as Unix time in milliseconds.</param>
 internal readonly record struct HistoryPoint(long TimeMs, int Count, double Min, double Mean, double Max)
 {
-    /// <summary>The last raw counter value in the step, or NaN unless <see cref="SeriesSelection.IncludeLastValue"/> is set.</summary>
+    /// <summary>The last raw value in the step, or NaN unless <see cref="SeriesSelection.IncludeLastValue"/> is set.</summary>
     public double Last { get; init; } = double.NaN;
 }
 
@@ -15,7 +15,7 @@ internal readonly record struct HistoryPoint(long TimeMs, int Count, double Min,
 /// <param name="Metric">The descriptor of any one of the selected columns.</param>
 internal sealed record SeriesSelection(Func<MetricSchema, int[]> Columns, MetricDescriptor Metric)
 {
-    /// <summary>Whether to include the last raw value of each step. Only valid for a single counter column.</summary>
+    /// <summary>Whether to include the last raw value of each step. A counter must have a single column.</summary>
     public bool IncludeLastValue { get; init; }
 }
 

@@ -27,8 +27,9 @@ internal sealed class SeriesBuilder : IDisposable
     /// A matching metric, which determines the unit and kind. Columns of a different kind are ignored, because gauges and rates cannot be
     /// combined.
     /// </param>
-    public SeriesBuilder(MetricSelector selector, MetricDescriptor metric, HistoryRange range)
-        : this(_ => [], metric, range)
+    /// <param name="includeLastValue">Whether to keep the last sample of each step. Only valid for a gauge.</param>
+    public SeriesBuilder(MetricSelector selector, MetricDescriptor metric, HistoryRange range, bool includeLastValue = false)
+        : this(_ => [], metric, range, includeLastValue)
     {
         Selector = selector;
         _selectColumns = ResolveSelector;
@@ -37,7 +38,7 @@ internal sealed class SeriesBuilder : IDisposable
     /// <summary>Creates a builder for an explicit set of columns.</summary>
     /// <param name="columns">Returns the column indexes to sum for a schema, in ascending order.</param>
     /// <param name="metric">The descriptor of any one of the columns.</param>
-    /// <param name="includeLastValue">Whether to keep the last raw value of each step. Only valid for a single counter column.</param>
+    /// <param name="includeLastValue">Whether to keep the last raw value of each step. A counter must have a single column.</param>
     public SeriesBuilder(Func<MetricSchema, int[]> columns, MetricDescriptor metric, HistoryRange range, bool includeLastValue = false)
     {
         if (includeLastValue)
@@ -126,7 +127,8 @@ internal sealed class SeriesBuilder : IDisposable
         if (_lastValues is not null && rollup.Last != MetricValue.Missing)
         {
             // Keep the highest counter value, because runs with different schemas can appear in any order within an hour.
-            _lastValues[i] = double.MaxNumber(_lastValues[i], metric.ToDouble(rollup.Last));
+            var last = metric.ToDouble(rollup.Last);
+            _lastValues[i] = _metric.Kind == MetricKind.Counter ? double.MaxNumber(_lastValues[i], last) : last;
         }
     }
 
@@ -190,6 +192,11 @@ internal sealed class SeriesBuilder : IDisposable
             {
                 series.Add(_range.FromMs + (i * _range.StepMs), _minValues[i], _sums[i] / _counts[i], _maxValues[i]);
             }
+        }
+
+        if (_lastValues is not null && Array.FindLastIndex(_lastValues, double.IsFinite) is >= 0 and var last)
+        {
+            series.Last = _lastValues[last];
         }
 
         return series;
@@ -290,6 +297,10 @@ internal sealed class SeriesBuilder : IDisposable
         _maxValues[i] = _counts[i] == 0 ? value : Math.Max(_maxValues[i], value);
         _sums[i] = _counts[i] == 0 ? value : _sums[i] + value;
         _counts[i]++;
+        if (_lastValues is not null && _metric.Kind == MetricKind.Gauge)
+        {
+            _lastValues[i] = value;
+        }
     }
 
     /// <summary>The last counter values seen for an incarnation.</summary>

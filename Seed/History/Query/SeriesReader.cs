@@ -185,6 +185,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
                 sum[i].Min += other[i].Min;
                 sum[i].Max += other[i].Max;
                 sum[i].Sum += other[i].Sum * sum[i].Count / other[i].Count;
+                sum[i].Last += other[i].Last;
             }
         }
 

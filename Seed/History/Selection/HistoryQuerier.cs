@@ -314,6 +314,11 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
                 series.AddRange(points.Values.IsEmpty ? [] : [points]);
             }
 
+            if (scan is { IsInstant: true, BucketMs: SeriesScan.Raw } && target.DeparturesMs.Length > 0)
+            {
+                series = series.ConvertAll(s => Departures.AddStaleMarkers(s, target));
+            }
+
             results[i] = series.ConvertAll(s => NodeClock.Shift(s, scans[i].ToMs - scan.ToMs));
             context.AddSeries(series.Count);
         }

@@ -9,7 +9,7 @@ internal static class UpSeries
 {
     private const long SampleIntervalMs = SeriesScan.SampleIntervalMs;
 
-    /// <summary>Adds zeros wherever the node has not reported for more than <see cref="CounterRate.MaxGapMs"/>.</summary>
+    /// <summary>Adds zeros wherever the node has departed, or has not reported for more than <see cref="CounterRate.MaxGapMs"/>.</summary>
     /// <param name="unstored">A range in which the node has reported, although its samples cannot be read.</param>
     /// <param name="hasEarlierSamples">Returns whether the node reported before the scan. It is not down before it is added.</param>
     public static Series FillGaps(
@@ -31,7 +31,7 @@ internal static class UpSeries
         for (var i = 0; i < up.Values.Length; i++)
         {
             var timeMs = up.TimesMs.Span[i];
-            AddZeros(timeMs - 1);
+            AddZeros(timeMs - 1, nextMs: timeMs);
             var count = up.Counts.IsEmpty ? 1 : up.Counts.Span[i];
             var hasGap = (samplesPerStep - count) * SampleIntervalMs > CounterRate.MaxGapMs && timeMs % stepMs == 0 && timeMs <= toMs
                 && (i > 0 || isKnown.Value) && !IsGapExpected(timeMs - stepMs, timeMs);
@@ -45,7 +45,7 @@ internal static class UpSeries
             previousMs = timeMs;
         }
 
-        AddZeros(toMs);
+        AddZeros(toMs, nextMs: long.MaxValue);
         if (toMs % stepMs != 0 && toMs - previousMs > CounterRate.MaxGapMs && (times.Count > 0 || isKnown.Value)
             && !IsGapExpected(toMs, toMs))
         {
@@ -68,9 +68,10 @@ internal static class UpSeries
             return unstored is not null && unstored.Overlaps(startMs, endMs);
         }
 
-        void AddZeros(long lastMs)
+        void AddZeros(long lastMs, long nextMs)
         {
-            var firstMs = ArchiveIntervals.Floor(previousMs + CounterRate.MaxGapMs, stepMs) + stepMs;
+            var hasDeparted = scan.BucketMs == SeriesScan.Raw && times.Count > 0 && Departures.IsBetween(target, previousMs, nextMs);
+            var firstMs = ArchiveIntervals.Floor(previousMs + (hasDeparted ? 0 : CounterRate.MaxGapMs), stepMs) + stepMs;
             if (firstMs <= lastMs && (times.Count > 0 || isKnown.Value))
             {
                 context.AddSamples(((lastMs - firstMs) / stepMs) + 1);

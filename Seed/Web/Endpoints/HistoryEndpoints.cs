@@ -10,8 +10,12 @@ internal static class HistoryEndpoints
     public static string FormatTimestamp(long ms) =>
         DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    public static async Task<FleetDto> GetFleetAsync(ApiRequest request) =>
-        new(await ReadFleetAsync(request, includeStatus: false).ConfigureAwait(false));
+    public static async Task<FleetDto> GetFleetAsync(ApiRequest request)
+    {
+        var filter = NodeFilter.Parse(request.GetQueryValue("filter"));
+        var fleet = await ReadFleetAsync(request, includeStatus: false).ConfigureAwait(false);
+        return filter.FindError(fleet.Rows) is { } error ? throw new UsageError($"invalid filter: {error}") : new FleetDto(fleet, filter);
+    }
 
     public static async Task<StatusDto> GetStatusAsync(ApiRequest request) =>
         await ReadFleetAsync(request, includeStatus: true).ConfigureAwait(false) is { Status: { } status } fleet
@@ -21,7 +25,7 @@ internal static class HistoryEndpoints
     public static async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
         ? await HistoricalNodeReader.ReadAsync(request.Router, request.Caller, request.Name, atMs, request.RequestAborted)
             .ConfigureAwait(false)
-        : await request.AskAsync<NodeDetail>(new NodeQuery { Node = request.Name }).ConfigureAwait(false));
+        : await request.AskAsync<NodeDetail>(new NodeQuery { Node = request.Name, IncludeForecasts = true }).ConfigureAwait(false));
 
     /// <summary>
     /// Returns one series per requested metric. Example query: <c>?metric=system.cpu.utilization&amp;since=1h&amp;step=10s</c>.

@@ -35,7 +35,13 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             "Get the summary, the problems grouped by cause, the most urgent nodes and notification warnings",
             HistoryEndpoints.GetStatusAsync,
             at);
-        routes.Get(Permission.ReadMetrics, "/nodes", "List nodes", HistoryEndpoints.GetFleetAsync, at);
+        routes.Get(
+            Permission.ReadMetrics,
+            "/nodes",
+            "List nodes",
+            HistoryEndpoints.GetFleetAsync,
+            at,
+            ("filter", "Selects nodes as in the dashboard, such as \"os:debian reboot:yes\""));
         routes.Get(
             Permission.ReadMetrics,
             "/nodes/{name}",

@@ -13,8 +13,13 @@ internal sealed class ColumnarFleetSerializer
 
     private readonly IColumn[] _columns;
 
-    /// <summary>Numeric columns that are used only by filters.</summary>
-    private readonly IColumn[] _extraColumns = [.. SummaryColumn.All.Where(c => !IsInTable(c)).Select(CreateNumericColumn)];
+    /// <summary>The columns that only filters and the optional table columns use.</summary>
+    private readonly IColumn[] _extraColumns =
+    [
+        .. SummaryColumn.All.Where(c => !IsInTable(c)).Select(CreateNumericColumn),
+        CreateTextColumn(NodeProperty.Kernel.Key, NodeProperty.Kernel.GetText),
+        new Column<double>(NodeProperty.Reboot.Key, NodeProperty.Reboot.GetNumber!, WriteNumber),
+    ];
 
     private FleetState _fleet = new();
     private AlertListState? _alerts;
@@ -63,7 +68,7 @@ internal sealed class ColumnarFleetSerializer
     /// <param name="sinceFrame">
     /// The last frame that the client received, or 0 for a full snapshot that includes the last minute of CPU usage.
     /// </param>
-    /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
+    /// <param name="includeExtraColumns">Whether to include the columns that the table does not display by default.</param>
     public void Write(Utf8JsonWriter writer, long sinceFrame = 0, bool includeExtraColumns = false)
     {
         writer.WriteStartObject();

@@ -168,7 +168,8 @@ internal sealed class LiveWebSocketHandler(
                     return CompressedResponse.CreateLiveMessage(writer => WriteSnapshot(writer, snapshot));
                 case "node" or "node-values":
                     var detail = await router.AskAsync<NodeDetail>(
-                        new CallerRequest(caller, new NodeQuery { Node = argument }), cancellationToken).ConfigureAwait(false);
+                        new CallerRequest(caller, new NodeQuery { Node = argument, IncludeForecasts = true }), cancellationToken)
+                        .ConfigureAwait(false);
                     if (command == "node-values" && sentMetrics.SequenceEqual(detail.Metrics))
                     {
                         return feed.GetNodeValuesMessage(detail);

@@ -138,7 +138,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
             : disruptions[0].State == ComponentState.Down ? "crit"
             : StatusPageSnapshot.GetDisplayInfo(disruptions[0].State).CssClass;
         var texts = durations.Select(
-            d => $"{StatusPageSnapshot.GetDisplayInfo(d.State).Label} for {FormatDuration(TimeSpan.FromMilliseconds(d.Ms))}");
+            d => $"{StatusPageSnapshot.GetDisplayInfo(d.State).Label} for {Alerting.Reports.ReportFormatter.FormatDuration(d.Ms)}");
         return (cssClass, $"{day:d MMM}: {string.Join(", ", disruptions.Count == 0 ? texts.Prepend("no outages") : texts)}");
     }
 

@@ -279,7 +279,8 @@ internal sealed class BoardView : IView
         var endLabel = state.Clock.SelectedTimeMs is { } timeMs
             ? state.Clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize]).ToString()
             : "now";
-        return new PanelRenderer(screen, theme, Range.Span, endLabel) { IsStale = state.IsStale || _board.Error.Length > 0 };
+        var span = _board.Frame is { ShortenedRangeMs: > 0 and var rangeMs } ? TimeSpan.FromMilliseconds(rangeMs) : Range.Span;
+        return new PanelRenderer(screen, theme, span, endLabel) { IsStale = state.IsStale || _board.Error.Length > 0 };
     }
 
     private void DrawPanels(PanelRenderer renderer, Rect area, BoardFrame frame, bool showsSelection)

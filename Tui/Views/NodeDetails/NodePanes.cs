@@ -77,18 +77,28 @@ internal sealed class NodePanes
         AreaChart.DrawPlot(screen, inner, theme, new ChartStyle(chart.Title, ChartUnit.Percent), columns, range, endLabel);
     }
 
-    private static Pane CreateSystemPane(FleetRow row, AppState state, int width)
+    private static Pane CreateSystemPane(FleetRow row, AppState state, int width, Theme theme)
     {
         var activity = state.TimeTravel.IsActive ? [] : NodeFacts.GetActivity(row, state);
         var text = string.Join(", ", [.. activity, .. NodeFacts.GetIdentity(row), .. NodeFacts.GetNotes(row, state)]);
-        var lines = TextWrapper.Wrap(text, Math.Max(1, width));
-        return new Pane("system", "", Math.Max(1, lines.Count), DrawLines, IsSampled: false);
+        return CreateTextPane("system", TextWrapper.Wrap(text, Math.Max(1, width)), theme.Muted) with { IsSampled = false };
+    }
 
-        void DrawLines(Screen screen, Rect inner, AppState _, Theme theme)
+    private static Pane CreateForecastPane(List<FilesystemUsage> filesystems, Clock clock, int width, uint color)
+    {
+        var texts = filesystems.Select(filesystem => $"{filesystem.Mount}: {ForecastFormatter.Format(filesystem.Forecast, clock)}");
+        return CreateTextPane("filling up", [.. texts.SelectMany(text => TextWrapper.Wrap(text, Math.Max(1, width)))], color);
+    }
+
+    private static Pane CreateTextPane(string title, IReadOnlyList<string> lines, uint color)
+    {
+        return new Pane(title, "", Math.Max(1, lines.Count), DrawLines);
+
+        void DrawLines(Screen screen, Rect inner, AppState state, Theme theme)
         {
             foreach (var (i, line) in lines.Take(inner.Height).Index())
             {
-                screen.DrawText(inner.X, inner.Y + i, line, new Style(theme.Muted), inner.Width);
+                screen.DrawText(inner.X, inner.Y + i, line, new Style(color), inner.Width);
             }
         }
     }
@@ -109,6 +119,13 @@ internal sealed class NodePanes
             return panes;
         }
 
+        var filling = metrics.Filesystems.Where(f => f.Forecast is { FullMs: > 0 }).OrderBy(f => f.Forecast!.FullMs).ToList();
+        var isUrgent = filling is [var first, ..] && first.Forecast!.FullMs - state.Clock.SeedNowMs < TimeSpan.MillisecondsPerDay;
+        if (isUrgent)
+        {
+            panes.Add(CreateForecastPane(filling, state.Clock, width, theme.Warning));
+        }
+
         if (state.Node.Processes.Count > 0)
         {
             var byMemory = NodeAlertLines.GetAlerts(row.Id, state).Exists(alert => AlertResources.Get(alert) == AlertResource.Memory);
@@ -122,6 +139,11 @@ internal sealed class NodePanes
         }
 
         AddPages("file systems", metrics.Filesystems, headerRows: 0, _tables.DrawFilesystems);
+        if (filling.Count > 0 && !isUrgent)
+        {
+            panes.Add(CreateForecastPane(filling, state.Clock, width, theme.Text));
+        }
+
         AddPane("applications", metrics.Applications.Count, _tables.DrawApplications);
         if (metrics.Cores.Count > 0)
         {
@@ -151,7 +173,7 @@ internal sealed class NodePanes
         AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages, isSampled: false);
         var historyRows = detail.Transitions.Sum(transition => 1 + transition.Corrections.Count);
         panes.Add(new Pane("state history", "", Math.Clamp(historyRows, 1, 8), NodeTables.DrawTransitions, IsSampled: false));
-        panes.Add(CreateSystemPane(row, state, width));
+        panes.Add(CreateSystemPane(row, state, width, theme));
         return panes;
 
         // Scrolling moves by whole panes, so a long table is split to keep every row reachable.

@@ -29,7 +29,8 @@ internal sealed class ColumnChooser
 
     public void Open(NodeList list)
     {
-        var hiddenColumns = NodeColumn.DefaultColumns.Concat(NodeColumn.NumericColumns).Append(NodeColumn.Version).Except(list.Columns);
+        var hiddenColumns = NodeColumn.DefaultColumns.Concat(NodeColumn.NumericColumns).Append(NodeColumn.Version)
+            .Concat(PropertyColumn.All).Except(list.Columns);
         _entries = [.. list.Columns.Select(c => (c, true)), .. hiddenColumns.Select(c => (c, false))];
         IsOpen = true;
         _selectedIndex = 0;

@@ -15,7 +15,8 @@ public sealed class JsonOutputTests
         Assert.Equal(
             [
                 "name", "id", "address", "state", "since", "state_start", "reason", "maintenance_until", "last_sample", "incarnation",
-                "labels", "agent_version", "os", "ephemeral", "pool", "metrics", "availability", "unobserved",
+                "labels", "agent_version", "os", "kernel", "cores", "memory_bytes", "reboot_required", "ephemeral", "pool",
+                "metrics", "availability", "unobserved",
             ],
             GetPropertyNames(node));
         Assert.Equal(

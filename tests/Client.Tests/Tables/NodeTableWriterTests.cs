@@ -7,6 +7,29 @@ namespace ClusterMonitor.Client.Tests.Tables;
 public sealed class NodeTableWriterTests
 {
     [Fact]
+    public void An_unknown_property_is_a_dash()
+    {
+        using var output = new StringWriter { NewLine = "\n" };
+        var fleet = new FleetState();
+        var known = new NodeIdentity { Name = "a", Os = "Debian", Kernel = "6.1", Cores = 4, MemoryBytes = 8L << 30 };
+        var summary = new NodeSummary { TimeMs = 1, Updates = 0, RebootRequired = false };
+        var up = new NodeStatus { State = AvailabilityState.AvailabilityUp };
+        fleet.Apply(new FleetFrame
+        {
+            Full = true,
+            Nodes =
+            {
+                new FleetNode { NodeId = "a", Identity = known, Status = up, Summary = summary },
+                new FleetNode { NodeId = "b", Identity = new() { Name = "b" }, Status = up, Summary = new() { TimeMs = 1 } },
+            },
+        });
+
+        NodeTableWriter.WriteProperties(new CommandOutput(CreateContext(output)), fleet, NodeFilter.None, NodeProperty.All);
+
+        Assert.Matches(@"REBOOT\na +up +Debian +6.1 +4 +8.00 GiB +0 +no\nb +up( +-){6}\n", output.ToString());
+    }
+
+    [Fact]
     public void Piped_status_output_is_plain_text_without_escape_sequences()
     {
         using var output = new StringWriter { NewLine = "\n" };

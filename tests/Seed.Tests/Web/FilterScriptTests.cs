@@ -30,6 +30,10 @@ public sealed class FilterScriptTests : IDisposable
         frame.Nodes.Add(CreateNode("GPU-A002", AvailabilitySuspect, ("rack", "A10"), ("place", "Hall 2, left = west")));
         frame.Nodes.Add(CreateNode("web(1)*.example", AvailabilityDown, ("Rack", "a1")));
         frame.Nodes.Add(CreateNode("数据-\u001b", AvailabilityUnreachable));
+        frame.Nodes[0].Identity.MergeFrom(new NodeIdentity { Kernel = "6.1.0-31-amd64", Cores = 8, MemoryBytes = 16L << 30 });
+        frame.Nodes[0].Summary.MergeFrom(new NodeSummary { RebootRequired = true, Updates = 3 });
+        frame.Nodes[1].Identity.MergeFrom(new NodeIdentity { Os = "Alpine Linux", Kernel = "6.12.4", Cores = 2, MemoryBytes = 1L << 30 });
+        frame.Nodes[1].Summary.MergeFrom(new NodeSummary { RebootRequired = false });
         _fleet.Apply(frame);
         var columns = new ColumnarFleetSerializer();
         columns.Update(_fleet);
@@ -69,9 +73,30 @@ public sealed class FilterScriptTests : IDisposable
     public void Matches_the_dashboard_filter_for_every_kind_of_term(string filter) => AssertSameMatches(filter);
 
     [Theory]
+    [InlineData("OS:alpine", "GPU-A002")]
+    [InlineData("os:\"debian gnu\" gpu", "gpu-a001")]
+    [InlineData("kernel:6.1", "gpu-a001")]
+    [InlineData("kernel:6.*", "gpu-a001, GPU-A002")]
+    [InlineData("cores>4", "gpu-a001")]
+    [InlineData("cores<4", "GPU-A002")]
+    [InlineData("ram>8GiB", "gpu-a001")]
+    [InlineData("ram<2G", "GPU-A002")]
+    [InlineData("updates<5", "gpu-a001")]
+    [InlineData("reboot:yes", "gpu-a001")]
+    [InlineData("Reboot:No", "GPU-A002")]
+    public void A_property_selects_only_the_nodes_for_which_it_is_known(string filter, string expected)
+    {
+        Assert.Equal(expected, _engine.Invoke(_getNames, _frame, filter).AsString());
+        AssertSameMatches(filter);
+    }
+
+    [Theory]
     [InlineData("security>0", "unknown field \"security\"; use state:")]
     [InlineData("!security<1", "unknown field \"security\"")]
-    [InlineData("gpu os:debian", "unknown field \"os\"")]
+    [InlineData("gpu distro:debian", "unknown field \"distro\"")]
+    [InlineData("reboot:maybe", "invalid term \"reboot:maybe\"")]
+    [InlineData("os=debian", "no node has the label \"os\"; use state:")]
+    [InlineData("ram>16", "invalid comparison \"ram>16\"")]
     [InlineData("cpu:80", "unknown field \"cpu\"")]
     [InlineData("cpu>=80", "invalid comparison \"cpu>=80\"")]
     [InlineData("rx>fast", "invalid comparison \"rx>fast\"")]

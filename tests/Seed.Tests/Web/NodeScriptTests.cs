@@ -3,9 +3,10 @@ namespace ClusterMonitor.Seed.Tests.Web;
 public sealed class NodeScriptTests
 {
     private const string Setup = """
-        import { append, estimateTimeToFull, slide } from './js/node/live-history.js';
+        import { append, slide } from './js/node/live-history.js';
         import { getCustomMetrics, getLiveValue, getSelector, indexMetrics, mergeValues } from './js/node/metrics.js';
         import { getPeriods, getWorstState } from './js/charts/periods.js';
+        import { formatDuration, localizeTimestamps } from './js/lib/time.js';
         const metric = (name, unit, value, attributes = {}) => ({ name, unit, value, attributes });
         const metrics = [metric('hw.temperature', 'Cel', null, { sensor: 'cpu' }), metric('backup_size_bytes', 'By', 3, { db: '<b>' })];
         """;
@@ -39,15 +40,28 @@ public sealed class NodeScriptTests
         """));
 
     [Theory]
-    [InlineData("[100, null, 80, 70]", "7000")]
-    [InlineData("[70, 70, 70]", "Infinity")]
-    [InlineData("[90, 90, 90, 90, 90, 10]", "Infinity")]
-    [InlineData("[90, 90, 89, 11, 10, 10]", "Infinity")]
-    [InlineData("[90, 10, 10, 10, 90, 90, 90, 90, 90, 9]", "Infinity")]
-    [InlineData("[90, 90, 90, 70, 50, 30]", "2386")]
-    [InlineData("[100, 90]", "null")]
-    public void Estimates_when_a_filesystem_is_full(string freeSpace, string expected) =>
-        Assert.Equal(expected, Evaluate($"estimateTimeToFull({freeSpace}, 1000)?.toFixed(0) ?? null"));
+    [InlineData(999, "0 s")]
+    [InlineData(46_900, "46 s")]
+    [InlineData(109_120, "1 min 49 s")]
+    [InlineData(300_000, "5 min")]
+    [InlineData(599_999, "9 min 59 s")]
+    [InlineData(760_000, "12 min")]
+    [InlineData(7_199_000, "1 h 59 min")]
+    [InlineData(93_600_000, "1 d 2 h")]
+    public void An_outage_has_the_same_length_in_the_browser_and_in_reports(long lengthMs, string expected)
+    {
+        Assert.Equal(expected, Evaluate($"formatDuration({lengthMs})"));
+        Assert.Equal(expected, Seed.Alerting.Reports.ReportFormatter.FormatDuration(lengthMs));
+    }
+
+    [Fact]
+    public void Both_ends_of_a_period_are_converted_to_local_time() => Assert.DoesNotMatch(
+        "UTC|2020-01", Evaluate("localizeTimestamps('seed offline from 2020-01-02 10:00:00 to 2020-01-02 10:05:00 UTC')"));
+
+    [Fact]
+    public void An_availability_bar_includes_the_time_before_the_node_was_down() => Assert.Equal("46", Evaluate("""
+        getWorstState([{ state: 'unreachable', from: 10, to: 30 }, { state: 'down', from: 30, to: 56 }], 0, 100).duration
+        """));
 
     [Fact]
     public void An_availability_bar_has_the_worst_state_of_its_period() => Assert.Equal("no data,up 8,down 3,up 10", Evaluate("""

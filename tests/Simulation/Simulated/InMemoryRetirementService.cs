@@ -32,6 +32,9 @@ internal sealed class InMemoryRetirementService(Func<bool> isWritable) : IRetire
         return Task.FromResult(progress);
     }
 
+    public Task<NodeAvailability?> FindAvailabilityAsync(string nodeId) =>
+        Task.FromResult(Records.TryGetValue(nodeId, out var record) ? record.Availability : null);
+
     public Task<List<RetiredNode>> DeleteAsync(IReadOnlyList<NodeForgotten> removals)
     {
         var deleted = new List<RetiredNode>();

@@ -8,6 +8,10 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 internal sealed class TrendEstimator(long windowMs)
 {
     public const int MaxBuckets = 48;
+
+    /// <summary>A later time is too uncertain to be shown.</summary>
+    public const double HorizonSeconds = 30 * 86_400;
+
     private const long InitialBucketWidthMs = 5_000;
 
     // An increase within this fraction of the window counts as a step, such as a copy that takes 45 minutes in a window of 6 hours.
@@ -96,6 +100,18 @@ internal sealed class TrendEstimator(long windowMs)
         : Math.Abs(Slope) < MinSlope || (target - value) * Slope < 0 ? double.PositiveInfinity
         : (target - value) / Slope;
 
+    /// <summary>Returns the seconds until a ratio reaches 1 as <see cref="Format"/> states them, infinity for never, or NaN.</summary>
+    public double EstimateSecondsToFull(double ratio)
+    {
+        var seconds = EstimateSecondsTo(1, ratio);
+        if (IsFull(ratio))
+        {
+            return 0;
+        }
+
+        return EstimateShortTerm(ratio, seconds) ?? (HasStoppedGrowing(seconds) || IsFlat(target: 1) ? double.PositiveInfinity : seconds);
+    }
+
     /// <summary>Formats the trend for alert text, for example <c>full in 3h 12m</c>, <c>not growing</c> or <c>falling</c>.</summary>
     public string Format(double value, double target, string unit = "1")
     {
@@ -110,13 +126,13 @@ internal sealed class TrendEstimator(long windowMs)
             return "trend not available yet";
         }
 
-        if (Math.Abs(Slope) * 86_400 < 0.001 * Math.Max(1, Math.Abs(target)))
+        if (IsFlat(target))
         {
             return "not growing";
         }
 
         // A target of 1 means full capacity and is the default for rules without a forecast. It does not apply to a decreasing value.
-        if (seconds < 30 * 86_400 && (Slope > 0 || target != 1))
+        if (seconds < HorizonSeconds && (Slope > 0 || target != 1))
         {
             if (seconds == 0)
             {
@@ -130,25 +146,38 @@ internal sealed class TrendEstimator(long windowMs)
         return Slope < 0 ? "falling" : value > target ? "rising" : "rising slowly";
     }
 
-    /// <summary>
-    /// Returns a one-hour forecast if the latest samples diverge from the regression, which averages a burst over its whole window.
-    /// </summary>
     private string? FormatShortTerm(double ratio, double regressionSeconds)
     {
-        if (ratio >= 1 || (ratio >= EffectivelyFullRatio && _recent.GetSustainedRate(direction: 1) <= 0))
+        if (IsFull(ratio))
         {
             return Slope < 0 ? null : "no capacity left";
         }
 
-        var seconds = (1 - ratio) / _recent.GetSustainedRate(direction: 1);
-        if (seconds is > 0 and < TimeSpan.SecondsPerHour && (double.IsNaN(regressionSeconds) || seconds < regressionSeconds / 2))
+        if (EstimateShortTerm(ratio, regressionSeconds) is { } seconds)
         {
             return $"full in {Durations.Format((long)(seconds * 1000))} at the current rate";
         }
 
-        var expectsGrowth = regressionSeconds < TimeSpan.SecondsPerHour && Slope * RecentGrowth.IntervalMs / 1000 > MinVisibleGrowth;
-        return expectsGrowth && _recent.HasStopped ? "not currently growing" : null;
+        return HasStoppedGrowing(regressionSeconds) ? "not currently growing" : null;
     }
+
+    /// <summary>
+    /// Returns a one-hour forecast if the latest samples diverge from the regression, which averages a burst over its whole window.
+    /// </summary>
+    private double? EstimateShortTerm(double ratio, double regressionSeconds)
+    {
+        var seconds = (1 - ratio) / _recent.GetSustainedRate(direction: 1);
+        return seconds is > 0 and < TimeSpan.SecondsPerHour && (double.IsNaN(regressionSeconds) || seconds < regressionSeconds / 2)
+            ? seconds
+            : null;
+    }
+
+    private bool IsFull(double ratio) => ratio >= 1 || (ratio >= EffectivelyFullRatio && _recent.GetSustainedRate(direction: 1) <= 0);
+
+    private bool IsFlat(double target) => Math.Abs(Slope) * 86_400 < 0.001 * Math.Max(1, Math.Abs(target));
+
+    private bool HasStoppedGrowing(double regressionSeconds) =>
+        regressionSeconds < TimeSpan.SecondsPerHour && Slope * RecentGrowth.IntervalMs / 1000 > MinVisibleGrowth && _recent.HasStopped;
 
     private void Reset()
     {

@@ -50,6 +50,9 @@ internal static partial class ExplorerQueryBuilder
 
     public static string[] SplitTerms(string text) => text.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>Splits at the spaces and commas outside double quotes, so that <c>site="New York"</c> is one term.</summary>
+    public static IEnumerable<string> SplitQuotedTerms(string text) => QuotedTerm().Matches(text).Select(match => match.Value);
+
     public static string GetLabelName(string key) => InvalidLabelCharacter().Replace(key, "_");
 
     /// <summary>Reads a name pattern, <c>LABEL=PATTERN</c> or <c>LABEL!=PATTERN</c>. An excluded pattern starts with <c>!</c>.</summary>
@@ -112,6 +115,9 @@ internal static partial class ExplorerQueryBuilder
             pattern => RegexSymbol().Replace(pattern, match => match.Value switch { "*" => ".*", "?" => ".", var other => $@"\{other}" }));
         return $"{label}{(isExcluded ? "!~" : "=~")}{LabelSet.Quote((ignoreCase ? "(?i)" : "") + string.Join('|', alternatives))}";
     }
+
+    [GeneratedRegex("""(?:"[^"]*"?|[^\s,"])+""", RegexOptions.NonBacktracking)]
+    private static partial Regex QuotedTerm();
 
     [GeneratedRegex("^[0-9]|[^A-Za-z0-9_]")]
     private static partial Regex InvalidLabelCharacter();

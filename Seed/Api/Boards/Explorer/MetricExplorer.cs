@@ -20,6 +20,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     /// <summary>Longer ranges have steps of at least 15 s.</summary>
     private const long MaxUnaveragedRangeMs = 25 * TimeSpan.MillisecondsPerMinute;
 
+    /// <summary>The longest range that has a step of one second on any display.</summary>
+    private const long LatestRangeMs = 10_000;
+
     private static readonly string[] OverviewMetrics = ["cpu", "mem", "rx", "tx", "read", "write"];
     private static readonly TimeSpan PanelLifetime = TimeSpan.FromMinutes(10);
 
@@ -64,6 +67,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         if (earlierName is not null)
         {
             await AddEarlierAsync(frame, charts, request, choices.OffsetMs, earlierName).ConfigureAwait(false);
+        }
+
+        if (!choices.HasCsvZone && charts is [var single] && query.ToMs - query.FromMs > MaxUnaveragedRangeMs)
+        {
+            await SetLatestValuesAsync(frame.Panels[0].Data, single, request).ConfigureAwait(false);
         }
 
         foreach (var (chart, data) in charts.Zip(frame.Panels.Select(panel => panel.Data)))
@@ -148,7 +156,7 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     private static async Task<List<Chart>> CreateChartsAsync(ExplorerCatalog catalog, ExplorerQuery choices, bool averageGauges)
     {
         var combination = Combination.Parse(choices.Combine);
-        var nodeTerms = SplitTerms(choices.Nodes).Select(ParseTerm).ToList();
+        var nodeTerms = SplitQuotedTerms(choices.Nodes).Select(ParseTerm).ToList();
         var nodes = nodeTerms.Count > 0 ? await catalog.ListNodesAsync().ConfigureAwait(false) : [];
         var ignoreNodeCase = false;
         List<string> unmatched = [];
@@ -173,6 +181,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
             {
                 Metric = text,
                 RuleQuery = Build(metric, nodeTerms.Concat(attributes), combination, ignoreNodeCase, averageGauges: true),
+
+                // Like avg_over_time, the addition drops the metric name, so that both results have the same labels.
+                LatestQuery = $"{Build(metric, nodeTerms.Concat(attributes), combination, ignoreNodeCase)} + 0",
                 Description = metric.Summary,
                 LineName = !combination.By.IsEmpty ? $"no {string.Join(", ", combination.By)}" : combination.Function,
                 EmptyText = ProgramMetrics.IsProgramMetric(metric.Name) && attributes.Count > 0
@@ -306,6 +317,23 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         static bool HasLines(BoardFrame candidate) => candidate.Panels.Any(panel => panel.Data.Series.Count > 0);
     }
 
+    /// <summary>Reads the values at the end of the range, because the last step of a line is a mean and can be hours old.</summary>
+    private async Task SetLatestValuesAsync(PanelData data, Chart chart, BoardQuery request)
+    {
+        if (data.Series.Count == 0)
+        {
+            return;
+        }
+
+        var recent = new BoardQuery(request) { FromMs = request.ToMs - LatestRangeMs, Points = MinVisibleSteps };
+        var latest = await EvaluateAsync([chart with { Query = chart.LatestQuery }], recent, allLines: true).ConfigureAwait(false);
+        var latestById = latest.Panels[0].Data.Series.ToLookup(series => series.Id, StringComparer.Ordinal);
+        foreach (var series in data.Series)
+        {
+            series.Text = latestById[series.Id].FirstOrDefault()?.Text ?? PanelUnits.Format(double.NaN, chart.Unit);
+        }
+    }
+
     /// <summary>Shifts the range instead of adding <c>offset</c> to the selectors, which works for any expression.</summary>
     private async Task AddEarlierAsync(BoardFrame frame, List<Chart> charts, BoardQuery request, long offsetMs, string earlierName)
     {
@@ -346,6 +374,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
 
         /// <summary>Gets the query for a rule, which averages gauges regardless of the range.</summary>
         public string RuleQuery { get; init; } = Query;
+
+        /// <summary>Gets the query for the latest values, which does not average gauges.</summary>
+        public string LatestQuery { get; init; } = Query;
 
         /// <summary>Gets the name of a line without labels.</summary>
         public string LineName { get; init; } = "value";

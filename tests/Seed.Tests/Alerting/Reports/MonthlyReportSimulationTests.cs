@@ -64,12 +64,13 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
         var report = await GenerateReportAsync("2026-03");
         var hour = 60.0;
         var month = (31 * 24 * hour) - hour; // One day has 23 hours.
-        Assert.Equal(["calm", "ci", "db", "dns", "new", "old", "web"], report.Nodes.Select(n => n.Name));
+        Assert.Equal(["calm", "ci", "db", "dns", "gone", "new", "old", "web"], report.Nodes.Select(n => n.Name));
         AssertReported("calm", month - (3 * hour), unmonitored: 3 * hour);
         AssertReported("web", month - 145 - (3 * hour), down: 145, unmonitored: 3 * hour);
         AssertReported("ci", month - 90 - (3 * hour), down: 90, unmonitored: 3 * hour);
         AssertReported("db", month - 100 - (3 * hour), down: 10, maintenance: 90, unmonitored: 3 * hour);
         AssertReported("dns", month - (5 * hour), down: 2 * hour, unmonitored: 3 * hour);
+        AssertReported("gone", 14 * 24 * hour, down: 11 * hour);
         AssertReported("new", (21 * 24 * hour) + (12 * hour) - hour - 7 - (3 * hour), down: 7, unmonitored: 3 * hour);
         AssertReported("old", (19 * 24 * hour) + (6 * hour), off: (11 * 24 * hour) + (14 * hour), unmonitored: 3 * hour);
 

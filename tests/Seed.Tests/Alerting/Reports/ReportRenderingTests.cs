@@ -66,7 +66,7 @@ public sealed class ReportRenderingTests
         var report = ReportTestData.CreateReport(nodes: 3);
         report.Outages[0].Reason = reason;
         var row = new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.OutagesTableName).Split("\r\n")[1];
-        Assert.EndsWith($",no,{cell}", row, StringComparison.Ordinal);
+        Assert.EndsWith($",no,{cell},240", row, StringComparison.Ordinal);
     }
 
     [Fact]

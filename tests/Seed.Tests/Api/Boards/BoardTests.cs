@@ -253,6 +253,48 @@ public sealed class BoardTests
         }
     }
 
+    [Theory]
+    [InlineData("web-1", "web-2")]
+    [InlineData("web-10", "web-10")]
+    public async Task A_selection_follows_a_rename_unless_a_node_has_the_name(string selected, string expected)
+    {
+        var evaluator = new BoardEvaluator(request => Task.FromResult(Answer(request)), new(), _time, TestFailureLog.Strict)
+        {
+            FindRenamedNode = _ => "web-2",
+        };
+        var board = Read("variables.node.label = node, panels = []");
+        var query = new BoardQuery(CreateQuery(board, scope: null));
+        query.Variables.Add(new BoardVariable { Name = "node", Selected = { selected } });
+
+        Assert.Equal([expected], (await evaluator.EvaluateAsync(board, query)).Variables[0].Selected);
+    }
+
+    [Fact]
+    public async Task A_current_value_does_not_lag_in_a_long_range()
+    {
+        _time.Advance(TimeSpan.FromSeconds(21));
+        var board = Read("panels = [{ type = value, query = seconds }]");
+
+        var frame = await _evaluator.EvaluateAsync(board, new BoardQuery(CreateQuery(board, scope: null)) { FromMs = NowMs / 10 * 9 });
+
+        Assert.Equal((21, 5_000), (frame.Panels[0].Data.Series[0].Values[0], frame.RefreshMs));
+    }
+
+    [Theory]
+    [InlineData(43_200, 28, 43)]
+    [InlineData(43_200, 1_440, 4_320)]
+    [InlineData(43_200, 5_000, 43_200)]
+    [InlineData(60, 1, 60)]
+    public async Task A_long_range_is_shortened_on_a_new_installation(long rangeMinutes, long ageMinutes, long expectedMinutes)
+    {
+        var first = new StateChanged { TimeMs = NowMs - (ageMinutes * 60_000) };
+        var none = new EventsResponse();
+        var fitter = new BoardRangeFitter(
+            query => Task.FromResult<object>(first.TimeMs < query.ToMs ? new EventsResponse { Transitions = { first } } : none));
+
+        Assert.Equal(expectedMinutes, await fitter.FitAsync(NowMs - (rangeMinutes * 60_000), NowMs) / 60_000);
+    }
+
     private static Board Read(string body) => Board.Read("b", HoconReader.Read(body, "board"), validate: true);
 
     private Task<BoardFrame> EvaluateAsync(string body) => _evaluator.EvaluateAsync(Read(body), CreateQuery(Read(body), scope: null));

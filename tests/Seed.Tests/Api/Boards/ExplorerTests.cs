@@ -28,6 +28,7 @@ public sealed class ExplorerTests
     [InlineData("rx", "WEB-1", "max", """max(system_network_io_bytes_per_second{node=~"(?i)WEB-1", direction="receive"})""")]
     [InlineData("system.cpu.utilization", "", "sum", "sum(system_cpu_utilization_ratio)")]
     [InlineData("shop_queue", "", "AVG By (Zone)", "avg by (Zone) (shop_queue)")]
+    [InlineData("shop_queue", "site=\"New York, NY\" web-1", "", """shop_queue{site="New York, NY", node="web-1"}""")]
     [InlineData("mem", "a\"}or{b", "", """system_memory_utilization_ratio{node="a\"}or{b"}""")]
     public async Task The_choices_become_a_query(string metric, string nodes, string combine, string expected)
     {
@@ -201,6 +202,17 @@ public sealed class ExplorerTests
             TimesMs = ByteString.CopyFrom(MemoryMarshal.AsBytes(times.AsSpan())),
             Values = ByteString.CopyFrom(MemoryMarshal.AsBytes(values.AsSpan())),
         };
+    }
+
+    [Fact]
+    public async Task The_last_value_of_a_long_range_is_not_averaged()
+    {
+        var query = new BoardQuery { Explorer = new() { Metric = "mem" }, FromMs = NowMs - DayMs, ToMs = NowMs };
+
+        await _explorer.EvaluateAsync(query);
+
+        var last = _requests[^1];
+        Assert.Equal(("system_memory_utilization_ratio + 0", NowMs, 1000), (last.Expression, last.EndMs, last.StepMs));
     }
 
     private Task<BoardFrame> EvaluateAsync(ExplorerQuery choices, ResolvedScope? scope = null) => _explorer.EvaluateAsync(

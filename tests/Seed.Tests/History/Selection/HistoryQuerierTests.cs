@@ -357,6 +357,41 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
             new PromQLRequestExecutor(request, querier, new QueryContext(new PromQLLimits(), CancellationToken.None)).Execute();
     }
 
+    [Fact]
+    public async Task The_values_of_a_departed_node_end_with_its_last_sample()
+    {
+        Store(0, 20);
+        Store(60, 20);
+        SeriesTarget[] departed = [new("n1", "web-1", []) { DeparturesMs = [T0 + 24_000] }];
+        var range = new QueryRange(T0 + 18_000, T0 + 61_000, 1000);
+
+        var values = Assert.Single(await QueryAsync(Load, range, nodes: departed));
+        var up = Assert.Single(await QueryAsync("clustermonitor_node_up == 1", range, nodes: departed));
+
+        Assert.All([values, up], series => Assert.Equal([18, 19, 60, 61], series.TimesMs.ToArray().Select(ms => (ms - T0) / 1000)));
+        Assert.Empty(await QueryAsync(Load, QueryRange.At(T0 + 21_000), nodes: departed));
+        Assert.Single(await QueryAsync(Load, QueryRange.At(T0 + 21_000)));
+    }
+
+    [Fact]
+    public async Task A_ranking_has_the_latest_sample_before_and_after_compaction()
+    {
+        Store(0, 200);
+        Assert.Equal(199 * 37 % 1009 / 100.0, await GetLastAsync(T0 + (24 * HourMs)), tolerance: 1e-9);
+        Compact(NextDayMs);
+        Assert.Equal(199 * 37 % 1009 / 100.0, await GetLastAsync(T0 + (24 * HourMs)), tolerance: 1e-9);
+        Assert.Equal(99 * 37 % 1009 / 100.0, await GetLastAsync(T0 + 100_000), tolerance: 1e-9);
+
+        async Task<double> GetLastAsync(long toMs)
+        {
+            var query = new TopQuery { FromMs = toMs - (48 * HourMs), ToMs = toMs, By = TopBy.Last };
+            query.Selector = NodeTestData.CreateSelector("system.cpu.load_average.1m");
+            var reader = new Seed.Api.TopNodesReader(new NodeHistory(Harness.Registry, History, Warnings.Add));
+            var response = await reader.ReadAsync(query, [new FleetNode { NodeId = "n1" }], CancellationToken.None);
+            return Assert.Single(Assert.IsType<TopResponse>(response).Entries).Last;
+        }
+    }
+
     private static string FormatPoint(long timeMs, double value) => FormattableString.Invariant($"{timeMs - T0} {value:G10}");
 
     private static List<string> FormatPoints(Series series) => [.. series.TimesMs.ToArray().Zip(series.Values.ToArray(), FormatPoint)];

@@ -78,6 +78,7 @@ export async function openBoardEditor(board, { copy = false } = {}) {
     content: [renderField({ path: 'title', label: 'Title', placeholder: 'The name' }, copy ? {} : body), variables.element],
     transform: ({ title }) => ({
       title,
+      requires: copy ? undefined : body.requires,
       variables: Object.fromEntries((variables.read() ?? []).map(({ name = '', ...variable }) => [name, variable])),
       panels: body.panels,
     }),
@@ -167,7 +168,9 @@ export async function openAddToBoard(panel, hasEarlier) {
       const board = boards.find(other => other.name === values.board);
       name = board?.name ?? toEntryName(values.name);
       if (board) {
-        const entry = await loadEntry(board);
+        // The board can have changed while the dialog was open, which does not affect a panel that is added at the end.
+        const current = /** @type {BoardInfo[]} */ (await get('boards')).find(other => other.name === name);
+        const entry = await loadEntry(current ?? board);
         await savePanels(entry, [...entry.body.panels ?? [], added]);
       } else {
         await putEntry(KIND, name, { panels: [added] }).catch(error => {

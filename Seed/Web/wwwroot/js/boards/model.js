@@ -39,6 +39,9 @@
  * @property {PanelData | null} data
  */
 
-/** @typedef {{ board: BoardInfo, start_ms: number, step_ms: number, refresh_ms: number, variables: Variable[], panels: Panel[] }} Board */
+/**
+ * @typedef {{ board: BoardInfo, start_ms: number, step_ms: number, refresh_ms: number, shortened_range_ms: number | null,
+ *   variables: Variable[], panels: Panel[] }} Board
+ */
 
 export const KIND = 'boards';

@@ -3,7 +3,7 @@ import { getRange } from '../charts/range.js';
 import { get } from '../lib/api.js';
 import { h, icon } from '../lib/dom.js';
 import { poll } from '../lib/poll.js';
-import { SECOND } from '../lib/time.js';
+import { SECOND, now } from '../lib/time.js';
 import { getPinnedTime } from '../lib/url.js';
 import { createMomentBar } from './moment.js';
 import { createPanel } from './panels.js';
@@ -161,9 +161,11 @@ export function createBoardView(container, { getSource, getActions = () => [], o
     loaded = { key, at: performance.now() };
     const isNewLayout = renderLayout(board);
     onLoad?.(board, isNewLayout);
+    const end = Math.min(to, now());
+    const range = board.shortened_range_ms ? { from: end - board.shortened_range_ms, to: end } : { from, to };
 
     // Each value covers the step that ends at its time.
-    const axis = { from, to, step: board.step_ms, start: board.start_ms - board.step_ms };
+    const axis = { ...range, step: board.step_ms, start: board.start_ms - board.step_ms };
     board.panels.forEach(({ data }, index) => (data || (!isRefresh && indexes.includes(index))) && views[index].update?.(data, axis));
     // The only node of the Kubernetes board is the reader, which has no host metrics.
     momentBar.update(source.name === 'kubernetes' ? undefined : board, clickedIndex);

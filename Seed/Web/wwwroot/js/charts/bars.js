@@ -2,7 +2,7 @@
 import { find, h, setText } from '../lib/dom.js';
 import { formatAvailability } from '../lib/format.js';
 import { STATES } from '../lib/states.js';
-import { DAY, HOUR, formatDate, formatDateTime, formatDuration, now } from '../lib/time.js';
+import { DAY, HOUR, formatDate, formatDateTime, formatDuration, localizeTimestamps, now } from '../lib/time.js';
 import { clamp } from './geometry.js';
 import { getWorstState } from './periods.js';
 import { setRange } from './range.js';
@@ -44,9 +44,10 @@ export function describeBar({ from, to, label }, periods) {
   if (worst === null || worst.state === 'up') {
     return { tone: worst ? '' : 'off', text: `${label}: ${worst ? 'Up' : 'No data'}` };
   }
+  const reason = worst.reason && ` (${localizeTimestamps(worst.reason, true)})`;
   return {
     tone: TONES[worst.state] ?? 'off',
-    text: `${label}: ${STATES[worst.state].label} for ${formatDuration(worst.duration)}${worst.reason && ` (${worst.reason})`}`,
+    text: `${label}: ${STATES[worst.state].label} for ${formatDuration(worst.duration)}${reason}`,
   };
 }
 

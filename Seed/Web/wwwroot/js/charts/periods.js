@@ -7,6 +7,7 @@
 /** Ordered from worst to best. The "joining" state and the time before a node was added are treated as no data. */
 const STATES_BY_SEVERITY = ['down', 'unreachable', 'suspect', 'expected-off', 'left', 'unknown', 'up'];
 
+const OUTAGE_STATES = ['down', 'unreachable'];
 const ABSENT_STATES = ['down', 'unreachable', 'suspect'];
 
 /**
@@ -45,7 +46,7 @@ export function getPeriods(changes, node, from, to, corrections = []) {
  * Splits a period into its corrected and uncorrected parts.
  * @template {Period} T
  * @param {T} period
- * @param {Correction[]} corrections The corrections of the same node, in chronological order.
+ * @param {Pick<Correction, 'from' | 'to' | 'state' | 'reason'>[]} corrections The corrections of the same node, in chronological order.
  * @returns {T[]}
  */
 export function applyCorrections(period, corrections) {
@@ -63,7 +64,8 @@ export function applyCorrections(period, corrections) {
 }
 
 /**
- * Returns the worst state within a time range, with its total duration and its first reason, or null if there is no data.
+ * Returns the worst state within a time range, with its total duration and its first reason, or null if there is no data. The duration of
+ * an outage includes the time before the node was marked as down.
  * @param {Period[]} periods
  * @param {number} from
  * @param {number} to
@@ -71,7 +73,7 @@ export function applyCorrections(period, corrections) {
 export function getWorstState(periods, from, to) {
   const overlapping = periods.filter(period => period.from < to && period.to > from);
   const state = STATES_BY_SEVERITY.find(candidate => overlapping.some(period => period.state === candidate));
-  const matches = overlapping.filter(period => period.state === state);
+  const matches = overlapping.filter(period => period.state === state || (state === 'down' && OUTAGE_STATES.includes(period.state)));
   return state === undefined ? null : {
     state,
     reason: matches[0].reason,

@@ -1,7 +1,9 @@
 import { getErrorMessage } from './api.js';
 import { find, h, renderMessage } from './dom.js';
+import { readStorage, writeStorage } from './storage.js';
 
 const TOAST_DURATION_MS = 8000;
+const PENDING_TOAST_KEY = 'pendingToast';
 
 /** @type {Map<unknown, HTMLElement>} */
 const pageNotices = new Map();
@@ -18,6 +20,22 @@ const warningsByKind = new Map();
  */
 export function showToast(text, options = {}) {
   createToast(text, options);
+}
+
+/**
+ * Shows a confirmation on the next page, for an action that leaves the current one.
+ * @param {string} text
+ */
+export function showToastAfterNavigation(text) {
+  writeStorage('sessionStorage', PENDING_TOAST_KEY, text);
+}
+
+export function showPendingToast() {
+  const text = readStorage('sessionStorage', PENDING_TOAST_KEY);
+  if (text) {
+    writeStorage('sessionStorage', PENDING_TOAST_KEY, null);
+    showToast(text);
+  }
 }
 
 /**

@@ -2,7 +2,7 @@
 import { getSessionState } from './api.js';
 import { find, findAll, h, isReservedKey, setText } from './dom.js';
 import { liveEvents } from './live.js';
-import { renderSessionExpired, showErrorToast, showPageNotice } from './notices.js';
+import { renderSessionExpired, showErrorToast, showPageNotice, showPendingToast } from './notices.js';
 import { readStorage, writeStorage } from './storage.js';
 import { SECOND, MINUTE, formatDateTime, formatTime, now, parseLocalInputValue, toLocalInputValue } from './time.js';
 import { getPageUrl, getPinnedTime, onUrlChange, setPinnedTime } from './url.js';
@@ -25,6 +25,7 @@ export function initShell(section, { title, pinnable = false } = {}) {
   setTitle(title);
   initUserMenu();
   initLiveStatus();
+  showPendingToast();
   if (pinnable) {
     initClock();
     import('../shell/timeline.js').then(({ initTimeline }) => initTimeline(), showErrorToast);

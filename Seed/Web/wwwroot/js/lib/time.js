@@ -70,15 +70,18 @@ export function formatDateTime(time, withSeconds = false) {
 }
 
 /**
- * Returns a duration in its two largest units, such as "2 h 5 min".
+ * Returns a duration in its two largest units, such as "2 h 5 min". Seconds are shown below ten minutes.
  * @param {number} milliseconds
  */
 export function formatDuration(milliseconds) {
   const seconds = Math.max(0, Math.floor(milliseconds / SECOND));
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
+  if (minutes === 0) {
+    return `${seconds} s`;
+  }
   if (hours === 0) {
-    return minutes === 0 ? `${seconds} s` : `${minutes} min`;
+    return minutes < 10 && seconds % 60 > 0 ? `${minutes} min ${seconds % 60} s` : `${minutes} min`;
   }
   const [major, minor, minorUnit] = hours < 24 ? [`${hours} h`, minutes % 60, 'min'] : [`${Math.floor(hours / 24)} d`, hours % 24, 'h'];
   return minor === 0 ? major : `${major} ${minor} ${minorUnit}`;
@@ -88,8 +91,10 @@ export function formatDuration(milliseconds) {
  * Converts the UTC timestamps in a message of the seed to the browser's time zone.
  * @param {string} message
  */
-export function localizeTimestamps(message) {
-  return message.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC/g, (_, date, time) => formatDateTime(`${date}T${time}Z`));
+export function localizeTimestamps(message, withSeconds = false) {
+  // In a period, only the end has the suffix.
+  return message.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)(?: UTC|(?= to [\d-]{10} [\d:]{8} UTC))/g,
+    (_, date, time) => formatDateTime(`${date}T${time}Z`, withSeconds));
 }
 
 /**

@@ -1,5 +1,5 @@
 import { createBars, getDayBars, getHalfHourBars } from '../charts/bars.js';
-import { getPeriods } from '../charts/periods.js';
+import { applyCorrections, getPeriods } from '../charts/periods.js';
 import { get } from '../lib/api.js';
 import { poll } from '../lib/poll.js';
 import { DAY, MINUTE, now } from '../lib/time.js';
@@ -41,7 +41,11 @@ export function initAvailability(card, initialNode) {
     }
     renderedAt = now();
     const completeSince = changes.length < MAX_EVENTS ? now() - DAYS * DAY : Date.parse(changes[0].time);
-    const periods = getPeriods(changes, node, completeSince, now(), corrections);
+
+    // The seed decides where an outage starts and ends, so that the bars agree with the list of outages.
+    const outages = node.outages.map(({ from, to, short_reason: reason }) => ({ from, to, reason, state: 'down' })).reverse();
+    const periods = getPeriods(changes, node, completeSince, Date.parse(node.time), corrections)
+      .flatMap(period => applyCorrections(period, outages));
     hours.update(getHalfHourBars(), periods, node.availability_24h, node.unobserved_24h);
     days.update(getDayBars(DAYS), periods, node.availability_30d, node.unobserved_30d);
   }

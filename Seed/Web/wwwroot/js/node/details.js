@@ -4,8 +4,9 @@ import { find, findAll, h, renderMessage, setText } from '../lib/dom.js';
 import { formatPercent, formatSize, getFormatter, pluralize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
 import { STATES, isReporting, renderStatus } from '../lib/states.js';
-import { SECOND, formatDateTime, formatDuration } from '../lib/time.js';
+import { SECOND, formatDateTime, formatDuration, localizeTimestamps } from '../lib/time.js';
 import { getPageUrl, getPinnedTime, setPinnedTime } from '../lib/url.js';
+import { getLabelTerm } from '../nodes/filter.js';
 import { renderPort } from './device.js';
 import { initFilesystems } from './filesystems.js';
 import { formatComponent } from './hardware.js';
@@ -53,7 +54,7 @@ export function renderHeader(node) {
   setText(find('#state'), label);
   find('#state').className = `badge status ${tone}`;
   updateChildren(find('#labels'), Object.entries(node.node.labels).map(([key, value]) =>
-    h('a', { class: 'tag', href: withQuery('./', { filter: `${key}=${value}` }), title: `${key}=${value}` },
+    h('a', { class: 'tag', href: withQuery('./', { filter: getLabelTerm(key, value) }), title: `${key}=${value}` },
       `${key}=`, h('b', {}, value))));
   const uptime = getUptime(node);
   setText(find('#summary'), [node.os, node.cores && pluralize(node.cores, 'core'), node.memory_bytes && formatSize(node.memory_bytes),
@@ -65,7 +66,7 @@ export function renderHeader(node) {
   const notice = find('#state-notice');
   notice.hidden = node.state === 'up' || node.state === 'expected-off';
   notice.className = `notice ${tone}`;
-  setText(notice, `${label} since ${formatDateTime(node.state_start)}: ${node.current_reason}`);
+  setText(notice, `${label} since ${formatDateTime(node.state_start)}: ${localizeTimestamps(node.current_reason, true)}`);
 
   const messages = [
     ...node.collector_errors.map(text => h('div', {}, h('b', {}, 'Collector error: '), renderMessage(text))),
@@ -132,7 +133,7 @@ export function initDetails(nodeName, addChart) {
       h('td', { class: 'num' }, value)));
   const updateOutages = createList(find('#outages tbody'), outage => outage.from,
     (/** @type {{ from: string, reason: string, duration: string }} */ { from, reason, duration }) => h('tr', {},
-      h('td', {}, h('button', { class: 'link', onclick: () => setPinnedTime(Date.parse(from)) }, formatDateTime(from))),
+      h('td', {}, h('button', { class: 'link', onclick: () => setPinnedTime(Date.parse(from)) }, formatDateTime(from, true))),
       h('td', { class: 'wrap' }, reason),
       h('td', { class: 'num' }, duration)));
 
@@ -148,7 +149,7 @@ export function initDetails(nodeName, addChart) {
         setText(label, text);
         label.closest('.card')?.classList.toggle('stale', isStale);
       }
-      updateFilesystems(node.filesystems, !isPinned && !isStale);
+      updateFilesystems(node.filesystems);
       updateProcesses(node.processes);
       find('#processes table').hidden = node.processes.length === 0;
       find('#processes .empty').hidden = node.processes.length > 0;

@@ -1,37 +1,29 @@
-import { formatSelector, loadHistory } from '../charts/history.js';
 import { find, h } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatSize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
-import { poll } from '../lib/poll.js';
 import { getUsageTone } from '../lib/states.js';
-import { DAY, HOUR, MINUTE, formatDuration, now } from '../lib/time.js';
+import { DAY, formatDateTime, formatDuration, now } from '../lib/time.js';
 import { setParams } from '../lib/url.js';
-import { estimateTimeToFull } from './live-history.js';
-
-const FORECAST_WINDOW = 6 * HOUR;
-const FORECAST_STEP = 5 * MINUTE;
-const FORECAST_HORIZON = 365 * DAY;
-
-/** Limits the history query to the fullest filesystems. */
-const MAX_FORECASTS = 20;
 
 /** @typedef {import('./metrics.js').Filesystem} Filesystem */
 
-/** @param {number | null | undefined} timeToFull */
-function describeForecast(timeToFull) {
-  if (timeToFull == null || timeToFull > FORECAST_HORIZON) {
-    return { text: timeToFull == null ? NO_DATA : 'Stable', className: 'quiet' };
+/** @param {Filesystem['forecast']} forecast */
+function describeForecast(forecast) {
+  if (!forecast?.full) {
+    return { text: forecast ? 'Not in 30 days' : NO_DATA, className: 'quiet', start: '' };
   }
-  const rounded = timeToFull > 2 * DAY ? Math.round(timeToFull / DAY) * DAY : timeToFull;
-  const className = timeToFull < DAY ? 'tone crit' : timeToFull < 7 * DAY ? 'tone warn' : 'quiet';
-  return { text: `Full in ${formatDuration(rounded)}`, className };
+  const timeToFull = Date.parse(forecast.full) - now();
+  const tone = timeToFull < DAY ? 'tone crit' : 'tone warn';
+  const since = forecast.growing_since;
+  return {
+    text: timeToFull > 0 ? `Full in ${formatDuration(timeToFull)}` : 'Full',
+    className: timeToFull < 7 * DAY ? tone : 'quiet',
+    start: since ? `growing since ${formatDateTime(since)}${forecast.may_have_started_earlier ? ' or earlier' : ''}` : '',
+  };
 }
 
-/**
- * @param {Filesystem} filesystem
- * @param {number | null | undefined} timeToFull
- */
-function toRow(filesystem, timeToFull) {
+/** @param {Filesystem} filesystem */
+function toRow(filesystem) {
   const { attributes: { mountpoint, device = '', type = '' }, utilization, fault } = filesystem;
   return {
     mountpoint,
@@ -43,7 +35,7 @@ function toRow(filesystem, timeToFull) {
     isUnmeasured: filesystem.unmeasured && !fault,
     free: formatSize(filesystem.free_bytes),
     size: formatSize(filesystem.size_bytes),
-    forecast: describeForecast(timeToFull),
+    forecast: describeForecast(filesystem.forecast),
   };
 }
 
@@ -68,39 +60,20 @@ function renderRow({ mountpoint, device, type, percent, limitedBy, fault, isUnme
       h('meter', { class: tone, max: 100, value: percent ?? 0, 'aria-hidden': 'true' })),
     h('td', { class: 'num' }, free),
     h('td', { class: 'num p2' }, size),
-    h('td', { class: 'num p2' }, h('span', { class: forecast.className }, forecast.text)));
+    h('td', { class: 'num p2' }, h('span', { class: forecast.className }, forecast.text),
+      forecast.start ? h('div', { class: 'quiet' }, forecast.start) : ''));
 }
 
 /**
  * @param {HTMLElement} card
  * @param {string} nodeName
- * @returns {(filesystems: Filesystem[], isCurrent: boolean) => void} A function that updates the table. Only current values get a forecast.
+ * @returns {(filesystems: Filesystem[]) => void} A function that updates the table.
  */
 export function initFilesystems(card, nodeName) {
   const updateRows = createList(find('tbody', card), row => `${row.mountpoint} ${row.device}`,
     (/** @type {ReturnType<typeof toRow>} */ row) => renderRow(row, nodeName));
-  const getFreeSelector = (/** @type {Filesystem} */ { attributes }) =>
-    formatSelector('system.filesystem.usage', { ...attributes, state: 'free' });
-  /** @type {Filesystem[]} */
-  let filesystems = [];
-  /** @type {Map<string, number | null>} */
-  let forecasts = new Map();
-  let isPolling = false;
-
-  /** @param {AbortSignal} signal */
-  async function loadForecasts(signal) {
-    const range = { from: now() - FORECAST_WINDOW, to: now(), step: FORECAST_STEP };
-    const { series, step } = await loadHistory(nodeName, filesystems.slice(0, MAX_FORECASTS).map(getFreeSelector), range, signal);
-    forecasts = new Map(series.map(({ name, values }) => [name, estimateTimeToFull(values, step)]));
-  }
-
-  return (newFilesystems, isCurrent) => {
-    filesystems = newFilesystems;
+  return filesystems => {
     card.hidden = filesystems.length === 0;
-    updateRows(filesystems.map(filesystem => toRow(filesystem, isCurrent ? forecasts.get(getFreeSelector(filesystem)) : null)));
-    if (isCurrent && !isPolling && filesystems.length > 0) {
-      isPolling = true;
-      poll(FORECAST_STEP, loadForecasts);
-    }
+    updateRows(filesystems.map(toRow));
   };
 }

@@ -31,6 +31,7 @@ import { getFormatUnit } from '../lib/format.js';
  * @property {string | null} fault
  * @property {number | null} free_bytes
  * @property {number | null} size_bytes
+ * @property {{ full: string | null, growing_since: string | null, may_have_started_earlier: boolean } | null} forecast
  */
 
 /**

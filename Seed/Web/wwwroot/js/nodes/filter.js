@@ -3,15 +3,19 @@ import { matchesPattern } from '../lib/patterns.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
 /** @typedef {(fleet: Fleet, index: number) => boolean} NodePredicate */
-/** @typedef {import('./fleet.js').MetricColumn} MetricColumn */
+/** @typedef {import('./fleet.js').MetricColumn | 'cores' | 'memory_bytes'} NumberColumn */
 
-/** @type {Record<string, MetricColumn>} */
-const NUMBER_COLUMNS = { cpu: 'cpu', mem: 'mem', memory: 'mem', swap: 'swap', disk: 'disk', load: 'load1', updates: 'updates' };
+/** @type {Record<string, NumberColumn>} */
+const NUMBER_COLUMNS = {
+  cpu: 'cpu', mem: 'mem', memory: 'mem', swap: 'swap', disk: 'disk', load: 'load1', updates: 'updates', cores: 'cores',
+};
 
-/** @type {Record<string, MetricColumn>} */
-const RATE_COLUMNS = { rx: 'rx_bytes_per_s', tx: 'tx_bytes_per_s', read: 'read_bytes_per_s', write: 'write_bytes_per_s' };
+/** @type {Record<string, NumberColumn>} */
+const SIZE_COLUMNS = {
+  rx: 'rx_bytes_per_s', tx: 'tx_bytes_per_s', read: 'read_bytes_per_s', write: 'write_bytes_per_s', ram: 'memory_bytes',
+};
 
-/** The seed sends these columns only on request, because the table does not show them. */
+/** The seed sends these columns only on request, because the table does not show them by default. */
 const EXTRA_COLUMNS = ['swap', 'read_bytes_per_s', 'write_bytes_per_s', 'updates'];
 
 export const STATE_PREFIX = 'state:';
@@ -25,6 +29,7 @@ const MAX_LISTED_LABELS = 10;
  * @property {string} noun
  * @property {string[]} states The states as lists show them.
  * @property {string[]} stateAliases
+ * @property {string[]} [textFields] The fields that take a value after a colon, other than the state and the version.
  * @property {string} usage The end of the error for an unknown field.
  * @property {(field: string) => boolean} isComparable
  */
@@ -34,8 +39,10 @@ const NODE_FIELDS = {
   noun: 'node',
   states: ['up', 'suspect', 'unreachable', 'down', 'joining', 'left', 'maintenance', 'unknown', 'retiring'],
   stateAliases: ['expected-off'],
-  usage: 'use state:, version:, LABEL=VALUE, or < and > with cpu, mem, swap, disk, rx, tx, read, write, load, updates',
-  isComparable: field => Object.hasOwn({ ...NUMBER_COLUMNS, ...RATE_COLUMNS }, field.toLowerCase()),
+  textFields: ['os', 'kernel', 'reboot'],
+  usage: 'use state:, version:, os:, kernel:, reboot:yes, reboot:no, LABEL=VALUE, or < and > with '
+    + 'cpu, mem, swap, disk, rx, tx, read, write, load, updates, cores, ram',
+  isComparable: field => Object.hasOwn({ ...NUMBER_COLUMNS, ...SIZE_COLUMNS }, field.toLowerCase()),
 };
 
 /** @type {Map<string, number>} The size units of HOCON. */
@@ -70,12 +77,47 @@ function parseNumber(text) {
 function parseComparison(term) {
   const position = term.search(/[<>]/);
   const name = term.slice(0, Math.max(0, position)).toLowerCase();
-  const isRate = Object.hasOwn(RATE_COLUMNS, name);
-  if (!isRate && !Object.hasOwn(NUMBER_COLUMNS, name)) {
+  const isSize = Object.hasOwn(SIZE_COLUMNS, name);
+  if (!isSize && !Object.hasOwn(NUMBER_COLUMNS, name)) {
     return null;
   }
-  const threshold = (isRate ? parseSize : parseNumber)(term.slice(position + 1));
-  return threshold === null ? null : { column: (isRate ? RATE_COLUMNS : NUMBER_COLUMNS)[name], isAbove: term[position] === '>', threshold };
+  const threshold = (isSize ? parseSize : parseNumber)(term.slice(position + 1));
+
+  // In "ram>16", the number is not meant as bytes.
+  if (name === 'ram' && threshold !== 0 && !/[a-z]$/i.test(term)) {
+    return null;
+  }
+  return threshold === null ? null : { column: (isSize ? SIZE_COLUMNS : NUMBER_COLUMNS)[name], isAbove: term[position] === '>', threshold };
+}
+
+/**
+ * Matches whole components, so that 1.2 matches 1.2.3 but not 1.20.0.
+ * @param {string} version
+ * @param {string} pattern In lowercase.
+ */
+function matchesVersion(version, pattern) {
+  const prefix = pattern.replace(/[*.]+$/, '');
+  return !prefix || (version.toLowerCase().startsWith(prefix) && !/\d/.test(version.charAt(prefix.length)));
+}
+
+/**
+ * Parses a term such as `kernel:6.1`. Returns null for other terms.
+ * @param {string} term
+ * @returns {NodePredicate | null}
+ */
+function parseProperty(term) {
+  const [, field, value] = /^(\w+):(.*)$/s.exec(term.toLowerCase()) ?? [];
+  switch (field) {
+    case 'version':
+    case 'kernel':
+      return (fleet, index) => matchesVersion(fleet[field]?.[index] ?? '', value);
+    case 'os':
+      return (fleet, index) => fleet.os[index].toLowerCase().includes(value);
+    case 'reboot':
+      return value === 'yes' || value === 'no' ? (fleet, index) => fleet.reboot?.[index] === Number(value === 'yes') : null;
+    default:
+      return null;
+  }
 }
 
 /**
@@ -102,16 +144,18 @@ function parseTerm(term) {
   if (lowerTerm.startsWith(STATE_PREFIX)) {
     return (fleet, index) => fleet.state[index].startsWith(lowerTerm.slice(STATE_PREFIX.length));
   }
-  if (lowerTerm.startsWith(VERSION_PREFIX)) {
-    const prefix = lowerTerm.slice(VERSION_PREFIX.length).replace(/[*.]+$/, '');
-    return ({ version }, index) =>
-      !prefix || (version[index].toLowerCase().startsWith(prefix) && !/\d/.test(version[index].charAt(prefix.length)));
+  const matchesProperty = parseProperty(term);
+  if (matchesProperty) {
+    return matchesProperty;
   }
   const comparison = parseComparison(term);
   if (comparison) {
     return (fleet, index) => {
       const value = fleet[comparison.column]?.[index] ?? null;
-      return value !== null && (comparison.isAbove ? value > comparison.threshold : value < comparison.threshold);
+
+      // A node without host metrics reports 0 cores and 0 bytes of memory.
+      const isKnown = value !== null && (value > 0 || !['cores', 'memory_bytes'].includes(comparison.column));
+      return isKnown && (comparison.isAbove ? value > comparison.threshold : value < comparison.threshold);
     };
   }
   const matchesLabels = parseLabelTerm(term);
@@ -141,7 +185,8 @@ export function parseNegations(filter) {
 
 /** @param {string} filter */
 export function needsExtraColumns(filter) {
-  return parseNegations(filter).some(({ term }) => EXTRA_COLUMNS.includes(parseComparison(term)?.column ?? ''));
+  return parseNegations(filter)
+    .some(({ term }) => /^(kernel|reboot):/i.test(term) || EXTRA_COLUMNS.includes(parseComparison(term)?.column ?? ''));
 }
 
 /**
@@ -173,12 +218,15 @@ export function describeTermError({ term, isNegated }, fields, labelKeys) {
     // Excluding a label is useful even while no item has it.
     const keys = [...new Set(labelKeys.flat())].sort();
     const labels = keys.slice(0, MAX_LISTED_LABELS).join(', ') + (keys.length > MAX_LISTED_LABELS ? ' and more' : '');
-    const isField = ['state', 'status', 'version'].includes(field) || fields.isComparable(field);
+    const isField = ['state', 'status', 'version', ...fields.textFields ?? []].includes(field) || fields.isComparable(field);
     const hint = keys.length === 0 || isField ? fields.usage : `the labels are ${labels}`;
     return isNegated || labelKeys.length === 0 || keys.includes(field) ? null : `no ${fields.noun} has the label "${field}"; ${hint}`;
   }
+  if (fields.textFields?.includes(field)) {
+    return `invalid term "${term}"; ${fields.usage}`;
+  }
   return separator !== ':' && fields.isComparable(field)
-    ? `invalid comparison "${term}"; write it like cpu>80 or rx<10MB`
+    ? `invalid comparison "${term}"; write it like cpu>80, rx<10MB or ram>8GiB`
     : `unknown field "${field}"; ${fields.usage}`;
 }
 
@@ -189,7 +237,7 @@ export function describeTermError({ term, isNegated }, fields, labelKeys) {
  */
 export function findFilterError(filter, fleet) {
   return parseNegations(filter)
-    .filter(({ term }) => !term.toLowerCase().startsWith(VERSION_PREFIX) && !parseComparison(term))
+    .filter(({ term }) => !parseProperty(term) && !parseComparison(term))
     .filter(({ term }) => {
       const matches = parseTerm(term);
       return !fleet.name.some((name, index) => matches(fleet, index));

@@ -25,6 +25,8 @@ import { isReporting } from '../lib/states.js';
  * @property {string[]} name
  * @property {string[]} address
  * @property {string[]} os
+ * @property {string[]} [kernel] Sent on request.
+ * @property {(number | null)[]} [reboot] 1 if a reboot is required, and 0 if it is not. Sent on request.
  * @property {string[]} version The version of the agent.
  * @property {string[]} state
  * @property {string[]} reason

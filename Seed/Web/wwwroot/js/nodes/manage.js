@@ -6,7 +6,7 @@ import { createSaver } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
 import { formatList, pluralize } from '../lib/format.js';
-import { showErrorToast, showToast } from '../lib/notices.js';
+import { showErrorToast, showToast, showToastAfterNavigation } from '../lib/notices.js';
 import { isReporting } from '../lib/states.js';
 
 const LABELS_KIND = 'node-labels';
@@ -86,6 +86,8 @@ export async function openRemoveNodeDialog(name) {
     title: `Remove ${name}?`,
     content: [
       h('p', {}, 'This deletes the node and its history and revokes its certificate. This action cannot be undone.'),
+      h('p', {}, `Its outages stay in reports. Labels that were set on the seed are kept, and apply to a new node named ${name}. `,
+        'Labels can decide who has access to a node, so delete them with Edit labels first if they should not apply.'),
       isReporting(node.state) && h('p', { class: 'notice warn' },
         'The node is still monitored. Stop its agent first, or remove its check if it is a device.'),
       renderField({ path: 'confirmation', label: `Type ${name} to confirm` }),
@@ -96,7 +98,7 @@ export async function openRemoveNodeDialog(name) {
         throw new FieldError('confirmation', `Enter ${name} exactly.`);
       }
       await request('DELETE', getNodePath(name));
-      showToast(`Removed ${name}.`);
+      showToastAfterNavigation(`Removed ${name}.`);
     },
   });
 }

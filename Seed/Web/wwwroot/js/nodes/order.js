@@ -1,5 +1,6 @@
 import { SEVERITIES } from '../lib/states.js';
 import { getLabel } from './fleet.js';
+import { getShownProperties } from './properties.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
 
@@ -40,6 +41,10 @@ function createRanking(fleet, key) {
   if (Object.hasOwn(METRIC_SORT_KEYS, key)) {
     return index => -(fleet[METRIC_SORT_KEYS[key]][index] ?? -1);
   }
+  const property = getShownProperties().find(shown => shown.key === key);
+  if (property?.format) {
+    return index => -Number(property.getValue(fleet, index) ?? -1);
+  }
   switch (key) {
     case 'name':
       return () => 0;
@@ -50,7 +55,8 @@ function createRanking(fleet, key) {
     case 'state':
       return index => -fleet.urgency[index];
     default: {
-      const values = fleet.name.map((_, index) => getLabel(fleet, index, key) ?? '');
+      const values = fleet.name
+        .map((_, index) => String((property ? property.getValue(fleet, index) : getLabel(fleet, index, key)) ?? ''));
       const ranks = new Map([...new Set(values)].sort(compareText).map((value, rank) => [value, rank]));
       return index => ranks.get(values[index]) ?? 0;
     }

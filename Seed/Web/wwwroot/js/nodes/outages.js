@@ -5,7 +5,7 @@ import { find, h, setText } from '../lib/dom.js';
 import { formatAvailability } from '../lib/format.js';
 import { poll } from '../lib/poll.js';
 import { STATES } from '../lib/states.js';
-import { HOUR, MINUTE, formatDateTime, now } from '../lib/time.js';
+import { HOUR, MINUTE, formatDateTime, localizeTimestamps, now } from '../lib/time.js';
 import { getPinnedTime, setPinnedTime } from '../lib/url.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -66,7 +66,7 @@ function renderBar(intervals, from) {
   const text = worst ? `${worst.node} ${STATES[worst.state].label.toLowerCase()}${worst.reason && ` (${worst.reason})`}`
     : overlapping.length ? 'no outages' : 'no data';
   const tone = worst ? STATES[worst.state].tone.replace('down', 'crit') : overlapping.length === 0 && 'off';
-  return h('i', { class: tone, title: `${formatDateTime(from)}: ${text}` });
+  return h('i', { class: tone, title: `${formatDateTime(from)}: ${localizeTimestamps(text, true)}` });
 }
 
 /** @param {Fleet} fleet */

@@ -2,10 +2,11 @@
 import { h, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatRate } from '../lib/format.js';
 import { SEVERITIES, STATES, getUsageTone, renderStatus } from '../lib/states.js';
-import { formatDateTime, formatDuration } from '../lib/time.js';
+import { formatDateTime, formatDuration, localizeTimestamps } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { getLabelTerm } from './filter.js';
 import { getCpuHistory, getDiskResource, hasCurrentValues } from './fleet.js';
+import { PROPERTIES } from './properties.js';
 import { createSparkline } from './sparkline.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -75,9 +76,10 @@ export function createNodeRow(name, marked) {
   const diskLabel = h('small', { class: 'disk-resource quiet', title: 'Shown because it is higher than disk space usage' });
   disk.element.append(diskLabel);
   const numbers = Array.from({ length: 4 }, () => h('td', { class: 'num p3' }));
+  const properties = PROPERTIES.map(({ format }) => h('td', { class: format ? 'num p2' : 'p2' }));
   const labels = h('td', { class: 'labels p2' });
   const element = h('tr', {},
-    h('td', {}, mark, link), status, alerts, reason, cpu.element, memory.element, disk.element, numbers, version, labels);
+    h('td', {}, mark, link), status, alerts, reason, cpu.element, memory.element, disk.element, numbers, properties, version, labels);
 
   /** @type {Map<Element, string>} */
   const renderedValues = new Map();
@@ -99,8 +101,9 @@ export function createNodeRow(name, marked) {
   /**
    * @param {Fleet} fleet
    * @param {number} index
+   * @param {typeof PROPERTIES} shownProperties
    */
-  function update(fleet, index) {
+  function update(fleet, index, shownProperties) {
     const state = fleet.state[index];
     const hasValues = hasCurrentValues(fleet, index);
     const href = getPageUrl('node', { name });
@@ -109,6 +112,14 @@ export function createNodeRow(name, marked) {
     }
     mark.checked = marked.has(name);
     setText(version, fleet.version[index]);
+    PROPERTIES.forEach((property, column) => {
+      const cell = properties[column];
+      cell.hidden = !shownProperties.includes(property);
+      if (!cell.hidden) {
+        const value = property.getValue(fleet, index);
+        setText(cell, value === null ? NO_DATA : property.format?.(Number(value)) ?? String(value));
+      }
+    });
     element.classList.toggle('down', state === 'down' || state === 'unreachable');
     const maintenanceEnd = fleet.maintenance_until[index];
     const isInMaintenance = maintenanceEnd > fleet.time;
@@ -121,7 +132,7 @@ export function createNodeRow(name, marked) {
     reason.hidden = hasValues;
     cpu.element.hidden = memory.element.hidden = disk.element.hidden = !hasValues;
     if (!hasValues) {
-      const details = fleet.reason[index] && `: ${fleet.reason[index]}`;
+      const details = fleet.reason[index] && `: ${localizeTimestamps(fleet.reason[index], true)}`;
       reason.title = fleet.stale_since[index]
         ? `No data since ${formatDateTime(fleet.stale_since[index])}`
         : `${STATES[state].label} since ${formatDateTime(fleet.state_start[index])}${details}`;

@@ -1,10 +1,11 @@
 // A virtualized node table. Only the rows near the viewport are rendered, and two spacer rows replace the others.
 import { find, h } from '../lib/dom.js';
 import { getParam, setParams } from '../lib/url.js';
+import { PROPERTIES, getShownProperties } from './properties.js';
 import { createNodeRow } from './row.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
-/** @typedef {{ element: HTMLElement, update?: (fleet: Fleet, index: number) => void }} Row */
+/** @typedef {{ element: HTMLElement, update?: ReturnType<typeof createNodeRow>['update'] }} Row */
 
 export const DEFAULT_SORT = 'state';
 
@@ -12,6 +13,7 @@ export const DEFAULT_SORT = 'state';
 const OVERSCAN_ROWS = 15;
 const FALLBACK_ROW_HEIGHT_PX = 32;
 
+/** @type {{ sortKey: string, title: string, className: string, note?: string }[]} */
 const COLUMNS = [
   { sortKey: 'name', title: 'Node', className: '' },
   { sortKey: 'state', title: 'State', className: 'p2' },
@@ -23,6 +25,7 @@ const COLUMNS = [
   { sortKey: 'tx', title: 'Net TX', className: 'num p3' },
   { sortKey: 'load', title: 'Load', className: 'num p3' },
   { sortKey: 'uptime', title: 'Uptime', className: 'num p3' },
+  ...PROPERTIES.map(({ key, title, format }) => ({ sortKey: key, title, className: format ? 'num p2' : 'p2' })),
 ];
 
 /** @param {string} sortKey */
@@ -44,6 +47,7 @@ export function createNodeTable(table, fleet, marked) {
   const body = find('tbody', table);
   const headers = COLUMNS.map(({ sortKey, title, className, note }) => h('th', { scope: 'col', class: className },
     h('button', { onclick: () => toggleSort(sortKey) }, title, note && h('span', { class: 'p3' }, note))));
+  headers.slice(-PROPERTIES.length).forEach(header => header.hidden = true);
   const topSpacer = createSpacer();
   const bottomSpacer = createSpacer();
   headers[0].prepend(
@@ -79,6 +83,8 @@ export function createNodeTable(table, fleet, marked) {
     if (table.hidden) {
       return;
     }
+    const shown = getShownProperties();
+    headers.slice(-PROPERTIES.length).forEach((header, column) => header.hidden = !shown.includes(PROPERTIES[column]));
     const rowHeight = getRowHeight();
     const visibleCount = Math.ceil(innerHeight / rowHeight);
     const firstVisible = Math.min(Math.floor(-body.getBoundingClientRect().top / rowHeight), items.length - visibleCount);
@@ -92,7 +98,7 @@ export function createNodeTable(table, fleet, marked) {
     for (const [item, row] of rows) {
       const index = typeof item === 'string' ? fleet.indexByName.get(item) : undefined;
       if (index !== undefined && (updatesAll || !previous.has(item))) {
-        row.update?.(fleet, index);
+        row.update?.(fleet, index, shown);
       }
       row.element.ariaRowIndex = String(++position + 1);
       if (row.element === next) {
@@ -124,7 +130,7 @@ export function createNodeTable(table, fleet, marked) {
       items = groups.flatMap(group => group.title === null ? group.names : [group, ...group.names]);
       table.ariaRowCount = String(items.length + 1);
       COLUMNS.forEach(({ sortKey }, column) => {
-        const isDescending = (sortKey !== 'name') !== sort.startsWith('-');
+        const isDescending = !['name', 'os', 'kernel'].includes(sortKey) !== sort.startsWith('-');
         headers[column].ariaSort = sort.replace(/^-/, '') !== sortKey ? null : isDescending ? 'descending' : 'ascending';
       });
     },

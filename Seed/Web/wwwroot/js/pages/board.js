@@ -27,7 +27,11 @@ let focusAfterMove = '';
  * @param {string} [className]
  */
 function renderEditButton(label, action, className = 'btn sm ghost edit') {
-  const run = async () => {
+  const run = async (/** @type {MouseEvent} */ event) => {
+    // The second click of a double click would refer to the previous revision, or to the panel that has taken this one's place.
+    if (event.detail > 1) {
+      return;
+    }
     await action(/** @type {Board} */ (board).board).catch(showErrorToast);
     await reload();
   };

@@ -8,7 +8,7 @@ import { showErrorToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { SEVERITIES, STATES, renderStatus } from '../lib/states.js';
-import { DAY, HOUR, formatDateTime, now } from '../lib/time.js';
+import { DAY, HOUR, formatDateTime, localizeTimestamps, now } from '../lib/time.js';
 import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange, setParams } from '../lib/url.js';
 
 /** @typedef {import('../events/log.js').LogEvent} LogEvent */
@@ -44,7 +44,8 @@ function getStatus({ to, reason, service, alert, isCorrection }) {
 
 /** @param {LogEvent} event */
 function renderEvent(event) {
-  const { time, node, to, reason, service, isFleet } = event;
+  const { time, node, to, service, isFleet } = event;
+  const reason = localizeTimestamps(event.reason, true);
   const href = service ? getPageUrl('checks', { name: node }, null) : getPageUrl('node', { name: node }, Date.parse(time));
   return h('tr', {},
     h('td', { class: 'fit quiet' }, h('time', { datetime: time }, formatDateTime(time, true))),

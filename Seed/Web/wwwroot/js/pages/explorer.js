@@ -47,6 +47,14 @@ let isFitted = false;
 
 const getNodes = () => new URLSearchParams(location.search).getAll('node');
 
+/**
+ * Splits text at the spaces and commas outside quotes.
+ * @param {string} text
+ */
+function splitNodeTerms(text) {
+  return [...text.match(/(?:"[^"]*"?|[^\s,"])+/g) ?? []];
+}
+
 function getChoices() {
   const { from, to } = getRange();
   const [since, until] = [from, to].map(time => new Date(time).toISOString());
@@ -217,7 +225,7 @@ initShell('metrics', { title: 'Explorer', pinnable: true });
 find('#range').append(createRangePicker());
 const getContext = () => ({ metric: getParam('metric'), since: getChoices().since });
 addCompletion(metricInput, { field: 'metric', getContext, onCommit: () => choose('metric', [metricInput.value.trim()]) });
-addCompletion(nodesInput, { field: 'nodes', getContext, onCommit: () => choose('node', nodesInput.value.split(/[\s,]+/)) });
+addCompletion(nodesInput, { field: 'nodes', getContext, onCommit: () => choose('node', splitNodeTerms(nodesInput.value)) });
 addCompletion(combineInput, { field: 'combine', getContext, onCommit: () => choose('combine', [combineInput.value.trim()]) });
 addCompletion(queryInput, {
   field: 'query',

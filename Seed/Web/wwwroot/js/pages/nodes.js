@@ -13,6 +13,7 @@ import { createNodeMap } from '../nodes/map.js';
 import { initMarks } from '../nodes/marks.js';
 import { arrangeNodes } from '../nodes/order.js';
 import { initOutageBars } from '../nodes/outages.js';
+import { getShownProperties, initColumnsMenu } from '../nodes/properties.js';
 import { renderSummary } from '../nodes/summary.js';
 import { DEFAULT_SORT, createNodeTable } from '../nodes/table.js';
 import { showReceiverNotice } from '../receivers/notice.js';
@@ -90,7 +91,7 @@ function updateValues() {
 }
 
 function applyUrl() {
-  find('#table').hidden = isMapView();
+  find('#table').hidden = find('#columns').hidden = isMapView();
   find('#map').hidden = find('#map-metric').hidden = !isMapView();
   /** @type {HTMLInputElement} */ (find(`[name=view][value=${isMapView() ? 'map' : 'table'}]`)).checked = true;
   syncFacets();
@@ -108,7 +109,7 @@ function createRequest(isFirst) {
   if (getPinnedTime() !== null) {
     return `past ${getPinnedTime()}`;
   }
-  const needsExtra = needsExtraColumns(getParam('filter'));
+  const needsExtra = needsExtraColumns(getParam('filter')) || getShownProperties().length > 0;
   const canUseDelta = performance.now() - lastFrameAt < MAX_FRAME_GAP_MS && (hasExtraColumns || !needsExtra);
   hasExtraColumns = needsExtra;
   return `${needsExtra ? 'numbers' : 'fleet'} ${canUseDelta ? fleet.frame : 0}`;
@@ -151,7 +152,7 @@ function render(frame) {
   if (frame.label_map || frame.version) {
     renderFacets(fleet);
   }
-  if (frame.name || frame.state || frame.urgency || frame.alert || frame.label_map || frame.version) {
+  if (frame.name || frame.state || frame.urgency || frame.alert || frame.label_map || frame.version || frame.kernel) {
     arrangeAt = 0;
   }
   if (isFirstFrame || (lastFrameAt >= arrangeAt && !(isMapView() ? map : table).isInUse())) {
@@ -173,6 +174,7 @@ function render(frame) {
 initShell('nodes', { pinnable: true });
 bindParam('filter');
 bindParam('metric', 'cpu');
+initColumnsMenu();
 onUrlChange(applyUrl);
 applyUrl();
 subscribe(createRequest, render);

@@ -85,7 +85,7 @@ function render({ entries, unit, by, lowest, nodes, nodes_without: withoutData, 
   const compared = [...new Set(entries.map(entry => entry.node))].slice(0, MAX_COMPARED_NODES);
   find('#compare').hidden = compared.length < 2;
   find('#compare').setAttribute('href',
-    getPageUrl('explorer', { node: compared, range: getParam('range'), from: getParam('from'), to: getParam('to') }));
+    getPageUrl('explorer', { metric, node: compared, range: getParam('range'), from: getParam('from'), to: getParam('to') }));
 }
 
 /** @param {string} text The text to show instead of the table, or an empty string to show the table. */

@@ -1,0 +1,75 @@
+using ClusterMonitor.Seed.Alerting.Reports;
+using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.History;
+using ClusterMonitor.Seed.History.Query;
+using ClusterMonitor.Seed.Tests.Alerting.Alerts.Queries;
+
+namespace ClusterMonitor.Seed.Tests.Api;
+
+public sealed class FilesystemForecasterTests
+{
+    private const long MinuteMs = 60_000;
+    private const long StartMs = 1_800_000_000_000;
+    private const int Minutes = 360;
+
+    [Fact]
+    public void Steady_growth_may_have_started_before_the_window()
+    {
+        var forecast = Estimate(minute => 0.3 + (minute * 0.001))!;
+
+        Assert.InRange(ToMinute(forecast.FullMs), 695, 705);
+        Assert.Equal((0, true), (ToMinute(forecast.GrowingSinceMs), forecast.MayHaveStartedEarlier));
+    }
+
+    [Theory]
+    [InlineData(60, 0.001)]
+    [InlineData(300, 0.004)]
+    [InlineData(350, 0.02)]
+    [InlineData(200, 0.05)] // The file system has been full for two hours.
+    public void Finds_the_start_of_the_growth(int startMinute, double growthPerMinute)
+    {
+        var random = new Random(startMinute);
+        var forecast = Estimate(
+            minute => Math.Min(1, 0.4 + (random.NextDouble() * 0.0002) + (Math.Max(0, minute - startMinute) * growthPerMinute)))!;
+
+        Assert.InRange(ToMinute(forecast.GrowingSinceMs), startMinute - 1, startMinute + 1);
+        Assert.False(forecast.MayHaveStartedEarlier);
+    }
+
+    [Theory]
+    [InlineData(0.5, 0.5)]
+    [InlineData(0.2, 0.8)]
+    [InlineData(0.8, 0.2)]
+    public void A_single_step_has_no_forecast_date(double before, double after) =>
+        Assert.Equal(new FilesystemForecast { Mountpoint = "/" }, Estimate(minute => minute < 300 ? before : after));
+
+    [Fact]
+    public void The_forecast_is_unknown_without_enough_history() =>
+        Assert.Null(FilesystemForecaster.Estimate("/", [.. Enumerable.Range(0, 30).Select(i => (StartMs + (i * 1000L), i / 100.0))]));
+
+    [Fact]
+    public async Task Forecasts_and_reports_use_the_stored_samples()
+    {
+        const string Metric = "system.filesystem.utilization";
+        var schema = new MetricSchema([new MetricDescriptor(Metric, "1", MetricKind.Gauge, -4, [new("mountpoint", "/data")])]);
+        var samples = Enumerable.Range(0, 1200)
+            .Select(i => new LiveSampleEntry(1, schema, new Sample(StartMs + (i * 1000L), [2000 + (5 * Math.Max(0, i - 600))], [])))
+            .ToList();
+        var lastMs = samples[^1].TimeMs;
+
+        var forecast = Assert.Single(await ReadAsync(node => FilesystemForecaster.Read(node, ["/data"], lastMs)));
+        var usage = await ReadAsync(node => NodeUsage.FromHistory(node, StartMs, lastMs + 1, CancellationToken.None));
+
+        Assert.InRange(ToMinute(forecast.GrowingSinceMs), 9, 10);
+        Assert.InRange(ToMinute(forecast.FullMs), 35, 50);
+        Assert.Equal(0.4995, Assert.Single(usage.Disks).Used, tolerance: 1e-9);
+
+        async Task<T> ReadAsync<T>(Func<NodeHistoryReader, T> read)
+            where T : class => (await new SampleListHistory(_ => samples, lastMs).ReadManyAsync(["n"], 0, long.MaxValue, read))["n"];
+    }
+
+    private static long ToMinute(long timeMs) => (timeMs - StartMs) / MinuteMs;
+
+    private static FilesystemForecast? Estimate(Func<int, double> getValue) =>
+        FilesystemForecaster.Estimate("/", [.. Enumerable.Range(0, Minutes).Select(i => (StartMs + (i * MinuteMs), getValue(i)))]);
+}
