@@ -16,6 +16,12 @@ internal static class DescriptorCache
     /// <summary>Returns an equal instance that may be shared.</summary>
     public static MetricDescriptor Share(MetricDescriptor descriptor)
     {
+        // Program names keep changing, and would displace the descriptors that hosts have in common.
+        if (ProgramMetrics.IsProgramMetric(descriptor.Name))
+        {
+            return descriptor;
+        }
+
         ref var slot = ref Slots[(uint)descriptor.GetHashCode() % SlotCount];
         if (Volatile.Read(ref slot) is { } cached && cached.Equals(descriptor))
         {

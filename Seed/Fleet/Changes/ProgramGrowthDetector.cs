@@ -71,8 +71,8 @@ internal static class ProgramGrowthDetector
             {
                 var last = points[end] with { Bytes = series.Max[history.GetStep(points[end].TimeMs)] };
                 var program = series.Metric.Attribute(ProgramMetrics.Attribute) ?? "";
-                var text = $"program {program} memory: {Describe(points[start], last, atMs)}"
-                    + (start == 0 ? " (no earlier data)" : "");
+                var hasEarlierData = points[start].TimeMs - points[0].TimeMs > ArchiveIntervals.MinuteMs;
+                var text = $"program {program} memory: {Describe(points[start], last, atMs)}{(hasEarlierData ? "" : " (no earlier data)")}";
                 var workload = new BusyWorkload { Kind = "process", Name = program, Text = text, SinceMs = points[start].TimeMs };
                 return new Growth(workload, last.Bytes - points[start].Bytes);
             }
@@ -93,7 +93,8 @@ internal static class ProgramGrowthDetector
             : $"{growth} in {FormatMinutes(durationMs)}, until {FormatMinutes(atMs - last.TimeMs)} earlier";
     }
 
-    private static string FormatMinutes(long durationMs) => Durations.Format(ArchiveIntervals.Floor(durationMs, ArchiveIntervals.MinuteMs));
+    private static string FormatMinutes(long durationMs) =>
+        Durations.Format(ArchiveIntervals.Floor(durationMs + (ArchiveIntervals.MinuteMs / 2), ArchiveIntervals.MinuteMs));
 
     private sealed record Growth(BusyWorkload Workload, double Bytes);
 }
