@@ -55,7 +55,8 @@ def main() -> None:
     current, baseline = path_option("--seed", program("Seed")), path_option("--baseline", "")
     variants: dict[str, tuple[str, int, list[str]]] = {"idle": (current, 0, []), "live": (current, nodes, [])}
     if "--programs" in sys.argv:
-        variants = {PROGRAMS_VARIANT: (current, nodes, []), "live, baseline": (baseline or current, nodes, [])}
+        # The baseline starts first, so that remaining JIT compilation cannot lower the ratio.
+        variants = {"live, baseline": (baseline or current, nodes, []), PROGRAMS_VARIANT: (current, nodes, [])}
     elif baseline:
         variants |= {"live, baseline": (baseline, nodes, []), "idle, baseline": (baseline, 0, [])}
     else:
