@@ -80,7 +80,9 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             CheckPrecondition(kind, name, request.Precondition, current);
             var complete = kind.KeepsOmittedKeys ? AddOmittedKeys(body, current) : body;
             var prepared = PrepareBody(kind, name, complete, snapshot, caller);
-            EnsureCapacity(kind, snapshot, Apply(prepared, snapshot, "", 0));
+            var updated = Apply(prepared, snapshot, "", 0);
+            EnsureCapacity(kind, snapshot, updated);
+            prepared = prepared with { Warnings = [.. prepared.Warnings, .. kind.GetWarnings(name, updated)] };
             return IsUnchanged(prepared, snapshot) ? prepared with { Changes = [] } : prepared;
         });
     }
@@ -104,6 +106,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
 
         var result = Change(GetKind(entries[0].Kind), "", isDryRun, GetAuthor(user, caller), (_, snapshot) =>
         {
+            using var files = FileReadScope.Begin();
             List<ConfigChange> allChanges = [];
             outcomes.Clear();
             foreach (var group in entries.GroupBy(item => GetKind(item.Kind), item => item.Entry))
@@ -158,7 +161,7 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
 
                 return new BatchOutcome(isUnchanged ? "unchanged" : current.Value is null ? "created" : "updated")
                 {
-                    Warnings = prepared.Warnings,
+                    Warnings = [.. prepared.Warnings, .. kind.GetWarnings(entry.Name, Apply(prepared, snapshot, "", 0))],
                 };
             }
             catch (ConfigError e)
@@ -221,8 +224,11 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
     }
 
     /// <summary>Validates a request against a snapshot, without accessing the database.</summary>
-    public ConfigPlan Plan(ApplyConfig request, ConfigSnapshot snapshot, Caller caller) =>
-        new ConfigPlanner(GetKind, snapshot, caller).Plan(request);
+    public ConfigPlan Plan(ApplyConfig request, ConfigSnapshot snapshot, Caller caller)
+    {
+        using var files = FileReadScope.Begin();
+        return new ConfigPlanner(GetKind, snapshot, caller).Plan(request);
+    }
 
     /// <param name="user">The author set by the request pipeline, or an empty string if the request bypassed the pipeline.</param>
     private static string GetAuthor(string user, Caller caller) => user.Length > 0 ? user : caller.Name;

@@ -11,9 +11,6 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
 {
     public const int MaxWarnings = 100;
 
-    /// <summary>The kinds whose warnings are about other entries, and are therefore determined after the last step.</summary>
-    private static readonly string[] KindsWithLateWarnings = [RulesDocument.RulesKey, RulesDocument.ReceiversKey, RulesDocument.RoutesKey];
-
     private readonly List<ConfigChange> _changes = [];
     private readonly List<(Step Step, PreparedChange Prepared)> _completed = [];
     private readonly Dictionary<string, IReadOnlyDictionary<string, HoconObject>> _fileEntries = [];
@@ -220,10 +217,21 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
         return result;
     }
 
-    private ImmutableArray<string> GetWarnings(Step step, PreparedChange prepared) =>
-        step.Body is not null && KindsWithLateWarnings.Contains(step.Kind.Name)
-            ? Prepare(step.Kind, step.Name, ReadStored(step.Kind, step.Name, _snapshot), _snapshot, caller).Warnings
-            : prepared.Warnings;
+    private IEnumerable<string> GetWarnings(Step step, PreparedChange prepared)
+    {
+        if (step.Body is null)
+        {
+            return prepared.Warnings;
+        }
+
+        // A rule can refer to one that a later step has added.
+        if (step.Kind.Name == RulesDocument.RulesKey && !prepared.Warnings.IsEmpty)
+        {
+            prepared = Prepare(step.Kind, step.Name, ReadStored(step.Kind, step.Name, _snapshot), _snapshot, caller);
+        }
+
+        return prepared.Warnings.Concat(step.Kind.GetWarnings(step.Name, _snapshot));
+    }
 
     /// <param name="Body">The requested body, or null to delete the entry.</param>
     private sealed record Step(IConfigKind Kind, string Name, string? Body, ConfigPrecondition? Precondition);

@@ -54,10 +54,9 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
 
     public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
     {
-        var allRoutes = routes.GetRoutes(snapshot);
         if (body is null)
         {
-            var users = allRoutes.Where(route => RoutesKind.GetReceiverNames(route.Block).Contains(name)).Select(r => r.Name).ToList();
+            var users = FindRoutes(name, snapshot).Select(route => route.Name).ToList();
             return users.Count == 0 || files.ReadRulesDocument().Receivers.ContainsKey(name)
                 ? KindHelpers.CreateChange(Name, name, null)
                 : throw new ConfigError(
@@ -66,16 +65,22 @@ internal sealed partial class ReceiversKind(AlertingConfigService files, RoutesK
         }
 
         body = ApplyRestriction(name, body, snapshot, caller);
-        var receiver = StoredRuleReader.ReadReceiver(name, body, channels);
+        _ = StoredRuleReader.ReadReceiver(name, body, channels);
         _ = RuleSetReader.ReadZone(new ConfigBlock(body, $"{Name}.{name}"), TimeZoneInfo.Utc); // The zone is validated only on edits.
-        var activeRoutes = allRoutes.FindAll(route => route.Block.IsEnabled());
-        var isUsed = activeRoutes.Count == 0 || receiver.Report is not null || !body.IsEnabled()
-            || activeRoutes.SelectMany(route => RoutesKind.GetReceiverNames(route.Block)).Any(used => used == name || used == "{owner}");
-        var change = KindHelpers.CreateChange(Name, name, body, isUsed ? [] : ["no route uses this receiver yet"]);
-        var updated = snapshot.With(snapshot.CreateEntry(change.Changes[0], caller.Name, 0));
-        var pauseWarnings = routes.GetPauseWarnings(updated, route => RoutesKind.GetReceiverNames(route.Block).Contains(name));
-        return change with { Warnings = [.. change.Warnings, .. pauseWarnings] };
+        return KindHelpers.CreateChange(Name, name, body);
     }
+
+    public IEnumerable<string> GetWarnings(string name, ConfigSnapshot snapshot)
+    {
+        var body = snapshot.Find(Name, name)!.ParseBody();
+        var activeRoutes = routes.GetRoutes(snapshot).Where(route => route.Block.IsEnabled()).ToList();
+        var isUsed = activeRoutes.Count == 0 || StoredRuleReader.ReadReceiver(name, body, channels).Report is not null || !body.IsEnabled()
+            || activeRoutes.SelectMany(route => RoutesKind.GetReceiverNames(route.Block)).Any(used => used == name || used == "{owner}");
+        return isUsed ? routes.GetPauseWarnings(FindRoutes(name, snapshot), snapshot) : ["no route uses this receiver yet"];
+    }
+
+    private IEnumerable<(string Name, HoconObject Block)> FindRoutes(string name, ConfigSnapshot snapshot) =>
+        routes.GetRoutes(snapshot).Where(route => RoutesKind.GetReceiverNames(route.Block).Contains(name));
 
     /// <summary>
     /// Marks the receiver as restricted unless an admin configured its destination. See <see cref="ReceiverSet.RestrictedKey"/>.

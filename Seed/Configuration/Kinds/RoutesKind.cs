@@ -24,6 +24,8 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
     private readonly ParsedEntryCache<StoredReceiver> _receivers =
         new(RulesDocument.ReceiversKey, (name, body) => StoredRuleReader.ReadReceiver(name, body, channels));
 
+    private OrderedRoutes? _ordered;
+
     public string Name => RulesDocument.RoutesKey;
 
     public Permission ReadPermission => Permission.Read;
@@ -31,7 +33,7 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
     public Permission WritePermission => Permission.Configure;
 
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) =>
-        GetFileRoutes().ToDictionary(route => route.Name, route => route.Block);
+        GetFileRoutes(files.ReadRulesDocument()).ToDictionary(route => route.Name, route => route.Block);
 
     public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
 
@@ -49,7 +51,8 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
                 body.Origin, "route name", $"{NodeName.ExpectedFormat}; {Route.FileRoutePrefix}NUMBER is reserved for the rules file");
         }
 
-        var addsCatchAll = new ConfigBlock(body, $"{Name}.{name}").GetBoolean(AddCatchAllKey, defaultValue: GetRoutes(snapshot).Count == 0);
+        var isFirst = !body.TryGet(AddCatchAllKey, out _) && GetRoutes(snapshot).Count == 0;
+        var addsCatchAll = new ConfigBlock(body, $"{Name}.{name}").GetBoolean(AddCatchAllKey, defaultValue: isFirst);
 
         // A caller that did not ask for the route may be about to add its own under the usual name.
         var catchAllName = body.TryGet(AddCatchAllKey, out _) ? "other-alerts" : "default-route";
@@ -64,17 +67,13 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         }
 
         var change = KindHelpers.CreateChange(Name, name, body);
-        var unknownRules = RuleLinter
-            .LintRuleNames(new HoconObject([new(Name, route.Block)], body.Origin), RulesKind.GetRuleNames(document, snapshot))
-            .Select(warning => $"match.rule: {warning.Detail}");
         var updated = snapshot.With(snapshot.CreateEntry(change.Changes[0], caller.Name, 0));
         List<string> additions = [];
-        if (addsCatchAll && !GetRoutes(updated).Exists(r => r.Block.IsEnabled() && MatchesAllAlerts(r.Block)))
+        if (addsCatchAll && !Load(updated).HasCatchAll)
         {
             var catchAll = CreateCatchAll(catchAllName, updated).Changes[0];
             additions.Add($"added the route {catchAll.Name}, so that every receiver still gets all other alerts");
             change = change with { Changes = [.. change.Changes, catchAll] };
-            updated = updated.With(updated.CreateEntry(catchAll, caller.Name, 0));
         }
 
         string[] escalation = parsed.IgnoresEscalation
@@ -86,14 +85,18 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         string[] ended = parsed.Schedule?.EndsMs <= channels.Clock.GetUtcNow().ToUnixTimeMilliseconds()
             ? ["this route has already ended; change match.ends, or delete the route"]
             : [];
-        return change with
-        {
-            Warnings =
-            [
-                .. additions, .. unknownRules, .. escalation, .. zone, .. ended, .. GetCoverageWarnings(name, updated),
-                .. GetPauseWarnings(updated, r => r.Name == name),
-            ],
-        };
+        return change with { Warnings = [.. additions, .. escalation, .. zone, .. ended] };
+    }
+
+    public IEnumerable<string> GetWarnings(string name, ConfigSnapshot snapshot)
+    {
+        var routes = Load(snapshot);
+        var block = routes.All[routes.Positions[name]].Block;
+        return RuleLinter
+            .LintRuleNames(new HoconObject([new(Name, block)], block.Origin), RulesKind.GetRuleNames(routes.Document, snapshot))
+            .Select(warning => $"match.rule: {warning.Detail}")
+            .Concat(GetCoverageWarnings(name, routes))
+            .Concat(GetPauseWarnings([(name, block)], snapshot));
     }
 
     public IReadOnlyDictionary<string, string> GetProblems(ConfigSnapshot snapshot)
@@ -127,14 +130,7 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         : body.WithValue([AddCatchAllKey], new HoconScalar("false", quoted: false, body.Origin));
 
     /// <summary>Returns all routes in evaluation order.</summary>
-    public List<(string Name, HoconObject Block)> GetRoutes(ConfigSnapshot snapshot)
-    {
-        lock (_lock)
-        {
-            var stored = _stored.GetAll(snapshot, ImmutableDictionary<string, HoconObject>.Empty, warnings: []);
-            return [.. GetFileRoutes(), .. stored.OrderBy(route => route.Value.Order).Select(route => (route.Name, route.Value.Block))];
-        }
-    }
+    public IReadOnlyList<(string Name, HoconObject Block)> GetRoutes(ConfigSnapshot snapshot) => Load(snapshot).All;
 
     /// <summary>Returns the receivers that a route notifies, including those of its escalation steps.</summary>
     public static IEnumerable<string> GetReceiverNames(HoconObject route) => route.GetDescendants()
@@ -142,12 +138,12 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         .Select(field => (field.Value as HoconScalar)?.Text)
         .OfType<string>();
 
-    /// <summary>Returns a warning for each enabled route that matches the predicate and whose initial receivers are all paused.</summary>
-    public IEnumerable<string> GetPauseWarnings(ConfigSnapshot snapshot, Func<(string Name, HoconObject Block), bool> predicate)
+    /// <summary>Returns a warning for each enabled route whose initial receivers are all paused.</summary>
+    public IEnumerable<string> GetPauseWarnings(IEnumerable<(string Name, HoconObject Block)> routes, ConfigSnapshot snapshot)
     {
         var inFile = files.ReadRulesDocument().Receivers;
-        return GetRoutes(snapshot)
-            .Where(route => predicate(route) && route.Block.IsEnabled()
+        return routes
+            .Where(route => route.Block.IsEnabled()
                 && new ConfigBlock(route.Block, route.Name).GetStrings(RulesDocument.ReceiversKey) is { IsEmpty: false } names
                 && names.All(IsPaused))
             .Select(route => $"all receivers of route {route.Name} are paused and will not be notified");
@@ -160,6 +156,27 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
 
     private static bool Continues(HoconObject route) =>
         route.Find(["continue"]) is HoconScalar flag && HoconUnits.TryBoolean(flag.Text, out var isSet) && isSet;
+
+    private static IEnumerable<(string Name, HoconObject Block)> GetFileRoutes(RulesDocument document) =>
+        document.Routes.Select((route, index) => (Route.GetFileRouteName(index), route));
+
+    private static IEnumerable<string> GetCoverageWarnings(string name, OrderedRoutes routes)
+    {
+        var position = routes.Positions[name];
+        if (!routes.HasEnabledRoute)
+        {
+            yield return "all routes are paused, so every receiver gets every alert";
+        }
+        else if (routes.FinalPosition >= 0 && routes.FinalPosition < position && routes.All[position].Block.IsEnabled())
+        {
+            yield return $"{UnreachablePrefix} because the earlier route {routes.All[routes.FinalPosition].Name} matches all alerts; "
+                + "change the order, or set `continue = true` on that route";
+        }
+        else if (!routes.HasCatchAll)
+        {
+            yield return "alerts that match no route are not sent; add a catch-all route (without \"match\") at the end";
+        }
+    }
 
     /// <summary>Creates a catch-all route to all receivers, because adding the first route disables the implicit route.</summary>
     private PreparedChange CreateCatchAll(string preferredName, ConfigSnapshot snapshot)
@@ -190,25 +207,36 @@ internal sealed class RoutesKind(AlertingConfigService files, ChannelDependencie
         }
     }
 
-    private IEnumerable<(string Name, HoconObject Block)> GetFileRoutes() =>
-        files.ReadRulesDocument().Routes.Select((route, index) => (Route.GetFileRouteName(index), route));
-
-    private IEnumerable<string> GetCoverageWarnings(string name, ConfigSnapshot snapshot)
+    private OrderedRoutes Load(ConfigSnapshot snapshot)
     {
-        var routes = GetRoutes(snapshot).FindAll(route => route.Block.IsEnabled());
-        var preceding = routes.Take(routes.FindIndex(route => route.Name == name));
-        if (routes.Count == 0)
+        var document = files.ReadRulesDocument();
+        var entries = snapshot.GetAll(Name);
+        lock (_lock)
         {
-            yield return "all routes are paused, so every receiver gets every alert";
+            if (!ReferenceEquals(_ordered?.Document, document) || !ReferenceEquals(_ordered.Entries, entries))
+            {
+                var stored = _stored.GetAll(snapshot, ImmutableDictionary<string, HoconObject>.Empty, warnings: [])
+                    .OrderBy(route => route.Value.Order)
+                    .Select(route => (route.Name, route.Value.Block));
+                _ordered = new OrderedRoutes(document, entries, [.. GetFileRoutes(document), .. stored]);
+            }
+
+            return _ordered;
         }
-        else if (preceding.FirstOrDefault(route => MatchesAllAlerts(route.Block) && !Continues(route.Block)) is { Name: { } earlier })
-        {
-            yield return $"{UnreachablePrefix} because the earlier route {earlier} matches all alerts; "
-                + "change the order, or set `continue = true` on that route";
-        }
-        else if (!routes.Exists(route => MatchesAllAlerts(route.Block)))
-        {
-            yield return "alerts that match no route are not sent; add a catch-all route (without \"match\") at the end";
-        }
+    }
+
+    private sealed record OrderedRoutes(
+        RulesDocument Document, ImmutableSortedDictionary<string, ConfigEntry> Entries, List<(string Name, HoconObject Block)> All)
+    {
+        public Dictionary<string, int> Positions { get; } =
+            All.Index().DistinctBy(route => route.Item.Name).ToDictionary(route => route.Item.Name, route => route.Index);
+
+        public bool HasEnabledRoute { get; } = All.Exists(route => route.Block.IsEnabled());
+
+        public bool HasCatchAll { get; } = All.Exists(route => route.Block.IsEnabled() && MatchesAllAlerts(route.Block));
+
+        /// <summary>Gets the position of the first route that no alert passes, or -1.</summary>
+        public int FinalPosition { get; } =
+            All.FindIndex(route => route.Block.IsEnabled() && MatchesAllAlerts(route.Block) && !Continues(route.Block));
     }
 }

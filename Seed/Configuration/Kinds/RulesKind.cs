@@ -41,7 +41,7 @@ internal sealed class RulesKind(AlertingConfigService files) : IConfigKind
             throw new ConfigBlock(body, HoconPath.Render([Name, name])).CreateError("metric", error);
         }
 
-        var warnings = StoredRuleReader.ReadRule(name, body).Warnings;
+        var (rule, warnings) = StoredRuleReader.ReadRule(name, body);
         if (warnings.FirstOrDefault(warning => warning.IsError) is { } misleading)
         {
             throw new HoconException(misleading.Origin, misleading.Text)
@@ -50,7 +50,7 @@ internal sealed class RulesKind(AlertingConfigService files) : IConfigKind
             };
         }
 
-        if (StoredRuleReader.ReadRule(name, body.WithoutEnabledKey()).Rule is { Remediation: not null })
+        if ((rule ?? StoredRuleReader.ReadRule(name, body.WithoutEnabledKey()).Rule) is { Remediation: not null })
         {
             KindHelpers.RequireRunActions(caller, "remediate");
         }

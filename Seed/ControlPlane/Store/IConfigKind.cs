@@ -34,6 +34,9 @@ internal interface IConfigKind
     /// <exception cref="ConfigError">The change is rejected for another reason, such as a conflict with another entry.</exception>
     PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
 
+    /// <summary>Returns the warnings about a saved entry that depend on other entries. A batch asks after its last change.</summary>
+    IEnumerable<string> GetWarnings(string name, ConfigSnapshot snapshot) => [];
+
     /// <summary>Prepares the deletion of what is stored under a name that has no entry. Returns null if there is nothing.</summary>
     PreparedChange? PrepareUnlistedDeletion(string name, ConfigSnapshot snapshot) => null;
 

@@ -76,13 +76,13 @@ internal sealed class WatchedFile<T>(IConfigFileReader<T> reader, IConfigSource 
     public FileState<T> Settled => _settled;
 
     /// <summary>Returns the version on disk, bypassing the debounce so that callers can read their own writes.</summary>
-    public FileState<T> ReadLatest()
+    public FileState<T> ReadLatest() => FileReadScope.Read(this, () =>
     {
         lock (_lock)
         {
             return ReadIfChanged(GetStamps());
         }
-    }
+    });
 
     /// <summary>
     /// Updates <see cref="Settled"/>. Editors may truncate a file before writing it, so a change applies only after two consecutive polls

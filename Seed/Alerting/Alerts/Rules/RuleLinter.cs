@@ -34,7 +34,7 @@ internal static class RuleLinter
     public static IEnumerable<RuleWarning> LintRuleNames(HoconObject file, IEnumerable<string> otherNames)
     {
         var rules = (file.Find(["rules"]) as HoconObject)?.Fields ?? [];
-        List<string> names = [Rule.ReceiverFailureRuleName, .. rules.Select(r => r.Key), .. otherNames];
+        var names = rules.Select(r => r.Key).Prepend(Rule.ReceiverFailureRuleName).Concat(otherNames);
         var routes = GetItems(file.Find(["routes"]))
             .Select((route, i) => (Path: $"routes[{i}].match.rule", Value: (route as HoconObject)?.Find(["match", "rule"])));
         var inhibitions = rules.SelectMany(rule => GetItems((rule.Value as HoconObject)?.Find(["inhibits"]))
@@ -42,7 +42,7 @@ internal static class RuleLinter
         return
             from reference in routes.Concat(inhibitions)
             from pattern in GetItems(reference.Value).OfType<HoconScalar>()
-            where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Exists(name => NamePattern.Matches(pattern.Text, name))
+            where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Any(name => NamePattern.Matches(pattern.Text, name))
             select RuleWarning.ForKey(
                 pattern, reference.Path, $"no rule matches \"{pattern.Text}\"{SpellingSuggester.FormatHint(pattern.Text, names)}");
 
