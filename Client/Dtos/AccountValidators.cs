@@ -7,7 +7,7 @@ internal static class AccountValidators
 
     public static IReadOnlyList<string> Roles { get; } = ["viewer", "operator", "admin"];
 
-    public static IReadOnlyList<string> TokenPurposes { get; } = ["metrics", "jobs", "operations", "config"];
+    public static IReadOnlyList<string> TokenPurposes { get; } = ["metrics", "jobs", "events", "operations", "config"];
 
     /// <summary>Validates a user or token name. Returns an error message, or null if the name is valid.</summary>
     public static string? ValidateName(string name) =>

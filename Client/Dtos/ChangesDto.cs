@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Dtos;
@@ -20,10 +19,26 @@ internal readonly struct ChangesDto(NodeChanges changes)
 internal readonly struct ChangeEventDto(ChangeEvent change)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(change.TimeMs);
-    public string Kind => JsonNamingPolicy.KebabCaseLower.ConvertName(change.Kind.ToString());
+    public string Kind => ChangesFormatter.FormatKind(change.Kind);
     public string? Subject => Json.NullIfEmpty(change.Subject);
     public string Text => change.Text;
 }
+
+internal readonly struct NodeEventDto(NodeEvent item)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(item.Event.TimeMs);
+    public string Kind => ChangesFormatter.FormatKind(item.Event.Kind);
+    public string? Subject => Json.NullIfEmpty(item.Event.Subject);
+    public string Text => item.Event.Text;
+
+    /// <summary>Gets the names of the first 20 nodes, or none for a mark that applies to all nodes.</summary>
+    public IEnumerable<string> Nodes => item.Nodes;
+    public int NodeCount => item.NodeCount;
+}
+
+/// <summary>A request to add a mark.</summary>
+/// <param name="Node">Names, patterns or labels, separated by commas, or null for all nodes.</param>
+internal sealed record MarkRequest(string? Text, string? Node);
 
 internal readonly struct BusyWorkloadDto(BusyWorkload workload)
 {
@@ -43,6 +58,7 @@ internal readonly struct MetricChangeDto(MetricChange change)
     public double? UsualLow => Json.FiniteOrNull(change.UsualLow);
     public double? UsualHigh => Json.FiniteOrNull(change.UsualHigh);
     public double? Score => Json.FiniteOrNull(change.Score);
+    public DateTimeOffset? Since => Json.ToTimestamp(change.SinceMs);
     public DateTimeOffset? ChartFrom => Json.ToTimestamp(change.ChartFromMs);
     public long ChartStepSeconds => change.ChartStepMs / 1000;
     public IEnumerable<double?> Chart => change.Chart.Select(Json.FiniteOrNull);

@@ -63,6 +63,9 @@ internal readonly struct EventDto(EventLine line)
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public CorrectionDto? Correction => line.Correction is { } correction ? new CorrectionDto(correction, line.Name, line.IsCheck) : null;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NodeEventDto? Event => line.NodeEvent is { } item ? new NodeEventDto(item) : null;
 }
 
 /// <summary>A correction that overrides the recorded state for a period.</summary>

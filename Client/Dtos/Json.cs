@@ -130,6 +130,8 @@ internal static class Json
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(IEnumerable<MaintenanceDto>))]
 [JsonSerializable(typeof(JobRequest))]
+[JsonSerializable(typeof(MarkRequest))]
+[JsonSerializable(typeof(IEnumerable<NodeEventDto>))]
 [JsonSerializable(typeof(JoinTokenListDto))]
 [JsonSerializable(typeof(JoinTokenRequest))]
 [JsonSerializable(typeof(JoinTokenDto))]

@@ -41,7 +41,13 @@ internal sealed record EventLine(
     /// <summary>Gets whether the event is an acknowledgment, mute, rename or removal. If true, <see cref="Name"/> is the user.</summary>
     public bool IsCommand { get; init; }
 
-    public bool IsStateChange => !IsRejected && !IsCommand && Action is null && Alert is null && Correction is null;
+    /// <summary>Gets the event that an agent recorded or the mark that a user added, or null for other events.</summary>
+    public NodeEvent? NodeEvent { get; init; }
+
+    public bool IsStateChange => !IsRejected && !IsCommand && Action is null && Alert is null && Correction is null && NodeEvent is null;
+
+    /// <summary>Gets the reason for display. The text of a node event or mark is never changed.</summary>
+    public string ReasonLabel => NodeEvent is null ? ReasonFormatter.ShortenAddresses(Reason) : Reason;
 
     /// <summary>Gets the previous state for display, or an empty string if there is none.</summary>
     public string FromLabel => From == AvailabilityState.AvailabilityUnspecified ? "" : StateNames.Format(From, IsCheck);
@@ -60,6 +66,7 @@ internal sealed record EventLine(
         { IsRejected: true } => "refused",
         { Correction: not null } => "corrected",
         { IsCommand: true } => "operator",
+        { NodeEvent.Event.Kind: var kind } => ChangesFormatter.FormatKind(kind),
         _ => "action",
     };
 

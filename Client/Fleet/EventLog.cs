@@ -2,7 +2,7 @@ using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Fleet;
 
-/// <summary>Holds state transitions, corrections, alerts, rejected registrations and node actions, newest first.</summary>
+/// <summary>Holds state transitions, corrections, alerts, rejected registrations, node actions and node events, newest first.</summary>
 /// <param name="deduplicate">
 /// Whether to deduplicate the state changes of SNMP devices. The seed records each for both the device's check and its node.
 /// </param>
@@ -19,13 +19,21 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     private readonly Dictionary<ulong, ActionRecord> _actions = [];
     private readonly Dictionary<string, string> _causesByAlertId = [];
     private readonly Dictionary<string, long> _removedAtMsByNodeId = [];
+    private List<EventLine> _nodeEventLines = [];
     private List<EventLine>? _summary;
+    private List<EventLine>? _all;
     private long _latestAlertMs;
 
+    /// <summary>Gets the lines without the node events, which have their own limits so that they cannot displace outages.</summary>
     public List<EventLine> Lines { get; } = [];
 
+    public List<EventLine> All => _all ??= WithNodeEvents(Lines);
+
     /// <summary>Gets the lines without the intermediate ones. See <see cref="EventSummarizer"/>.</summary>
-    public List<EventLine> Summary => _summary ??= EventSummarizer.Summarize(Lines.Select(RestoreOutage), _causesByAlertId);
+    public List<EventLine> Summary =>
+        _summary ??= WithNodeEvents(EventSummarizer.Summarize(Lines.Select(RestoreOutage), _causesByAlertId));
+
+    public bool HasOmittedNodeEvents { get; private set; }
 
     /// <summary>
     /// Gets the Unix time in milliseconds of the latest state transition, or 0 if there is none. The next event query starts at this time.
@@ -61,7 +69,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         }
 
         Lines.Clear();
-        _summary = null;
+        _summary = _all = null;
         _alertKeys.Clear();
         _changeKeys.Clear();
         _eventKeys.Clear();
@@ -121,6 +129,25 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         }
 
         return Add(newLines);
+    }
+
+    /// <summary>Replaces the node events. They are always read in full, because an agent can deliver them long after their time.</summary>
+    /// <returns>The entries that are new, oldest first.</returns>
+    public IReadOnlyList<EventLine> SetNodeEvents(NodeEventList response)
+    {
+        var known = _nodeEventLines.Select(GetKey).ToHashSet();
+        _nodeEventLines = [.. response.Events.Select(ToLine)];
+        _summary = _all = null;
+        HasOmittedNodeEvents = response.IsTruncated;
+        return [.. _nodeEventLines.Where(line => !known.Contains(GetKey(line))).Reverse()];
+
+        static (long, string, string) GetKey(EventLine line) => (line.TimeMs, line.NodeId, line.Reason);
+
+        static EventLine ToLine(NodeEvent item) =>
+            new(item.Event.TimeMs, item.NodeId, ChangesFormatter.FormatNodes(item), 0, 0, item.Event.Text, IsRejected: false)
+            {
+                NodeEvent = item,
+            };
     }
 
     /// <summary>Creates a query for actions that are new or were still running at the last update.</summary>
@@ -229,6 +256,9 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         }
     }
 
+    private List<EventLine> WithNodeEvents(List<EventLine> lines) =>
+        [.. lines.Concat(_nodeEventLines).OrderByDescending(line => line.TimeMs)];
+
     private bool PrecedesRemoval(EventLine line) =>
         !line.IsCheck && _removedAtMsByNodeId.TryGetValue(line.NodeId, out var removedAtMs) && line.TimeMs <= removedAtMs;
 
@@ -266,7 +296,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     private List<EventLine> Add(List<EventLine> newLines)
     {
-        _summary = null;
+        _summary = _all = null;
 
         // Several transitions of a node can share a timestamp, so each sort must be stable.
         List<EventLine> sorted = [.. newLines.OrderBy(l => l.TimeMs)];

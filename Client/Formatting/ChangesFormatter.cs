@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace ClusterMonitor.Client.Formatting;
 
 internal enum ChangesLineStyle
@@ -20,6 +22,15 @@ internal static class ChangesFormatter
         ? $"same change on {Quantity.FormatCount(nodes.Changed, "other node")} ({nodes.Compared:N0} of {nodes.Total:N0} compared)"
         : $"same change on {nodes.Changed} of {Quantity.FormatCount(nodes.Total, "other node")}";
 
+    public static string FormatKind(ChangeEventKind kind) => JsonNamingPolicy.KebabCaseLower.ConvertName(kind.ToString());
+
+    public static string FormatNodes(NodeEvent item) => item.Nodes switch
+    {
+        [] => "all nodes",
+        [var name] => name,
+        _ => Quantity.FormatCount(item.NodeCount, "node"),
+    };
+
     public static bool IsPackage(ChangeEvent change) => change.Kind == ChangeEventKind.Package;
 
     /// <param name="glyphs">The chart characters, from lowest to highest.</param>
@@ -28,7 +39,7 @@ internal static class ChangesFormatter
     {
         List<ChangesLine> lines =
         [
-            .. changes.Summary.Select(text => new ChangesLine("", text)),
+            .. changes.Summary.Select(text => new ChangesLine("", AddStartTime(text))),
             .. changes.Notes.Select(text => new ChangesLine("", text, ChangesLineStyle.Note)),
         ];
         var events = collapsePackages ? CollapsePackages(changes.Events) : changes.Events;
@@ -36,8 +47,14 @@ internal static class ChangesFormatter
         AddSection("Events", [.. events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
         AddSection("Processes and containers", [.. changes.Workloads.Select(FormatWorkload)]);
         AddSection(
-            $"Metrics, compared with the previous {Durations.Format(changes.BaselineMs)}", [.. changes.Metrics.SelectMany(FormatMetric)]);
+            changes.BaselineMs == 0 ? "Metrics" : $"Metrics, compared with the previous {Durations.Format(changes.BaselineMs)}",
+            [.. changes.Metrics.SelectMany(FormatMetric)]);
         return lines;
+
+        // The seed does not know the time zone of the client.
+        string AddStartTime(string text) => changes.Metrics.FirstOrDefault(metric => metric.Text == text) is { SinceMs: > 0 } change
+            ? $"{text}, since {FormatTime(change.SinceMs, clock)}"
+            : text;
 
         void AddSection(string heading, ChangesLine[] items)
         {
@@ -52,7 +69,7 @@ internal static class ChangesFormatter
 
         IEnumerable<ChangesLine> FormatMetric(MetricChange metric)
         {
-            yield return new ChangesLine($"{FormatChart(metric, glyphs, chartWidth)}  ", metric.Text);
+            yield return new ChangesLine($"{FormatChart(metric, glyphs, chartWidth)}  ", AddStartTime(metric.Text));
             if (metric.OtherNodes is { } nodes)
             {
                 yield return new ChangesLine(new string(' ', chartWidth + 2), FormatComparison(nodes), ChangesLineStyle.Note);

@@ -15,7 +15,7 @@ internal static class EventTableWriter
             l.Name,
             l is { IsStateChange: true, FromLabel: "", NodeId.Length: > 0 } ? "none" : l.FromLabel,
             l.ToLabel,
-            ReasonFormatter.ShortenAddresses(l.Reason),
+            l.ReasonLabel,
         }).ToList();
         output.WriteTable(
             [Value("TIME"), Value("NODE"), Value("FROM", 2), Status("TO"), Text("REASON")], rows, "no events in this time range");
@@ -28,8 +28,7 @@ internal static class EventTableWriter
         foreach (var line in lines)
         {
             output.WriteLine(
-                $"{clock.FormatLongTime(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToLabel,-12}  "
-                    + ReasonFormatter.ShortenAddresses(line.Reason));
+                $"{clock.FormatLongTime(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToLabel,-12}  {line.ReasonLabel}");
         }
     }
 }

@@ -33,7 +33,7 @@ internal static class CommandCatalog
         new(Monitoring, "query", "Evaluate a PromQL expression"),
         new(Monitoring, "board", "List and show saved pages of charts"),
         new(Monitoring, "wall", "Manage links that show a board on a wall screen"),
-        new(Monitoring, "event", "List state changes, alerts and node actions"),
+        new(Monitoring, "event", "List events and mark deployments"),
         new(Monitoring, "log", "Search node logs"),
         new(Monitoring, "application", "Show applications and manage scrape targets"),
         new(Monitoring, "process", "List the processes of a node"),

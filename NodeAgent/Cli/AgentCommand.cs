@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.NodeAgent.Actions;
+using ClusterMonitor.NodeAgent.Changes;
 using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Applications;
@@ -255,17 +256,22 @@ internal static class AgentCommand
         var source = new CollectorSet(
             CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
 
+        var runFile = new RunFile(directory, log);
+        var runs = new RunRecorder(
+            runFile.Load(),
+            profile.Machine,
+            profile.StartedMs,
+            runFile.Save,
+            sinceMs => KernelCrashDetector.HasCrashedSince(GetHostRoot(options.Settings), sinceMs));
+        var eventFile = new HostEventFile(Path.Combine(directory, HostEventFile.FileName), log);
+        var events = new HostEventRecorder(machine, jobs, eventFile, runs.Interruptions is [.., var last] ? last : null, timeProvider);
+
         // Utilization is computed from deltas, so the first sample needs a baseline.
         source.Collect();
-        var runFile = new RunFile(directory, log);
         return new AgentState(profile, source, outbox)
         {
-            Runs = new RunRecorder(
-                runFile.Load(),
-                profile.Machine,
-                profile.StartedMs,
-                runFile.Save,
-                sinceMs => KernelCrashDetector.HasCrashedSince(GetHostRoot(options.Settings), sinceMs)),
+            Runs = runs,
+            Events = events,
             LastSampleTimeMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
             LastSampleTimestamp = timeProvider.GetTimestamp(),
             SeedAddressSource = options.SeedAddressSource,

@@ -8,8 +8,13 @@ internal interface IMachine
     /// <summary>Gets the directory of the system's log files, or null if the platform has none.</summary>
     string? LogDirectory => null;
 
-    /// <summary>Gets the services that have stopped since the agent started, oldest first. Any thread can read this property.</summary>
-    IReadOnlyList<UnitStop> UnitStops => [];
+    /// <summary>Gets the starts and stops of units, timer jobs and containers, or null if they are not tracked.</summary>
+    WorkloadTracker? Workloads => null;
+
+    /// <summary>Updates <see cref="Workloads"/> from the sources that must be polled. Called every few seconds, never concurrently.</summary>
+    void PollWorkloads()
+    {
+    }
 
     MachineInfo GetMachineInfo();
 

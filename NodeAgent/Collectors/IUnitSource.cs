@@ -4,9 +4,6 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <param name="ActiveState">The systemd ActiveState, such as active, inactive, failed or activating.</param>
 internal record ServiceUnit(string Name, string ActiveState);
 
-/// <param name="TimeMs">The Unix time at which the unit was last seen running.</param>
-internal readonly record struct UnitStop(string Name, long TimeMs);
-
 /// <summary>Provides the systemd units or Windows services of the host.</summary>
 internal interface IUnitSource : IDisposable
 {

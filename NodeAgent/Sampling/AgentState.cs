@@ -1,5 +1,6 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.NodeAgent.Actions;
+using ClusterMonitor.NodeAgent.Changes;
 using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Applications;
@@ -60,6 +61,9 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
 
     /// <summary>The record of this and earlier processes, or null if the agent has no data directory.</summary>
     public RunRecorder? Runs { get; init; }
+
+    /// <summary>The recorder of host events, or null if the agent has no data directory.</summary>
+    public HostEventRecorder? Events { get; init; }
 
     public SeedRosterStore Seeds { get; init; } = new(SeedRoster.Empty);
 
@@ -168,7 +172,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             OldestUnackedSequence = Outbox.Counters.OldestSequence,
             Address = address,
             ListsWorkloads = Machine is not null,
-            ListsHostEvents = Machine is not null,
+            RecordsEvents = Events is not null,
             ListsApplications = Applications is not null,
             TakesActions = ActionRunner is not null,
             SupportsScrapeTargets = ScrapeTargets is not null,
@@ -196,6 +200,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             Flags = (uint)collected.Sample.Flags,
             SentMs = nowMs,
             Counters = GetCounters(),
+            EventSequence = Events?.LastSequence ?? 0,
         };
         live.CollectorErrors.Add(Source.Failures);
         for (var i = 0; i < live.CollectorErrors.Count; i++)
@@ -251,5 +256,6 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
         Source.Dispose();
         CheckRunner?.Dispose();
         JobReportListener?.Dispose();
+        Events?.Dispose();
     }
 }

@@ -39,6 +39,7 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
             }
 
             state.Runs?.RecordSample(step.SampleTimeMs, isDelivered: state.Outbox.IsDeliveringToAllSeeds);
+            state.Events?.Tick();
         }
     }
 

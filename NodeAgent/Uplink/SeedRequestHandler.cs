@@ -1,4 +1,3 @@
-using ClusterMonitor.NodeAgent.Changes;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Sampling;
 
@@ -23,9 +22,10 @@ internal sealed class SeedRequestHandler(AgentState state, IUntypedActorContext 
 
     public void ReadHostEvents(HostEventsRequest request)
     {
-        if (state.Machine is { } machine)
+        if (state.Events?.ReadAfter(request.AfterSequence) is { } events)
         {
-            new HostEventReader(request, time).Reply(machine, state.Jobs, state.Profile.NodeId, context.Sender, context.Self);
+            context.Sender.Tell(
+                new HostEventsResponse { NodeId = state.Profile.NodeId, RequestId = request.RequestId, Result = events }, context.Self);
         }
     }
 

@@ -111,7 +111,7 @@ internal static class CommandDescriptions
         DiskUsageQuery => new("disk.read", ""),
         PromQLRequest or PromQLNextPart => new("history.read", ""),
         HistoryQuery or HistoryOpen or HistoryNext or HistoryStop or TopQuery or ReplayQuery => new("history.read", ""),
-        EventsQuery => new("event.list", ""),
+        EventsQuery or NodeEventsQuery => new("event.list", ""),
         WorkloadsQuery => new("workload.list", ""),
         AlertsPull or AlertsQuery or MutesQuery => new("alert.list", ""),
         MaintenanceQuery => new("maintenance.list", ""),

@@ -28,6 +28,7 @@ internal static class RequestCatalog
         Query<BoardQuery>(Read, RequestTarget.Local, NodeScopeRules.ApplyAsync),
         Query<ReplayQuery>(Read, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<EventsQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
+        Query<NodeEventsQuery>(Read, RequestTarget.Local, NodeScopeRules.ApplyAsync),
         Query<ListRetiredNodes>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ChangesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ProcessesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
@@ -53,6 +54,8 @@ internal static class RequestCatalog
         // Job reports are not audited because they are monitoring data, like samples.
         Query<ReportJob>(ReportJobs, RequestTarget.Workloads, NodeScopeRules.ApplyAsync),
 
+        Command<AddMark>(
+            AddEvents, RequestTarget.Local, r => new("event.add", string.Join(", ", r.Nodes), r.Text), NodeScopeRules.ApplyAsync),
         Command<AckAlert>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe, AlertScopeRules.ApplyAsync),
         Command<SetMute>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe, AlertScopeRules.ApplyAsync),
         Command<EndMute>(Operate, RequestTarget.Alerts, r => new("silence.expire", r.Id), AlertScopeRules.ApplyAsync),

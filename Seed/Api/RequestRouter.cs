@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Clustering;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Actions;
 using ClusterMonitor.Seed.Fleet.Changes;
+using ClusterMonitor.Seed.Fleet.Events;
 using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.Fleet.Retirement;
 using ClusterMonitor.Seed.History.Query;
@@ -30,6 +31,9 @@ internal sealed record RequestRouterDependencies(
 
     /// <summary>The retired nodes. If set, <see cref="Membership"/> must also resolve their names.</summary>
     public required RetiredNodeStore? RetiredNodes { get; init; }
+
+    /// <summary>The stored events, or null if the seed has no database.</summary>
+    public NodeEventReader? StoredEvents { get; init; }
 
     public Func<AssignedNames> GetNodeNames { get; init; } = () => AssignedNames.Empty;
 
@@ -105,8 +109,11 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var changesReader = new ChangesReader(history, dependencies.Fleet, nodes, membership, dependencies.Alerts, clock)
         {
             RetiredNodes = dependencies.RetiredNodeResolver,
+            StoredEvents = dependencies.StoredEvents,
+            Checks = checks,
         };
         var changes = Context.ActorOf(Props.Create(() => new ChangesQueryHandler(changesReader, clock)), "changes");
+        Receive<ChangesQuery>(q => q is { Node: "", Check.Length: > 0 }, changes.Forward);
         RouteByNode<ChangesQuery>(q => q.Node, (q, id) => q.Node = id, changes);
         Receive<GetConnectedPeers>(_ => HandleGetConnectedPeers());
         Receive<ReadinessQuery>(dependencies.Nodes.Forward);

@@ -6,24 +6,33 @@ internal static class ChangesCommand
 {
     private const int ChartWidth = 20;
 
-    public static void AddTo(ProgramCommand node)
+    public static void AddTo(ProgramCommand node, ProgramCommand check)
     {
-        var command = node.AddCommand("changes", "Show what changed on a node: events, busy processes and unusual metrics");
-        var name = new Argument<string>("NODE") { Description = "Node name or ID" };
+        Configure(
+            node.AddCommand("changes", "Show what changed on a node: events, busy processes and unusual metrics"),
+            new Argument<string>("NODE") { Description = "Node name or ID" },
+            name => new ChangesQuery { Node = name });
+        Configure(
+            check.AddCommand("changes", "Show what changed for a check: its response time and its host"),
+            new Argument<string>("NAME") { Description = "Check name" },
+            name => new ChangesQuery { Check = name });
+    }
+
+    private static void Configure(ProgramCommand command, Argument<string> name, Func<string, ChangesQuery> createQuery)
+    {
         var at = new Option<string>("--at") { HelpName = "TIME", Description = $"End of the window, such as {TimeParser.Examples}" };
         var window = new Option<string>("--window") { HelpName = "DURATION", Description = "Window length, up to 4h [default: 10m]" };
         var json = new Option<bool>("--json") { Description = "Print the result as a JSON object" };
         command.Add(name, at, window, json);
         command.SetHandler(async run =>
         {
-            var query = new ChangesQuery
+            var query = createQuery(run.Arguments.GetRequiredValue(name));
+            query.WindowMs = ChangesQueries.ParseWindowMs(run.Arguments.GetValue(window));
+            if (run.Arguments.GetValue(at) is { } time)
             {
-                Node = run.Arguments.GetRequiredValue(name),
-                AtMs = run.Arguments.GetValue(at) is { } time
-                    ? TimeRangeOptions.ParseTime("--at", time, run.Context.Time).ToUnixTimeMilliseconds()
-                    : 0,
-                WindowMs = ChangesQueries.ParseWindowMs(run.Arguments.GetValue(window)),
-            };
+                query.AtMs = TimeRangeOptions.ParseTime("--at", time, run.Context.Time).ToUnixTimeMilliseconds();
+            }
+
             await using var link = SeedLink.Open(run);
             var changes = await link.AskAboutNodeAsync<NodeChanges>(query.Node, query, ChangesQueries.Timeout).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))

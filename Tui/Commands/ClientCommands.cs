@@ -39,7 +39,7 @@ internal static class ClientCommands
         NodeShowCommand.AddTo(node);
         EntryCommands.AddTo(root, seedHost);
         AccessCommands.AddTo(root, new AccessClient(stoppedSeed));
-        ChangesCommand.AddTo(node);
+        ChangesCommand.AddTo(node, root.GetOrAddGroup("check"));
         DiskUsageCommand.AddTo(node);
         MeshCommand.AddTo(node);
         ActionCommand.AddTo(node);
@@ -58,6 +58,7 @@ internal static class ClientCommands
         MuteCommand.AddTo(alert);
 
         EventsCommand.AddTo(root.GetOrAddGroup("event"));
+        AddEventCommand.AddTo(root.GetOrAddGroup("event"));
         LogSearchCommand.AddTo(root.GetOrAddGroup("log"));
         ApplicationCommand.AddTo(root);
         ProcessListCommand.AddTo(root.GetOrAddGroup("process"));

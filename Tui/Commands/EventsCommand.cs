@@ -6,7 +6,7 @@ internal static class EventsCommand
 {
     public static void AddTo(ProgramCommand parent)
     {
-        var command = parent.AddCommand("list", "List state changes, alerts and node actions in chronological order");
+        var command = parent.AddCommand("list", "List state changes, alerts, marks and what happened on nodes, in chronological order");
         var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
@@ -16,8 +16,16 @@ internal static class EventsCommand
         {
             Description = "Include acknowledgments, mutes, renames and node removals in JSON output",
         };
-        var all = new Option<bool>("--all") { Description = "Include intermediate states, which --json and --follow always do" };
-        command.Add([corrections, operatorEvents, all]);
+        var nodeEvents = new Option<bool>("--node-events")
+        {
+            Description = "Include marks, reboots, package changes, starts and stops in JSON output",
+        };
+        var all = new Option<bool>("--all")
+        {
+            Description = "Include intermediate states and routine events, which --json and --follow always do",
+        };
+        var node = new Option<string>("--node") { HelpName = "NODE", Description = "List only the events of this node" };
+        command.Add([corrections, operatorEvents, nodeEvents, all, node]);
         command.SetHandler(async run =>
         {
             var (from, to) = rangeOptions.GetRange(run.Arguments, run.Context.Time);
@@ -31,7 +39,9 @@ internal static class EventsCommand
             var clock = new Clock(run.Context.Time);
             var isJson = run.Arguments.GetValue(json);
             var log = isFollowing ? new EventLog(deduplicate: !isJson) : new EventLog(int.MaxValue, deduplicate: !isJson);
-            var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to };
+            var nodeName = run.Arguments.GetValue(node) ?? "";
+            var isSummary = !isJson && !isFollowing && !run.Arguments.GetValue(all) && nodeName.Length == 0;
+            var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to, Node = nodeName };
             query.IncludeCorrections = !isJson || run.Arguments.GetValue(corrections);
             async Task<IReadOnlyList<EventLine>> ReadEventsAsync()
             {
@@ -39,6 +49,7 @@ internal static class EventsCommand
                 var maxFromMs = Math.Max(from, run.Context.Time.GetUtcNow().AddMinutes(-1).ToUnixTimeMilliseconds());
                 var actionsQuery = log.CreateActionsQuery(from, query.ToMs);
                 actionsQuery.FromMs = Math.Min(actionsQuery.FromMs, maxFromMs);
+                actionsQuery.Node = nodeName;
                 query.FromMs = Math.Min(query.FromMs, maxFromMs);
                 var changes = await EventPager.ReadAllAsync(page => link.AskAsync<EventsResponse>(page), query).ConfigureAwait(false);
                 var actions = await link.AskAsync<object>(actionsQuery).ConfigureAwait(false);
@@ -70,6 +81,7 @@ internal static class EventsCommand
                 {
                     var alerts = log.CreateAlertsQuery(from, query.ToMs);
                     alerts.FromMs = Math.Min(alerts.FromMs, maxFromMs);
+                    alerts.Node = nodeName;
                     var hasWarned = log.HasOmittedAlerts;
                     added.AddRange(log.AppendAlerts(alerts, await link.AskAsync<AlertsResponse>(alerts).ConfigureAwait(false)));
                     if (log.HasOmittedAlerts && !hasWarned)
@@ -77,6 +89,13 @@ internal static class EventsCommand
                         run.Context.WriteError(
                             "warning: some alerts are not shown; use `clustermonitor alert list` with --since and --filter");
                     }
+                }
+
+                if (!isJson || run.Arguments.GetValue(nodeEvents))
+                {
+                    var selection = isSummary ? NodeEventSelection.Summary : NodeEventSelection.All;
+                    var nodeQuery = new NodeEventsQuery { FromMs = from, ToMs = query.ToMs, Node = nodeName, Selection = selection };
+                    added.AddRange(await ReadNodeEventsAsync(run, link, nodeQuery, log).ConfigureAwait(false));
                 }
 
                 return [.. added.OrderBy(l => l.TimeMs)];
@@ -112,5 +131,29 @@ internal static class EventsCommand
                 }
             }).ConfigureAwait(false);
         });
+    }
+
+    private static async Task<IReadOnlyList<EventLine>> ReadNodeEventsAsync(
+        CommandInvocation run, SeedLink link, NodeEventsQuery query, EventLog log)
+    {
+        var response = await link.AskAsync<object>(query).ConfigureAwait(false);
+        if (response is not NodeEventList list)
+        {
+            // The filter can name a check, which has no node events.
+            if (response is QueryRefused { Reason: not QueryRefusal.UnknownNode } refused)
+            {
+                run.Context.WriteError($"failed to load node events: {refused.Text}");
+            }
+
+            return [];
+        }
+
+        if (list.IsTruncated && !log.HasOmittedNodeEvents)
+        {
+            var hint = query.Selection == NodeEventSelection.Summary ? "add --all or --node" : "use a shorter time range";
+            run.Context.WriteError($"older jobs, package changes, starts or stops are not shown; {hint}");
+        }
+
+        return log.SetNodeEvents(list);
     }
 }

@@ -104,6 +104,7 @@ internal sealed class AppState
     public NodeViewState Node { get; }
     public TopViewState Top { get; } = new();
     public EventLog Events { get; } = new(deduplicate: true);
+    public ChartMarks Marks { get; } = new();
     public AlertListState Alerts { get; } = new();
     public FilteredAlerts FilteredAlerts { get; } = new();
     public AlertChartData AlertChartData { get; } = new();
@@ -195,6 +196,11 @@ internal sealed class AppState
         if (TimeTravel.CreateRequest(Apply) is { } historyRequest)
         {
             yield return historyRequest;
+        }
+
+        if (View.GetChartedNodeId(this) is { } chartedNodeId)
+        {
+            yield return Marks.CreateRequest(chartedNodeId, Clock.SelectedTimeMs);
         }
 
         foreach (var request in CommandInput.GetRequests(this))

@@ -70,6 +70,9 @@ internal interface IView
     }
 
     void Draw(Screen screen, Rect area, AppState state, Theme theme);
+
+    /// <summary>Returns the node whose marks the charts show, an empty string for all nodes, or null if the view has no charts.</summary>
+    string? GetChartedNodeId(AppState state) => null;
 }
 
 internal sealed record ViewSet(IReadOnlyList<IView> Views, Func<AppState, IReadOnlyList<PaletteCommand>> Commands);

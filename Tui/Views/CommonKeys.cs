@@ -11,7 +11,6 @@ namespace ClusterMonitor.Tui.Views;
 internal static class CommonKeys
 {
     public const string NoHostMetricsNotice = "this agent does not collect host metrics";
-    public const string CheckWithoutNodeNotice = "the check has no node; set its runs-on to the node that hosts the service";
 
     public static readonly KeyboardShortcut Help = new('?', "help", 0);
     public static readonly KeyboardShortcut Quit = new('q', "quit", 0);

@@ -43,6 +43,9 @@ internal sealed class JobRegistry
         }
     }
 
+    /// <summary>Occurs when the start or end of a run is reported. The event omits the output, because it goes into notifications.</summary>
+    public event Action<ChangeEvent>? Reported;
+
     public IReadOnlyCollection<Job> All
     {
         get
@@ -102,6 +105,17 @@ internal sealed class JobRegistry
                 ? new JobRun(now, 0, 0)
                 : new JobRun(startedMs, now, exitCode, NameSanitizer.Sanitize(Encoding.UTF8.GetBytes(CredentialRedactor.Redact(output))))));
             Save();
+            if (isStart || (durationMs > 0 && job.LastRun is not { EndedMs: 0 }))
+            {
+                Reported?.Invoke(WorkloadTracker.CreateEvent(ChangeEventKind.Job, name, isStart ? now : startedMs, "started"));
+            }
+
+            if (!isStart)
+            {
+                var outcome = exitCode == 0 ? WorkloadTracker.DescribeCompletion(now - startedMs) : $"failed with exit code {exitCode}";
+                Reported?.Invoke(WorkloadTracker.CreateEvent(ChangeEventKind.Job, name, now, outcome));
+            }
+
             return null;
         }
     }

@@ -25,12 +25,13 @@ internal sealed class LinuxMachine(
     private readonly string _sysPath = $"{root}/sys";
     private readonly ContainerNameResolver _containerNameResolver = ContainerNameResolver.Create(root, time, crashFile, helperClient);
     private readonly SystemdWatcher _systemd = new(new SystemdBusClient(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
+    private ContainerRunWatcher? _containerRuns;
 
     public IProgramRunner Programs { get; } = new LinuxProgramRunner(root);
 
     public string LogDirectory => $"{root}/var/log";
 
-    public IReadOnlyList<UnitStop> UnitStops => _systemd.Stops;
+    public WorkloadTracker Workloads => _systemd.Workloads;
 
     public ContainerNameResolver Containers => _containerNameResolver;
 
@@ -78,6 +79,15 @@ internal sealed class LinuxMachine(
             new UnitCollector("systemd", _systemd, watched),
             new DiskWriterCollector(root, _containerNameResolver),
         ];
+    }
+
+    public void PollWorkloads()
+    {
+        if (HasHostMetrics)
+        {
+            _containerRuns ??= new ContainerRunWatcher(root, _containerNameResolver, Workloads, time);
+            _containerRuns.Poll(_systemd.ScopeChangeCount);
+        }
     }
 
     public int? CountProcesses(string program)

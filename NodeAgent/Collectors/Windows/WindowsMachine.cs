@@ -11,7 +11,12 @@ internal sealed class WindowsMachine(IWindowsApi windows, IProgramRunner program
     // On Windows 11, the ProductName registry value still contains "Windows 10".
     private const int FirstWindows11Build = 22000;
 
+    private readonly WindowsServiceWatcher _services = new(windows);
+    private IReadOnlyList<ServiceUnit>? _polledServices;
+
     public IProgramRunner Programs => programs;
+
+    public WorkloadTracker Workloads { get; } = new(time);
 
     public MachineInfo GetMachineInfo()
     {
@@ -46,8 +51,35 @@ internal sealed class WindowsMachine(IWindowsApi windows, IProgramRunner program
             new WindowsUptimeCollector(windows),
             processes,
             new ProgramCollector(processes, watched),
-            new UnitCollector("services", new WindowsServiceWatcher(windows), watched),
+            new UnitCollector("services", _services, watched),
         ];
+    }
+
+    /// <summary>Windows does not provide the start time of a service, so events have the time of the poll that found the change.</summary>
+    public void PollWorkloads()
+    {
+        var services = _services.Units;
+        if (services.Count == 0 || ReferenceEquals(services, _polledServices))
+        {
+            return;
+        }
+
+        var isInitial = _polledServices is null;
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var running = services.Where(service => service.ActiveState is not ("inactive" or "failed")).Select(service => service.Name)
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (var run in Workloads.List().Where(run => !running.Contains(run.Key)))
+        {
+            Workloads.Stop(run.Key, nowMs, isInitial ? WorkloadTracker.StoppedUnobserved : WorkloadTracker.Stopped);
+        }
+
+        foreach (var name in running.Where(name => Workloads.Find(name) is null))
+        {
+            var run = new WorkloadRun { Key = name, Kind = ChangeEventKind.Unit, Name = name, StartedMs = isInitial ? 0 : nowMs };
+            Workloads.Start(run, isInitial);
+        }
+
+        _polledServices = services;
     }
 
     public int? CountProcesses(string program)

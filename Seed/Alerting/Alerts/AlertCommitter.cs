@@ -40,7 +40,7 @@ internal sealed class AlertCommitter(
         {
             // Changes on the node that probes a site do not explain an alert about the site.
             var alerts = events.OfType<AlertFired>().Select(fired => fired.Alert)
-                .Where(alert => alert.CheckTitle.Length == 0 || alert.MachineId.Length > 0);
+                .Where(alert => alert.CheckTitle.Length == 0 || alert.MachineId.Length > 0 || ChangesQueries.GetCheck(alert).Length > 0);
             dependencies.Changes?.Prefetch(alerts, evidence => owner.Tell(evidence, ActorRefs.NoSender));
         }
 

@@ -68,7 +68,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
         {
             Cause = ContainsAlert(alert.Cause) ? alert.Cause : "",
             MachineId = scope.ContainsNode(alert.MachineId) ? alert.MachineId : "",
-            Evidence = scope.ContainsNode(ChangesQueries.GetNodeId(alert)) ? alert.Evidence : null,
+            Evidence = alert.Evidence is not null && scope.ContainsNode(ChangesQueries.ForAlert(alert).Node) ? alert.Evidence : null,
             SuppressionReason = DelayReasons.Redact(alert.SuppressionReason),
             MuteId = hasVisibleMute ? alert.MuteId : "",
         };

@@ -45,8 +45,23 @@ internal static class NodeScopeRules
     public static Task<IMessage> ApplyAsync(ReplayQuery query, ScopeContext context) =>
         context.SendAsync(new ReplayQuery(query) { Scope = context.Resolved });
 
-    public static Task<IMessage> ApplyAsync(ChangesQuery query, ScopeContext context) =>
-        context.WithNodeAsync(query.Node, id => context.SendAsync(new ChangesQuery(query) { Node = id, Scope = context.Resolved }));
+    public static Task<IMessage> ApplyAsync(ChangesQuery query, ScopeContext context)
+    {
+        if (query.Check.Length > 0 && !context.Matcher.ContainsCheck(query.Check))
+        {
+            return RejectUnknownCheckAsync(query.Check);
+        }
+
+        return query is { Node: "", Check.Length: > 0 } ? QueryAsync("") : context.WithNodeAsync(query.Node, QueryAsync);
+
+        Task<IMessage> QueryAsync(string nodeId) => context.SendAsync(new ChangesQuery(query) { Node = nodeId, Scope = context.Resolved });
+    }
+
+    public static Task<IMessage> ApplyAsync(NodeEventsQuery query, ScopeContext context) =>
+        context.SendAsync(new NodeEventsQuery(query) { Scope = context.Resolved });
+
+    public static Task<IMessage> ApplyAsync(AddMark request, ScopeContext context) =>
+        context.SendAsync(new AddMark(request) { Scope = context.Resolved });
 
     public static Task<IMessage> ApplyAsync(DiskUsageQuery query, ScopeContext context) =>
         context.WithNodeAsync(query.Node, id => context.SendAsync(new DiskUsageQuery(query) { Node = id }));

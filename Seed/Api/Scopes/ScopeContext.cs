@@ -24,7 +24,7 @@ internal sealed class ScopeContext
         ControlPlane.Auth.Scope scope, IMessage request, Func<IMessage, Task<IMessage>> send, Func<ScopeContext, Task<IMessage>> execute)
     {
         var readsHistory = request is ListRetiredNodes or NodeQuery or HistoryQuery or ProcessesQuery or PromQLRequest or BoardQuery
-            or EventsQuery or FleetAtQuery or TopQuery or ReportQuery or AlertsQuery;
+            or EventsQuery or FleetAtQuery or TopQuery or ReportQuery or AlertsQuery or NodeEventsQuery;
         var query = new ScopeQuery { Nodes = { scope.Nodes }, Checks = { scope.Checks }, IncludeRetired = readsHistory };
         var response = await send(query).ConfigureAwait(false);
         return response is ResolvedScope resolved ? await execute(new ScopeContext(scope, resolved, send)).ConfigureAwait(false) : response;
@@ -54,11 +54,14 @@ internal sealed class ScopeContext
     /// <summary>
     /// Resolves a node ID or case-insensitive name within the scope. Returns null if the node is hidden or does not exist.
     /// </summary>
-    public string? FindNodeId(string nameOrId) => Resolved.Nodes.ContainsKey(nameOrId)
+    public string? FindNodeId(string nameOrId) => FindNodeId(Resolved, nameOrId);
+
+    /// <inheritdoc cref="FindNodeId(string)"/>
+    public static string? FindNodeId(ResolvedScope scope, string nameOrId) => scope.Nodes.ContainsKey(nameOrId)
         ? nameOrId
-        : Resolved.Nodes.FirstOrDefault(n => n.Value == nameOrId).Key
-            ?? Resolved.Nodes.FirstOrDefault(n => n.Value.Equals(nameOrId, StringComparison.OrdinalIgnoreCase)).Key
-            ?? Resolved.Nodes.FirstOrDefault(n => n.Value == nameOrId + NodeLifecycle.GetNameSuffix(n.Key)).Key;
+        : scope.Nodes.FirstOrDefault(n => n.Value == nameOrId).Key
+            ?? scope.Nodes.FirstOrDefault(n => n.Value.Equals(nameOrId, StringComparison.OrdinalIgnoreCase)).Key
+            ?? scope.Nodes.FirstOrDefault(n => n.Value == nameOrId + NodeLifecycle.GetNameSuffix(n.Key)).Key;
 
     /// <summary>
     /// Resolves an in-scope node and passes its ID to the handler. Using the ID prevents the name from later resolving to a different node.

@@ -37,7 +37,7 @@ internal static class NodeMessageMapper
     public static AgentRequest FromProto(string nodeId, NodeCommand order) => order.CommandCase switch
     {
         NodeCommand.CommandOneofCase.Processes => new AgentRequest(nodeId, requestId => new ProcessesRequest { RequestId = requestId }),
-        NodeCommand.CommandOneofCase.HostEvents => AgentRequest.ForHostEvents(nodeId, order.HostEvents.FromMs, order.HostEvents.ToMs),
+        NodeCommand.CommandOneofCase.HostEvents => AgentRequest.ForHostEvents(nodeId, order.HostEvents.AfterSequence),
         NodeCommand.CommandOneofCase.Workloads =>
             new AgentRequest(nodeId, requestId => new WorkloadsRequest { RequestId = requestId, Kind = order.Workloads.Kind })
             {

@@ -101,7 +101,7 @@ internal sealed class YamlTree
             return _anchors.GetValueOrDefault(alias.Value) ?? throw CreateError(alias, $"unknown anchor {alias.Value}");
         }
 
-        var start = _parser.Consume<NodeEvent>();
+        var start = _parser.Consume<YamlDotNet.Core.Events.NodeEvent>();
         var value = start switch
         {
             _ when depth > MaxDepth => throw CreateError(start, $"nested more than {MaxDepth} levels deep"),

@@ -28,4 +28,7 @@ internal enum Permission
 
     /// <summary>Create join tokens and remove nodes.</summary>
     ManageNodes = 128,
+
+    /// <summary>Add marks, such as deployments, to the event list.</summary>
+    AddEvents = 256,
 }

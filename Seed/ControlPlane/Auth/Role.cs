@@ -8,7 +8,7 @@ internal sealed record Role(string Name, Permission Permissions)
     public static Role Operator { get; } = new(
         "operator",
         Viewer.Permissions | Permission.ReportJobs | Permission.Operate | Permission.RunActions | Permission.Configure
-            | Permission.ManageNodes);
+            | Permission.ManageNodes | Permission.AddEvents);
 
     public static Role Admin { get; } = new("admin", Operator.Permissions | Permission.Administer);
 

@@ -25,6 +25,9 @@ internal sealed class AlertChangesCache(
     private readonly OrderedDictionary<string, Task<NodeChanges?>> _readsByAlert = new(StringComparer.Ordinal);
     private readonly List<(long Timestamp, Task Task)> _recentReads = [];
 
+    /// <summary>Gets a function that returns whether any mark exists in a time range.</summary>
+    public Func<long, long, bool> HasMarks { get; init; } = (_, _) => false;
+
     /// <summary>Starts one read per resource or fault of a node. During an alert storm, reads beyond the limits are skipped.</summary>
     /// <param name="onEvidence">Called on any thread when a read completes, and again when its disk scan completes.</param>
     public void Prefetch(IEnumerable<AlertInfo> firedAlerts, Action<AlertEvidence> onEvidence)
@@ -33,8 +36,8 @@ internal sealed class AlertChangesCache(
 
         // Changes on the host of a Kubernetes reader are unrelated to the workloads that it reports.
         var hostAlerts = firedAlerts.Where(a => !KubernetesObjects.IsMetric(a.Metric));
-        var alertsByNode = hostAlerts.OrderByDescending(a => a.Severity).GroupBy(GetReadKey);
-        foreach (var alerts in alertsByNode.Where(g => g.Key.NodeId.Length > 0))
+        var alertsByNode = hostAlerts.OrderByDescending(a => (ChangesQueries.GetNodeId(a).Length > 0, a.Severity)).GroupBy(GetReadKey);
+        foreach (var alerts in alertsByNode.Where(g => g.Key.NodeId.Length > 0 || g.Key.Check.Length > 0))
         {
             if (_recentReads.Count >= MaxReadsPerMinute || _recentReads.Count(r => !r.Task.IsCompleted) >= MaxPendingReads)
             {
@@ -59,7 +62,7 @@ internal sealed class AlertChangesCache(
 
     /// <summary>
     /// Returns the node name and summary for the first alert whose findings are ready, or null if there is none. Only memory and disk
-    /// alerts wait for their findings, which name the top consumers.
+    /// alerts, whose findings name the top consumers, and alerts that follow a mark wait for their findings.
     /// </summary>
     public async Task<NodeChanges?> FindAsync(IReadOnlyList<AlertInfo> alerts)
     {
@@ -67,7 +70,8 @@ internal sealed class AlertChangesCache(
         var consumerReads = GetReads(alerts.Where(alert => AlertResources.Get(alert) != AlertResource.None));
         var fullDisks = alerts.Where(alert => GetReadKey(alert).Scan is not null).ToList();
         var scanReads = GetReads(fullDisks.Where(alert => alert.NodeId == fullDisks[0].NodeId)).Distinct().ToList();
-        if (Task.WhenAll(consumerReads.Take(1).Concat(scanReads)) is { IsCompleted: false } pending)
+        var markReads = GetReads(alerts.Take(1).Where(FollowsMark));
+        if (Task.WhenAll([.. consumerReads.Take(1), .. scanReads, .. markReads]) is { IsCompleted: false } pending)
         {
             await Task.WhenAny(pending, Task.Delay(ConsumersTimeout, clock)).ConfigureAwait(false);
         }
@@ -85,14 +89,22 @@ internal sealed class AlertChangesCache(
     private static IEnumerable<NodeChanges> GetFindings(IEnumerable<Task<NodeChanges?>> reads) =>
         reads.Where(task => task.IsCompletedSuccessfully).Select(task => task.Result).OfType<NodeChanges>().Where(c => c.Summary.Count > 0);
 
-    private static (string NodeId, AlertResource Resource, string? Device, string? Scan, Fault? Fault) GetReadKey(AlertInfo alert)
+    private static (string NodeId, string Check, AlertResource Resource, string? Device, string? Scan, Fault? Fault) GetReadKey(
+        AlertInfo alert)
     {
         var resource = AlertResources.Get(alert);
         var device = resource == AlertResource.Disk ? alert.Attributes.GetValueOrDefault("device") : null;
 
         // Space and inode alerts show different parts of a scan.
         var scan = AlertResources.FindFullMountpoint(alert.Metric, alert.Attributes) is { } path ? $"{alert.Metric} {path}" : null;
-        return (ChangesQueries.GetNodeId(alert), resource, device, scan, Fault.Find(alert.Metric, alert.Attributes));
+        var fault = Fault.Find(alert.Metric, alert.Attributes);
+        return (ChangesQueries.GetNodeId(alert), ChangesQueries.GetCheck(alert), resource, device, scan, fault);
+    }
+
+    private bool FollowsMark(AlertInfo alert)
+    {
+        var query = ChangesQueries.ForAlert(alert);
+        return HasMarks(ChangeAnalysis.GetEventsFromMs(query.AtMs - query.WindowMs, query.AtMs), query.AtMs + 1);
     }
 
     private List<Task<NodeChanges?>> GetReads(IEnumerable<AlertInfo> alerts) =>

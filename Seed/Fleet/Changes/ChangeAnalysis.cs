@@ -6,6 +6,7 @@ namespace ClusterMonitor.Seed.Fleet.Changes;
 internal sealed class ChangeAnalysis
 {
     public const long ReliableBaselineMs = 30 * 60_000;
+    public const string NoSamplesNote = "Metrics and processes were not compared: no samples are stored for this period.";
 
     private const long EventPeriodMs = 30 * 60_000;
     private const int MaxMetrics = 10;
@@ -44,10 +45,14 @@ internal sealed class ChangeAnalysis
 
     public static long GetEventsFromMs(long fromMs, long atMs) => Math.Min(fromMs, atMs - EventPeriodMs);
 
+    /// <summary>Creates the analysis of a period without samples, which lists only events.</summary>
+    public static ChangeAnalysis CreateEmpty(long fromMs, long atMs, long bootedMs) =>
+        new(new ChangeWindow(new NodeExtrema(ChangeWindow.GetRange(fromMs, atMs), [], IsTruncated: false), fromMs), [], atMs, bootedMs);
+
     public static ChangeAnalysis Read(
         NodeHistoryReader reader, long fromMs, long atMs, NodeIdentity? node, bool forNotification, CancellationToken cancellationToken)
     {
-        var window = ChangeWindow.Read(reader, fromMs, atMs, cancellationToken);
+        var window = ChangeWindow.Read(reader, fromMs, atMs, ChangeMetrics.IsRead, cancellationToken);
         var samples = reader.ReadProcesses(window.FromMs - BusyProcessDetector.BaselineMs, atMs + 1, cancellationToken);
         var load = window.History.Series.Where(s => s.Metric.Name == "system.cpu.load_average.1m")
             .SelectMany(s => s.Max.Skip(window.FirstStep))
@@ -65,35 +70,41 @@ internal sealed class ChangeAnalysis
     }
 
     /// <summary>Creates the response. Its summary is empty if there are no findings.</summary>
-    /// <param name="reported">The events from the seed and the agent.</param>
+    /// <param name="reported">The stored events and those of the seed. Earlier ones reveal the jobs that are still running.</param>
     /// <param name="alertSeries">The alert's series, which determines the top consumers listed first in the summary.</param>
     /// <param name="forNotification">Whether the summary omits changes that have ended or have only a short baseline.</param>
+    /// <param name="slowdown">The response time of a check if it rose, which leads the summary.</param>
     public NodeChanges ToMessage(
-        string node, IEnumerable<ChangeEvent> reported, MetricSelector? alertSeries = null, bool forNotification = false)
+        string node,
+        IReadOnlyList<ChangeEvent> reported,
+        MetricSelector? alertSeries = null,
+        bool forNotification = false,
+        MetricChange? slowdown = null)
     {
         var events = ChangeEvents.Merge(_events, reported, _eventsFromMs, _atMs);
+        var listedEvents = events.GroupBy(e => e.Kind).SelectMany(kind => ChangeEvents.TakeNewest(kind, MaxEventsPerKind));
+        var hasPackageChanges = events.Exists(e => e.Kind == ChangeEventKind.Package);
+        var processes = (_processes ?? []).Where(process => !HelperPrograms.IsRunByAgent(process.Workload.Name, hasPackageChanges));
         var changes = new NodeChanges
         {
             Node = node,
             FromMs = Window.FromMs,
             ToMs = _atMs,
             BaselineMs = Window.CanCompare ? Window.BaselineMs : 0,
-            Events = { events.GroupBy(e => e.Kind).SelectMany(kind => kind.Take(MaxEventsPerKind)).OrderByDescending(e => e.TimeMs) },
-            Workloads = { GetWorkloads(Metrics, _processes ?? []), GrowingPrograms },
+            Events = { listedEvents.OrderByDescending(e => e.TimeMs) },
+            Workloads = { GetWorkloads(Metrics, processes), GrowingPrograms },
             Metrics = { Metrics.Take(MaxMetrics).Select(ToMessage) },
             Notes = { GetNotes() },
             Consumers = { GetConsumers(alertSeries).OfType<string>() },
         };
         if (events.Count > changes.Events.Count)
         {
-            changes.Notes.Add($"Showing {changes.Events.Count} of {events.Count} events: the newest {MaxEventsPerKind} of each kind.");
+            changes.Notes.Add($"Showing {changes.Events.Count} of {events.Count} events: {MaxEventsPerKind} of each kind.");
         }
 
-        // On a new node, the events before the first sample are part of provisioning.
-        var firstSampleMs = Window.HasSamples ? Window.History.FirstMs + Window.History.Range.StepMs : 0;
-        var summaryEvents = events.Where(e => e.TimeMs >= firstSampleMs || e.Kind == ChangeEventKind.Reboot);
+        var summaryEvents = GetSummaryEvents(events, reported);
+        var runningJobs = ChangeEvents.FindRunningJobs(reported, _atMs);
         IEnumerable<ChangedSeries> metrics = Metrics;
-        IEnumerable<BusyProcess> processes = _processes ?? [];
         if (forNotification)
         {
             var isBaselineReliable = Window.BaselineMs >= ReliableBaselineMs;
@@ -107,6 +118,7 @@ internal sealed class ChangeAnalysis
             metrics = metrics.Where(change => fault.IsRelated(change.Metric));
             workloads = [];
             summaryEvents = summaryEvents.Where(fault.IsRelated);
+            runningJobs = runningJobs.Where(fault.IsRelated);
         }
 
         var candidates = new NodeChanges
@@ -116,7 +128,8 @@ internal sealed class ChangeAnalysis
             Workloads = { workloads },
             Metrics = { metrics.Take(MaxMetrics).Select(ToMessage) },
         };
-        var summary = ChangeSummary.Create(candidates, summaryEvents, includeAges: forNotification);
+        var summary = new ChangeSummary(candidates, e => Describe(e, reported.Contains(e), forNotification, slowdown))
+            .Create([.. summaryEvents], [.. runningJobs], slowdown);
         if (alertSeries is not null)
         {
             summary.InsertRange(0, changes.Consumers);
@@ -124,6 +137,40 @@ internal sealed class ChangeAnalysis
 
         changes.Summary.Add(summary.Take(ChangeSummary.MaxLines));
         return changes;
+    }
+
+    /// <summary>On a new node, the derived events before the first sample are part of provisioning.</summary>
+    private IEnumerable<ChangeEvent> GetSummaryEvents(List<ChangeEvent> events, IReadOnlyList<ChangeEvent> reported)
+    {
+        var firstSampleMs = Window.HasSamples ? Window.History.FirstMs + Window.History.Range.StepMs : 0;
+        var boots = events.FindAll(e => e.Kind == ChangeEventKind.Reboot);
+        return events.Where(e => e.TimeMs >= firstSampleMs || e.Kind == ChangeEventKind.Reboot || reported.Contains(e))
+            .Where(e => !ChangeEvents.IsPartOfBoot(e, boots));
+    }
+
+    /// <param name="isExact">False for an event that is derived from metrics, whose time is accurate only to a minute.</param>
+    private string Describe(ChangeEvent e, bool isExact, bool forNotification, MetricChange? slowdown)
+    {
+        if (forNotification)
+        {
+            var ageMs = _atMs - e.TimeMs;
+            var unitMs = isExact && ageMs < 60_000 ? 1_000 : 60_000;
+            return ageMs < unitMs ? e.Text : $"{e.Text} ({FormatAge(ageMs / unitMs * unitMs)} earlier)";
+        }
+
+        if (slowdown is null || !isExact)
+        {
+            return e.Text;
+        }
+
+        return (slowdown.SinceMs - e.TimeMs) switch
+        {
+            > ChangeWindow.FineStepMs and var leadMs => $"{e.Text} ({FormatAge(leadMs)} before the slowdown)",
+            > -ChangeWindow.FineStepMs => $"{e.Text} (when the slowdown began)",
+            _ => e.Text,
+        };
+
+        static string FormatAge(long ms) => ms < 60_000 ? $"{ms / 1_000}s" : Durations.Format(ms);
     }
 
     private MetricChange ToMessage(ChangedSeries change) => MetricChangeDetector.ToMessage(change, Window);
@@ -162,7 +209,7 @@ internal sealed class ChangeAnalysis
         {
             yield return Window.HasSamples
                 ? "Metrics and processes were not compared: the node has less than a minute of history."
-                : "Metrics and processes were not compared: no samples are stored for this period.";
+                : NoSamplesNote;
             yield break;
         }
 

@@ -24,13 +24,30 @@ internal static class ChangeMetrics
             or "system.linux.clock.estimated_error" => false,
         ReasonMetrics.ContainerMetric or ReasonMetrics.UnitMetric or "systemd.unit.oom_killed" => false,
         ApplicationErrorMetric.Name or "job.exit_code" or "kubernetes.reason" or HistogramColumns.SummedMetric => false,
-        "system.updates.waiting" or "system.updates.security" => false,
+        "system.updates.waiting" or "system.updates.security" or "postgresql.transactions.id_age" => false,
 
         // A newer agent can report built-in metrics for which this seed has no display name.
         var name when (HasPrefix(metric, "system.") || HasPrefix(metric, "hw.")) && !SeriesLabel.HasLabel(name) => false,
         _ when metric.Attribute("le") is not null => false,
         var name => ScopeMatcher.GetReferenceAttribute(name) is null && !HasPrefix(metric, "actor."),
     };
+
+    /// <summary>
+    /// Returns true for a counter or an age that is reported as a gauge: it never falls, and rises in most steps of the baseline. Sizes and
+    /// ratios are excluded, because their growth uses up a resource.
+    /// </summary>
+    public static bool AlwaysGrows(SeriesExtrema series, int windowStart)
+    {
+        if (series.Metric is not { Kind: MetricKind.Gauge, Unit: not ("By" or "1") })
+        {
+            return false;
+        }
+
+        var values = series.Max.Where(double.IsFinite).ToList();
+        var deltas = values.Zip(values.Skip(1), (previous, next) => next - previous).ToList();
+        var baselineCount = series.Max.Take(windowStart).Count(double.IsFinite) - 1;
+        return deltas.TrueForAll(delta => delta >= 0) && deltas.Take(baselineCount).Count(delta => delta > 0) > baselineCount / 2;
+    }
 
     public static double GetMinChange(MetricDescriptor metric) => (metric.Name, SelectorResolver.GetDisplayUnit(metric)) switch
     {

@@ -1,11 +1,18 @@
+using static ClusterMonitor.Seed.Fleet.Changes.ChangeEvents;
+
 namespace ClusterMonitor.Seed.Fleet.Changes;
 
 /// <summary>Selects three summary lines round-robin from events, workloads and metrics, which have no common scale.</summary>
-internal static class ChangeSummary
+/// <param name="changes">The window and the candidate workloads and metrics.</param>
+/// <param name="describe">Returns the text of one event, including its age if there is no event list that shows it.</param>
+internal sealed class ChangeSummary(NodeChanges changes, Func<ChangeEvent, string> describe)
 {
     public const int MaxLines = 3;
 
     private const long MaxRestartDelayMs = 10 * 60_000;
+
+    /// <summary>Covers the usual interval of a check, which delays the first slow result.</summary>
+    private const long MaxSlowdownDelayMs = 2 * 60_000;
 
     private static readonly ChangeEventKind[] EventPriority =
     [
@@ -14,42 +21,49 @@ internal static class ChangeSummary
     ];
 
     /// <param name="events">The candidate events, newest first.</param>
-    /// <param name="includeAges">Whether to state the age of events, because a notification has no event list that shows it.</param>
-    public static List<string> Create(NodeChanges changes, IEnumerable<ChangeEvent> events, bool includeAges)
+    /// <param name="runningJobs">The result of <see cref="FindRunningJobs"/>.</param>
+    /// <param name="slowdown">The response time of a check if it rose; otherwise, null.</param>
+    public List<string> Create(IReadOnlyList<ChangeEvent> events, IReadOnlyList<ChangeEvent> runningJobs, MetricChange? slowdown)
     {
-        // A successful job is routine unless something else changed at the same time.
-        var hasActivity = changes.Metrics.Count + changes.Workloads.Count > 0;
-        var candidates = events.Where(e => e.Kind != ChangeEventKind.Job || (hasActivity && e.TimeMs >= changes.FromMs)).ToList();
-        var ranked = CombinePackages(CombineOomKill(RemoveDuplicates(candidates, changes.FromMs))).OrderBy(GetRank).ToList();
-        var topEvent = ranked.Where(e => e.TimeMs >= changes.FromMs && e.Kind != ChangeEventKind.State).Take(1).Select(Describe);
-        var workloads = changes.Workloads.Select(w => w.Text).ToList();
-        var metrics = changes.Metrics.Where(m => !candidates.Exists(e => Explains(e, m.Selector, changes.FromMs))).Select(m => m.Text);
-        var otherEvents = ranked.OrderByDescending(e => e.TimeMs >= changes.FromMs && IsFailure(e)).Select(Describe).Except(topEvent);
-        IEnumerable<string>[] sources = [topEvent, workloads, metrics.Except(workloads), otherEvents];
-        return [.. sources.SelectMany(lines => lines.Index()).OrderBy(line => line.Index).Select(line => line.Item).Take(MaxLines)];
+        var leading = GetLeadingEvents(events, slowdown);
+        var named = leading.Select(e => e.Subject).ToHashSet(StringComparer.Ordinal);
 
-        // The times of events are accurate only to a minute.
-        string Describe(ChangeEvent e) =>
-            includeAges && (changes.ToMs - e.TimeMs) / 60_000 is > 0 and var minutes
-                ? $"{e.Text} ({Durations.Format(minutes * 60_000)} earlier)"
-                : e.Text;
+        // A job that has finished successfully is routine unless something else changed at the same time.
+        var hasActivity = changes.Metrics.Count + changes.Workloads.Count > 0 || slowdown is not null;
+        var candidates = events
+            .Where(e => e.Kind != ChangeEventKind.Mark && (!named.Contains(e.Subject) || IsFailure(e)) && !leading.Contains(e))
+            .Where(e => e.Kind != ChangeEventKind.Job || (hasActivity && IsInWindow(e) && !IsJobStart(e)))
+            .Concat(runningJobs.Where(job => !named.Contains(job.Subject)))
+            .OrderByDescending(e => e.TimeMs)
+            .ToList();
+        var ranked = CombinePackages(CombineOomKill(RemoveDuplicates(candidates))).OrderBy(line => GetRank(line.Event)).ToList();
+        var topEvent = ranked.Where(line => IsInWindow(line.Event) && line.Event.Kind != ChangeEventKind.State).Take(1).ToList();
+        var otherEvents = ranked.Except(topEvent).OrderByDescending(line => IsInWindow(line.Event) && IsFailure(line.Event));
+        var workloads = changes.Workloads.Select(w => w.Text).ToList();
+        var metrics = changes.Metrics.Where(m => !candidates.Exists(e => Explains(e, m.Selector))).Select(m => m.Text);
+        IEnumerable<string>[] sources =
+            [topEvent.Select(line => line.Text), workloads, metrics.Except(workloads), otherEvents.Select(line => line.Text)];
+
+        List<string> lines = slowdown is null ? [] : [slowdown.Text];
+        lines.AddRange(leading.Select(describe));
+        lines.AddRange(sources.SelectMany(source => source.Index()).OrderBy(line => line.Index).Select(line => line.Item));
+        return [.. lines.Take(MaxLines)];
+    }
+
+    /// <summary>Returns the latest mark. For a slowdown, returns the last mark and the last other change before it began.</summary>
+    private static List<ChangeEvent> GetLeadingEvents(IReadOnlyList<ChangeEvent> events, MetricChange? slowdown)
+    {
+        var untilMs = slowdown is null ? long.MaxValue : slowdown.SinceMs + ChangeWindow.FineStepMs;
+        var mark = events.Where(e => e.Kind == ChangeEventKind.Mark).OrderByDescending(e => e.TimeMs < untilMs).FirstOrDefault();
+        var cause = events
+            .Where(e => e.TimeMs < untilMs && e.TimeMs >= untilMs - MaxSlowdownDelayMs)
+            .Where(e => e.Kind is not (ChangeEventKind.Mark or ChangeEventKind.State))
+            .DistinctBy(e => e.Subject)
+            .FirstOrDefault(e => e.Kind != ChangeEventKind.Job || IsJobStart(e));
+        return [.. new[] { mark, cause }.OfType<ChangeEvent>().OrderByDescending(e => e.TimeMs)];
     }
 
     private static (int, bool) GetRank(ChangeEvent e) => (Array.IndexOf(EventPriority, e.Kind), e.Subject.Length == 0);
-
-    private static bool IsFailure(ChangeEvent e) => e.Kind is ChangeEventKind.OomKill or ChangeEventKind.JobFailure
-        || (e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container
-            && e.Text.Split(' ').Any(word => word is "crashed" or "failed" or "unhealthy"));
-
-    /// <summary>Keeps one event per topic, and removes the workload events that an OOM kill or an action caused.</summary>
-    private static List<ChangeEvent> RemoveDuplicates(List<ChangeEvent> events, long fromMs)
-    {
-        var distinct = events.GroupBy(GetTopic)
-            .Select(topic => topic.MinBy(e => (e.TimeMs < fromMs, ChangeEvents.IsRecovery(e), GetRank(e)))!)
-            .OrderByDescending(e => e.TimeMs)
-            .ToList();
-        return distinct.FindAll(e => !distinct.Exists(cause => IsCausedBy(e, cause)));
-    }
 
     private static (ChangeEventKind, string) GetTopic(ChangeEvent e) => e.Kind switch
     {
@@ -61,61 +75,71 @@ internal static class ChangeSummary
     };
 
     private static bool IsCausedBy(ChangeEvent e, ChangeEvent cause) => e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container
-        && (cause.Kind == ChangeEventKind.OomKill
-            || (cause.Kind == ChangeEventKind.Action && (ChangeEvents.IsStart(e) || ChangeEvents.IsStop(e))))
-        && Math.Abs(e.TimeMs - cause.TimeMs) <= ChangeEvents.DuplicateToleranceMs
+        && (cause.Kind == ChangeEventKind.OomKill || (cause.Kind == ChangeEventKind.Action && (IsStart(e) || IsStop(e))))
+        && Math.Abs(e.TimeMs - cause.TimeMs) <= DuplicateToleranceMs
         && GetWorkloadName(e) == GetWorkloadName(cause);
 
-    // Job names have no unit suffix. Action targets may omit the suffix or have a container prefix.
-    private static string GetWorkloadName(ChangeEvent e) =>
-        e.Subject.Replace("container:", "", StringComparison.Ordinal).Replace(".service", "", StringComparison.Ordinal);
+    /// <summary>Matches a unit such as <c>postgresql@15-main.service</c> with a package such as <c>postgresql-15</c>.</summary>
+    private static bool IsRestartedBy(ChangeEvent unit, ChangeEvent package) =>
+        unit.TimeMs - package.TimeMs is > -60_000 and < MaxRestartDelayMs
+        && package.Subject.Contains(unit.Subject.Split('.', '@')[0], StringComparison.Ordinal);
+
+    private bool IsInWindow(ChangeEvent e) => e.TimeMs >= changes.FromMs;
+
+    /// <summary>Keeps one event per topic, and removes the workload events that an OOM kill or an action caused.</summary>
+    private List<ChangeEvent> RemoveDuplicates(List<ChangeEvent> events)
+    {
+        var distinct = events.GroupBy(GetTopic)
+            .Select(topic => topic.MinBy(e => (!IsInWindow(e), !IsFailure(e), IsNodeRecovery(e), GetRank(e)))!)
+            .OrderByDescending(e => e.TimeMs)
+            .ToList();
+        return distinct.FindAll(e => !distinct.Exists(cause => IsCausedBy(e, cause)));
+    }
 
     /// <summary>Returns true if the event is a failure in the window that makes the metric change redundant.</summary>
-    private static bool Explains(ChangeEvent e, MetricSelector metric, long fromMs) =>
-        e.TimeMs >= fromMs && metric.Metric == "systemd.units.failed" && e.Kind == ChangeEventKind.Unit && IsFailure(e);
+    private bool Explains(ChangeEvent e, MetricSelector metric) => IsInWindow(e) && metric.Metric == "systemd.units.failed"
+        && e.Kind is ChangeEventKind.Unit or ChangeEventKind.JobFailure && IsFailure(e);
 
     /// <summary>Appends a concurrent unit failure to a node-level OOM kill, because most units have no OOM kill metric.</summary>
-    private static List<ChangeEvent> CombineOomKill(List<ChangeEvent> events)
+    private List<Line> CombineOomKill(List<ChangeEvent> events)
     {
-        if (events.Find(e => e is { Kind: ChangeEventKind.OomKill, Subject: "" }) is not { } kill)
+        var lines = events.ConvertAll(e => new Line(e, describe(e)));
+        if (lines.Find(line => line.Event is { Kind: ChangeEventKind.OomKill, Subject: "" }) is not { } kill)
         {
-            return events;
+            return lines;
         }
 
-        var failure = events
-            .Where(e => e.Kind == ChangeEventKind.Unit && IsFailure(e) && GetDistanceMs(e) <= ChangeEvents.DuplicateToleranceMs)
+        var failure = lines
+            .Where(line => line.Event.Kind == ChangeEventKind.Unit && IsFailure(line.Event) && GetDistanceMs(line) <= DuplicateToleranceMs)
             .MinBy(GetDistanceMs);
-        if (failure is null)
+        if (failure is not null)
         {
-            return events;
+            var combined = new ChangeEvent(kill.Event) { TimeMs = Math.Max(kill.Event.TimeMs, failure.Event.TimeMs) };
+            lines[lines.IndexOf(kill)] = new Line(combined, $"{kill.Text}; {failure.Text}");
+            lines.Remove(failure);
         }
 
-        var combined = new ChangeEvent(kill) { TimeMs = Math.Max(kill.TimeMs, failure.TimeMs), Text = $"{kill.Text}; {failure.Text}" };
-        return [.. events.Where(e => !ReferenceEquals(e, failure)).Select(e => ReferenceEquals(e, kill) ? combined : e)];
+        return lines;
 
-        long GetDistanceMs(ChangeEvent e) => Math.Abs(e.TimeMs - kill.TimeMs);
+        long GetDistanceMs(Line line) => Math.Abs(line.Event.TimeMs - kill.Event.TimeMs);
     }
 
-    /// <summary>Combines all package changes and a subsequent unit event, because a system upgrade would fill every line.</summary>
-    private static IEnumerable<ChangeEvent> CombinePackages(List<ChangeEvent> events)
+    /// <summary>Combines all package changes and the unit that one of them restarted, because an upgrade would fill every line.</summary>
+    private IEnumerable<Line> CombinePackages(List<Line> lines)
     {
-        var packages = events.FindAll(e => e.Kind == ChangeEventKind.Package);
+        var packages = lines.Select(line => line.Event).Where(e => e.Kind == ChangeEventKind.Package).ToList();
         if (packages.Count == 0)
         {
-            return events;
+            return lines;
         }
 
-        var (package, unit) = events.Where(e => e.Kind == ChangeEventKind.Unit)
-            .SelectMany(_ => packages, (u, p) => (Package: p, Unit: u))
-            .Where(pair => pair.Unit.TimeMs - pair.Package.TimeMs is > -60_000 and < MaxRestartDelayMs)
-            .OrderByDescending(pair => pair.Package.Subject.Contains(pair.Unit.Subject.Split('.', '@')[0], StringComparison.Ordinal))
-            .FirstOrDefault();
-        var combined = new ChangeEvent(packages[0])
-        {
-            Text = (package ?? packages[0]).Text
-                + (packages.Count > 1 ? $" (and {Quantity.FormatCount(packages.Count - 1, "other package")})" : "")
-                + (unit is null ? "" : $"; {unit.Text}"),
-        };
-        return events.Where(e => e.Kind != ChangeEventKind.Package && !ReferenceEquals(e, unit)).Append(combined);
+        var unit = lines.Find(line => line.Event.Kind == ChangeEventKind.Unit && packages.Exists(p => IsRestartedBy(line.Event, p)));
+        var package = unit is null ? packages[0] : packages.First(p => IsRestartedBy(unit.Event, p));
+        var others = packages.Count > 1 ? $" (and {Quantity.FormatCount(packages.Count - 1, "other package")})" : "";
+        var text = describe(package) + others + (unit is null ? "" : $"; {unit.Text}");
+        return lines.Where(line => line.Event.Kind != ChangeEventKind.Package && line != unit).Append(new Line(packages[0], text));
     }
+
+    /// <param name="Event">Determines the rank of the line.</param>
+    private sealed record Line(ChangeEvent Event, string Text);
 }

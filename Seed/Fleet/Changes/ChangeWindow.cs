@@ -9,10 +9,10 @@ internal sealed record ChangeWindow(NodeExtrema History, long FromMs)
 {
     public const long MaxBaselineMs = 4 * ArchiveIntervals.HourMs;
     public const long MinBaselineMs = 30_000;
+    public const long FineStepMs = 5_000;
 
     /// <summary>A shorter history has too few one-minute steps to split, so it is read in steps of <see cref="FineStepMs"/>.</summary>
     private const long ShortHistoryMs = 10 * ArchiveIntervals.MinuteMs;
-    private const long FineStepMs = 5_000;
 
     public int FirstStep => History.GetStep(FromMs);
 
@@ -27,12 +27,12 @@ internal sealed record ChangeWindow(NodeExtrema History, long FromMs)
     /// <summary>Returns the minute-aligned range that covers a window and its baseline.</summary>
     public static HistoryRange GetRange(long fromMs, long atMs) => Align(fromMs - MaxBaselineMs, atMs, ArchiveIntervals.MinuteMs);
 
-    public static ChangeWindow Read(NodeHistoryReader reader, long fromMs, long atMs, CancellationToken cancellationToken)
+    public static ChangeWindow Read(
+        NodeHistoryReader reader, long fromMs, long atMs, Func<MetricDescriptor, bool> include, CancellationToken cancellationToken)
     {
-        var history = reader.ReadExtrema(GetRange(fromMs, atMs), ChangeMetrics.IsRead, cancellationToken);
+        var history = reader.ReadExtrema(GetRange(fromMs, atMs), include, cancellationToken);
         if (history.Series.Count > 0 && atMs - history.FirstMs < ShortHistoryMs
-            && reader.ReadExtrema(Align(history.FirstMs, atMs, FineStepMs), ChangeMetrics.IsRead, cancellationToken)
-                is { Series.Count: > 0 } detailed)
+            && reader.ReadExtrema(Align(history.FirstMs, atMs, FineStepMs), include, cancellationToken) is { Series.Count: > 0 } detailed)
         {
             history = detailed;
         }

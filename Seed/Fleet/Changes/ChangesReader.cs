@@ -1,23 +1,19 @@
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet.DiskScans;
-using ClusterMonitor.Seed.Fleet.Nodes;
+using ClusterMonitor.Seed.Fleet.Events;
 using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.History.Query;
 
 namespace ClusterMonitor.Seed.Fleet.Changes;
 
-/// <summary>Gathers the changes of a node from its history, its agent and the seed's actors. This type is thread-safe.</summary>
+/// <summary>Gathers the changes of a node from its history, its stored events and the seed's actors. This type is thread-safe.</summary>
 internal sealed class ChangesReader(
     INodeHistory history, ICanTell fleet, ICanTell nodes, ICanTell membership, ICanTell alerts, TimeProvider clock)
 {
     private const long MaxClockSkewMs = 60_000;
-    private const int MaxAgentEvents = 1_000;
     private const int MaxAlerts = 200;
-    private const int MaxAgentNotes = 10;
-    private const int MaxAgentTextLength = 300;
-    private const string AgentSources = "Package changes, jobs and some unit and container starts";
 
-    private static readonly TimeSpan SourceTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan SourceTimeout = ChangeSourceReader.Timeout;
 
     /// <summary>Notifications are sent 0.3 s after an alert fires, and the agent of an unreachable node never responds.</summary>
     private static readonly TimeSpan NotificationSourceTimeout = TimeSpan.FromMilliseconds(200);
@@ -29,6 +25,12 @@ internal sealed class ChangesReader(
 
     /// <summary>Gets the actor that finds retired nodes, or null to ignore them.</summary>
     public ICanTell? RetiredNodes { get; init; }
+
+    /// <summary>Gets the stored events and marks, or null to ignore them.</summary>
+    public NodeEventReader? StoredEvents { get; init; }
+
+    /// <summary>Gets the actor that lists checks, or null to ignore them.</summary>
+    public ICanTell? Checks { get; init; }
 
     /// <exception cref="QueryRefusedException">The query is invalid, or the history cannot be read.</exception>
     public async Task<NodeChanges> ReadAsync(ChangesQuery query, CancellationToken cancellationToken)
@@ -47,10 +49,11 @@ internal sealed class ChangesReader(
         var changes = await pendingChanges.ConfigureAwait(false);
         if (changes.Summary.Count == 0)
         {
-            changes.Summary.Add(DescribeEmptySummary(analysis, query.AlertSeries));
+            changes.Summary.Add(
+                node.NodeId.Length == 0 ? "No related changes were found." : DescribeEmptySummary(analysis, query.AlertSeries));
         }
 
-        foreach (var (metric, comparison) in changes.Metrics.Zip(comparisons))
+        foreach (var (metric, comparison) in changes.Metrics.Where(metric => metric.SinceMs == 0).Zip(comparisons))
         {
             metric.OtherNodes = comparison;
         }
@@ -114,14 +117,20 @@ internal sealed class ChangesReader(
         ChangesQuery query, bool forNotification, CancellationToken cancellationToken)
     {
         var (fromMs, atMs) = GetWindow(query);
-        var lookup = await fleet.Ask<object>(new FleetNodeQuery(query.Node), SourceTimeout, cancellationToken).ConfigureAwait(false);
-        if (lookup is QueryRefused && RetiredNodes is not null)
+        var check = query.Check.Length > 0 && Checks is not null
+            ? await CheckFinder.FindNamedAsync(Checks, query).ConfigureAwait(false)
+            : null;
+        var node = await FindNodeAsync(query, check, cancellationToken).ConfigureAwait(false);
+        var eventsFromMs = ChangeAnalysis.GetEventsFromMs(fromMs, atMs);
+        var responseTimeReader = new ResponseTimeReader(history, fromMs, atMs, forNotification);
+        var responseTimes = ReadResponseTimesAsync();
+        if (node.NodeId.Length == 0)
         {
-            lookup = await RetiredNodes.Ask<object>(new FleetNodeQuery(query.Node), SourceTimeout, cancellationToken).ConfigureAwait(false);
+            var empty = ChangeAnalysis.CreateEmpty(fromMs, atMs, bootedMs: 0);
+            return (node, empty, DescribeCheckAsync(empty));
         }
 
-        var node = lookup as FleetNode ?? throw new QueryRefusedException((QueryRefused)lookup);
-        var sources = RequestEvents(node.NodeId, query.Scope, ChangeAnalysis.GetEventsFromMs(fromMs, atMs), atMs);
+        var sources = new ChangeSourceReader(nodes, membership, alerts).Request(node.NodeId, query.Scope, eventsFromMs, atMs);
         var scanQuery = DiskFindings.CreateQuery(query.AlertSeries, clock.GetUtcNow().ToUnixTimeMilliseconds() - fromMs);
         var scan = (scanQuery, forNotification) switch
         {
@@ -139,19 +148,64 @@ internal sealed class ChangesReader(
             range.ToMs,
             reader => ChangeAnalysis.Read(reader, fromMs, atMs, node.Identity, forNotification, cancellationToken),
             cancellationToken).ConfigureAwait(false);
-        var analysis = results.GetValueOrDefault(node.NodeId)
-            ?? new ChangeAnalysis(new ChangeWindow(new NodeExtrema(range, [], IsTruncated: false), fromMs), [], atMs, bootedMs);
+        var analysis = results.GetValueOrDefault(node.NodeId) ?? ChangeAnalysis.CreateEmpty(fromMs, atMs, bootedMs);
         return (node, analysis, AddEventsAsync());
+
+        // A notification about a node omits its checks, which the recipient may not be allowed to see.
+        async Task<ResponseTimeResult[]> ReadResponseTimesAsync()
+        {
+            List<CheckInfo> checks = check is null ? [] : [check];
+            if (query.Check.Length == 0 && !forNotification && Checks is not null && node.Identity is { } identity)
+            {
+                checks = await CheckFinder.FindHostedAsync(Checks, identity.Name, query.Scope).ConfigureAwait(false);
+            }
+
+            var probes = checks.Where(item => item.Kind != CheckKind.Push);
+            return await Task.WhenAll(probes.Select(item => responseTimeReader.ReadAsync(item, query.Scope, cancellationToken)))
+                .ConfigureAwait(false);
+        }
+
+        async Task<NodeChanges> CreateChangesAsync(ChangeAnalysis source, string name, IEnumerable<HostEvents> seedReports)
+        {
+            var stored = await ChangeSourceReader.ReadStoredAsync(StoredEvents, node.NodeId, eventsFromMs, atMs).ConfigureAwait(false);
+            var checkResults = await responseTimes.ConfigureAwait(false);
+            var slowdowns = checkResults.Select(result => result.Slowdown).OfType<MetricChange>().OrderBy(change => change.Score).ToList();
+            List<HostEvents> reports = [stored, .. seedReports];
+            var changes = source.ToMessage(
+                name,
+                [.. reports.SelectMany(report => report.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State)],
+                query.AlertSeries,
+                forNotification,
+                slowdowns.LastOrDefault());
+            foreach (var slowdown in slowdowns)
+            {
+                changes.Metrics.Insert(0, slowdown);
+            }
+
+            changes.Notes.Add(reports.SelectMany(report => report.Notes));
+            if (check is not null)
+            {
+                changes.Notes.Add(checkResults.Where(result => result.Slowdown is null).Select(result => result.Note));
+            }
+
+            return changes;
+        }
+
+        async Task<NodeChanges> DescribeCheckAsync(ChangeAnalysis source)
+        {
+            var changes = await CreateChangesAsync(source, $"check {query.Check}", []).ConfigureAwait(false);
+            changes.FromMs = fromMs;
+            changes.Notes.Remove(ChangeAnalysis.NoSamplesNote);
+            changes.Notes.Add(
+                $"The host of this check is unknown. To see its changes, run `clustermonitor check edit {query.Check} runs-on=NODE`.");
+            return changes;
+        }
 
         async Task<NodeChanges> AddEventsAsync()
         {
             await Task.WhenAny(Task.WhenAll(sources), gracePeriod).ConfigureAwait(false);
             var reports = await Task.WhenAll(sources.Where(source => !forNotification || source.IsCompleted)).ConfigureAwait(false);
-            var changes = analysis.ToMessage(
-                node.Identity?.Name ?? node.NodeId,
-                reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State),
-                query.AlertSeries,
-                forNotification);
+            var changes = await CreateChangesAsync(analysis, node.Identity?.Name ?? node.NodeId, reports).ConfigureAwait(false);
 
             // The window is shortened only to make room for a baseline.
             if (!analysis.Window.CanCompare)
@@ -159,7 +213,6 @@ internal sealed class ChangesReader(
                 changes.FromMs = fromMs;
             }
 
-            changes.Notes.Add(reports.SelectMany(r => r.Notes));
             if (scan is null)
             {
                 return changes;
@@ -178,6 +231,24 @@ internal sealed class ChangesReader(
 
             return changes;
         }
+    }
+
+    /// <summary>Returns a node without an ID for a check whose host is unknown or outside the caller's scope.</summary>
+    private async Task<FleetNode> FindNodeAsync(ChangesQuery query, CheckInfo? check, CancellationToken cancellationToken)
+    {
+        var request = new FleetNodeQuery(query.Node.Length == 0 && check is not null ? check.HostNode : query.Node);
+        var lookup = await fleet.Ask<object>(request, SourceTimeout, cancellationToken).ConfigureAwait(false);
+        if (query.Node.Length == 0 && check is not null)
+        {
+            return lookup is FleetNode host && (query.Scope?.Nodes.ContainsKey(host.NodeId) ?? true) ? host : new FleetNode();
+        }
+
+        if (lookup is QueryRefused && RetiredNodes is not null)
+        {
+            lookup = await RetiredNodes.Ask<object>(request, SourceTimeout, cancellationToken).ConfigureAwait(false);
+        }
+
+        return lookup as FleetNode ?? throw new QueryRefusedException((QueryRefused)lookup);
     }
 
     /// <summary>Returns what filled the file systems whose alerts fired in the window. The agent keeps only its latest scan.</summary>
@@ -214,55 +285,5 @@ internal sealed class ChangesReader(
         return error is null
             ? (atMs - (query.WindowMs == 0 ? ChangesQueries.DefaultWindowMs : query.WindowMs), atMs)
             : throw QueryRefusedException.Create(QueryRefusal.BadRange, error);
-    }
-
-    private Task<HostEvents>[] RequestEvents(string nodeId, ResolvedScope? scope, long fromMs, long atMs) =>
-    [
-        RequestAsync<EventsResponse>(
-            membership,
-            new EventsQuery { Node = nodeId, FromMs = fromMs, ToMs = atMs + 1 },
-            "State changes",
-            answer => new HostEvents { Events = { ChangeEvents.FromTransitions(answer.Transitions) } }),
-        RequestAsync<AlertsResponse>(
-            alerts,
-            new AlertsQuery { Node = nodeId, FromMs = fromMs, ToMs = atMs + 1, Limit = 1, Scope = scope },
-            "Actions",
-            answer => new HostEvents { Events = { ChangeEvents.FromActions(answer) } }),
-        RequestAsync<HostEvents>(nodes, AgentRequest.ForHostEvents(nodeId, fromMs, atMs), AgentSources, Limit),
-    ];
-
-    /// <summary>Returns a note instead of events if the source is unavailable.</summary>
-    private static async Task<HostEvents> RequestAsync<T>(ICanTell source, object request, string description, Func<T, HostEvents> convert)
-    {
-        string reason;
-        try
-        {
-            var response = await source.Ask<object>(request, SourceTimeout).ConfigureAwait(false);
-            if (response is T answer)
-            {
-                return convert(answer);
-            }
-
-            reason = (response as QueryRefused)?.Text ?? "unexpected response";
-        }
-        catch (AskTimeoutException)
-        {
-            reason = "the request timed out";
-        }
-
-        return new HostEvents { Notes = { $"{description} are missing: {reason}." } };
-    }
-
-    /// <summary>Applies limits to an agent's response, which is untrusted input.</summary>
-    private static HostEvents Limit(HostEvents response)
-    {
-        var events = response.Events.Where(e => Enum.IsDefined(e.Kind)).Take(MaxAgentEvents);
-        return new HostEvents
-        {
-            Events = { events.Select(e => new ChangeEvent(e) { Subject = Truncate(e.Subject), Text = Truncate(e.Text) }) },
-            Notes = { response.Notes.Take(MaxAgentNotes).Select(Truncate) },
-        };
-
-        static string Truncate(string text) => string.Concat(text.EnumerateRunes().Take(MaxAgentTextLength));
     }
 }

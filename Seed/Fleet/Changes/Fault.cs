@@ -37,6 +37,7 @@ internal sealed record Fault(FaultKind Kind, string? Device, string? Mountpoint)
     public bool IsRelated(ChangeEvent e) => e.Kind switch
     {
         ChangeEventKind.Reboot or ChangeEventKind.State or ChangeEventKind.Package or ChangeEventKind.Action => true,
+        ChangeEventKind.Mark => true,
         ChangeEventKind.Mount => Kind is FaultKind.Storage or FaultKind.PoolSpace or FaultKind.Collector,
         ChangeEventKind.Job or ChangeEventKind.JobFailure => Kind == FaultKind.PoolSpace,
 

@@ -20,7 +20,7 @@ internal static class MetricChangeDetector
         let defaultBaseline =
             ChangeMetrics.IsZeroWhenAbsent(series.Metric) && SeriesEventDetector.HasAppeared(window.History, series) ? 0 : double.NaN
         let score = ChangeScore.Calculate(series.Min, series.Max, window.FirstStep, defaultBaseline)
-        where score.IsSignificant(ChangeMetrics.GetMinChange(series.Metric))
+        where score.IsSignificant(ChangeMetrics.GetMinChange(series.Metric)) && !ChangeMetrics.AlwaysGrows(series, window.FirstStep)
         select new ChangedSeries(series, score, MetricChangeFormatter.Format(series.Metric, score, series.FirstStep < window.FirstStep));
 
     /// <summary>Returns one series per metric and device, highest score first. New series have no real baseline and come last.</summary>

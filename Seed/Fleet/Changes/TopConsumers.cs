@@ -5,6 +5,9 @@ internal static class TopConsumers
 {
     private const int MaxNames = 3;
 
+    /// <summary>A helper program is listed above this size, because it may then have caused a memory alert.</summary>
+    private const long MaxHelperBytes = 256 << 20;
+
     /// <summary>Returns the programs with the highest peak resident memory, or null if there is no process data.</summary>
     public static string? DescribeMemory(IEnumerable<SampleColumns> runs)
     {
@@ -21,7 +24,9 @@ internal static class TopConsumers
             }
         }
 
-        var largest = peaksByName.OrderByDescending(p => p.Value.ResidentBytes);
+        var largest = peaksByName
+            .Where(p => p.Value.ResidentBytes >= MaxHelperBytes || !HelperPrograms.IsRunByAgent(p.Value.Name, hasPackageChanges: false))
+            .OrderByDescending(p => p.Value.ResidentBytes);
         return Format("peak memory", largest.Select(p => FormatMemory(p.Value)), separator: "; ");
     }
 

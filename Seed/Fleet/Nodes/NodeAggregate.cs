@@ -20,6 +20,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private readonly EarlyCompactionTrigger _earlyCompaction;
     private readonly PendingAgentRequests _pendingRequests = new();
     private readonly AgentProtocolHandler _protocolHandler;
+    private readonly NodeEventReceiver? _eventReceiver;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private DeviceSampler? _deviceSampler;
 
@@ -34,6 +35,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         _store = new NodeStore(nodeId, settings, dependencies, schemas, Context, this) { Name = nodeId };
         _earlyCompaction = new EarlyCompactionTrigger(nodeId, _store, settings, Context.System.EventStream, this);
         _protocolHandler = new AgentProtocolHandler(nodeId, settings, dependencies, _store, Context, this);
+        _eventReceiver = settings.Events is { } events ? new NodeEventReceiver(nodeId, events, Self, dependencies.Clock, _log) : null;
         RegisterProtocolHandlers();
         RegisterStorageHandlers();
         RegisterQueryHandlers();
@@ -68,6 +70,10 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private void HandleLiveSample(LiveSample sample)
     {
         _protocolHandler.HandleLiveSample(sample);
+        if (_store.Journal.IsOpen && sample.Incarnation == _protocolHandler.Hello?.Incarnation)
+        {
+            _eventReceiver?.OnSample(sample.EventSequence);
+        }
 
         // A failed or full store has already reported a more specific reason.
         if (_watchdog.OnSample() && _store.Journal.State != NodeStoreState.Failed && !_store.IsFull)

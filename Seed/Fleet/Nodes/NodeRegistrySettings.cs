@@ -57,6 +57,9 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>
     public TimeSpan MaxHandshakeDelay { get; init; } = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The store for the events of agents, or null to ignore them.</summary>
+    public NodeEventStore? Events { get; init; }
+
     /// <summary>The initial delay before a failed journal is reopened.</summary>
     public TimeSpan MinRetryDelay { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -18,10 +18,10 @@ internal sealed record AgentRequest(string NodeId, Func<ulong, IMessage> CreateM
     /// <summary>Determines from the handshake whether the agent supports the request.</summary>
     public Func<NodeHello, bool> IsSupported { get; init; } = _ => true;
 
-    public static AgentRequest ForHostEvents(string nodeId, long fromMs, long toMs) =>
-        new(nodeId, requestId => new HostEventsRequest { RequestId = requestId, FromMs = fromMs, ToMs = toMs })
+    public static AgentRequest ForHostEvents(string nodeId, long afterSequence) =>
+        new(nodeId, requestId => new HostEventsRequest { RequestId = requestId, AfterSequence = afterSequence })
         {
-            IsSupported = hello => hello.ListsHostEvents,
+            IsSupported = hello => hello.RecordsEvents,
         };
 }
 

@@ -72,6 +72,12 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
                 cutoffMs);
         }
 
+        // Events are compared with the per-minute rollups, so they have the same retention.
+        if (change.RetentionCutoffs.TryGetValue(ArchiveTier.Minutes, out var eventCutoffMs))
+        {
+            ExecuteNonQuery(connection, "DELETE FROM node_event WHERE node_id = @a AND time_ms < @b", change.NodeId, eventCutoffMs);
+        }
+
         new ArchiveSchemaWriter(database, connection, change.NodeId).Write(change);
     });
 
@@ -103,7 +109,7 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
     /// <summary>Deletes all archived data for a node.</summary>
     public void DeleteNode(string nodeId) => ExecuteInTransaction(connection =>
     {
-        foreach (var table in new[] { "history_row", "history_node" })
+        foreach (var table in new[] { "history_row", "history_node", "node_event" })
         {
             ExecuteNonQuery(connection, $"DELETE FROM {table} WHERE node_id = @a", nodeId);
         }

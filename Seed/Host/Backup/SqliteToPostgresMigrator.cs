@@ -34,6 +34,11 @@ internal sealed class SqliteToPostgresMigrator(HistoryDatabase sourceDatabase, H
             ("retired_ms", NpgsqlDbType.Bigint), ("stage", NpgsqlDbType.Integer), ("summary", NpgsqlDbType.Bytea),
             ("ledger", NpgsqlDbType.Bytea),
         ]),
+        ("node_event", "node_id, time_ms, hash",
+        [
+            ("node_id", NpgsqlDbType.Varchar), ("time_ms", NpgsqlDbType.Bigint), ("hash", NpgsqlDbType.Bigint),
+            ("kind", NpgsqlDbType.Integer), ("sequence", NpgsqlDbType.Bigint), ("data", NpgsqlDbType.Bytea),
+        ]),
         ("history_node", "node_id", [("node_id", NpgsqlDbType.Varchar), ("compacted_to", NpgsqlDbType.Bigint)]),
         ("history_schema", "hash", [("hash", NpgsqlDbType.Bigint), ("data", NpgsqlDbType.Bytea)]),
         ("history_node_schema", "node_id, hash",

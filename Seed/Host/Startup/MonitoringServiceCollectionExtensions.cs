@@ -15,6 +15,7 @@ using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Changes;
+using ClusterMonitor.Seed.Fleet.Events;
 using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.Fleet.Nodes;
 using ClusterMonitor.Seed.Fleet.Projection;
@@ -152,10 +153,18 @@ internal static class MonitoringServiceCollectionExtensions
             context.SelectActor(SeedPaths.Nodes),
             context.SelectActor(SeedPaths.Membership),
             context.SelectActor(SeedPaths.Alerts),
-            options.Time);
+            options.Time)
+        {
+            StoredEvents = provider.GetRequiredService<NodeEventReader>(),
+            Checks = context.SelectActor(SeedPaths.Checks),
+        };
+        var marks = provider.GetRequiredService<MarkStore>();
         var logger = provider.GetLogger<AlertChangesCache>();
         return new AlertChangesCache(
-            reader.ReadForNotificationAsync, reader.WaitForScanAsync, options.Time, message => logger.LogWarning("{Message}", message));
+            reader.ReadForNotificationAsync, reader.WaitForScanAsync, options.Time, message => logger.LogWarning("{Message}", message))
+        {
+            HasMarks = (fromMs, toMs) => marks.List(fromMs, toMs).Any(),
+        };
     }
 
     private static IServiceCollection AddNodes(this IServiceCollection services) => services
@@ -166,6 +175,7 @@ internal static class MonitoringServiceCollectionExtensions
             BlockSeconds = options.BlockSeconds,
             IsSeedBehind = () => context.PeerActivity.Load.IsBehind,
             LateSamples = provider.GetRequiredService<LateSampleSignal>(),
+            Events = provider.GetRequiredService<NodeEventStore>(),
             GetScrapeTargets = provider.WatchScrapeTargets(),
             GetAnnouncedAddress = provider.GetRequiredService<Configuration.AnnouncedAddressEntry>().Read,
         })
@@ -297,6 +307,7 @@ internal static class MonitoringServiceCollectionExtensions
                 History = provider.GetRequiredService<INodeHistory>(),
                 Reports = provider.GetActor(SeedPaths.Reports),
                 RetiredNodes = provider.GetRequiredService<RetiredNodeStore>(),
+                StoredEvents = provider.GetService<NodeEventReader>(),
                 GetNodeNames = () => AssignedNames.From(provider.GetRequiredService<ConfigStore>().Current),
             };
             return Props.Create(() => new RequestRouter(dependencies));

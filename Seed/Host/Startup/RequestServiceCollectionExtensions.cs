@@ -10,6 +10,9 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.SharedConfig;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Fleet.Events;
+using ClusterMonitor.Seed.History;
+using ClusterMonitor.Seed.History.Archive;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -39,6 +42,7 @@ internal static class RequestServiceCollectionExtensions
         .AddRequestHandler<LabelNodes>((provider, request, caller) => new LabelNodesHandler(
             provider.GetRequiredService<ConfigService>(),
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)).HandleAsync(request, caller))
+        .AddNodeEvents(options)
         .AddRequestHandler<MutesQuery>((provider, _, caller) =>
             new MuteListReader(provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Dashboards), caller).ReadAsync())
         .AddRequestHandler<TestCheckDraft>((provider, request, caller) =>
@@ -113,6 +117,19 @@ internal static class RequestServiceCollectionExtensions
         trust.ResolveDefinition = (definition, request) => definition.ApplyConfigKind(request, dependencies.FindConfigKind);
         return system.ActorOf(Props.Create(() => new RequestPipeline(dependencies)), SeedPaths.Dashboards);
     }
+
+    private static IServiceCollection AddNodeEvents(this IServiceCollection services, SeedOptions options) => services
+        .AddSingleton(provider => new NodeEventStore(provider.GetRequiredService<SqlHistoryStore>().Database))
+        .AddSingleton(provider => new MarkStore(provider.GetRequiredService<ConfigStore>(), options.Time))
+        .AddSingleton(provider =>
+            new NodeEventReader(provider.GetRequiredService<NodeEventStore>(), provider.GetRequiredService<MarkStore>()))
+        .AddSingleton(provider => new NodeEventRequestHandler(
+            provider.GetRequiredService<NodeEventReader>(),
+            provider.GetRequiredService<MarkStore>(),
+            provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)))
+        .AddRequestHandler<NodeEventsQuery>((provider, query, _) => provider.GetRequiredService<NodeEventRequestHandler>().ListAsync(query))
+        .AddRequestHandler<AddMark>(
+            (provider, request, caller) => provider.GetRequiredService<NodeEventRequestHandler>().AddAsync(request, caller));
 
     private static async Task<IMessage> QueryJournalAsync(IServiceProvider provider, AlertsQuery query)
     {

@@ -228,6 +228,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             BlockSeconds = options.BlockSeconds,
             IsSeedBehind = () => backlog.Load.IsBehind,
             LateSamples = services.GetRequiredService<LateSampleSignal>(),
+            Events = services.GetRequiredService<NodeEventStore>(),
         };
         var nodeDependencies = new ShardedNodeDependencies(settings, localRegistry, samples, clock)
         {

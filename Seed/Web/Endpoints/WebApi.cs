@@ -14,6 +14,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         (Permission.ReadMetrics, "read-metrics"),
         (Permission.Read, "read"),
         (Permission.ReportJobs, "report-jobs"),
+        (Permission.AddEvents, "add-events"),
         (Permission.Operate, "operate"),
         (Permission.RunActions, "run-actions"),
         (Permission.Configure, "configure"),
@@ -28,6 +29,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         var at = ("at", "Point in time to query, as an absolute time or a duration before now. Defaults to now");
         var since = ("since", "Start of the time range, as an absolute time or a duration before now");
         var until = ("until", "End of the time range");
+        var window = ("window", "Length of the period that ends at that time, from 10s to 4h. Defaults to 10m");
         var metric = ("metric", "Metric name with optional attributes, for example system.network.io{direction=receive}");
         routes.Get(
             Permission.Read,
@@ -69,10 +71,17 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             Permission.Read,
             "/nodes/{name}/changes",
             "Get what changed on a node: recent events, workloads that became busy and metrics that left their usual range",
-            GetChangesAsync,
+            request => GetChangesAsync(request, new ChangesQuery { Node = request.Name }),
             at,
-            ("window", "Length of the period that ends at that time, from 10s to 4h. Defaults to 10m"),
+            window,
             ("alert_series", "The metric of an alert, with optional attributes in braces. The summary lists its top consumers first"));
+        routes.Get(
+            Permission.Read,
+            "/checks/{name}/changes",
+            "Get what changed for a check: its response time and the changes on its host",
+            request => GetChangesAsync(request, new ChangesQuery { Check = request.Name }),
+            at,
+            window);
         routes.Get(
             Permission.ReadMetrics,
             "/top",
@@ -116,6 +125,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             since,
             until,
             ("node", "Filter by node or check"));
+        NodeEventEndpoints.Map(routes);
         AuditEndpoints.Map(routes);
         AlertEndpoints.Map(routes);
         BacktestEndpoints.Map(routes);
@@ -243,10 +253,10 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             ("node", "Filter by node"));
     }
 
-    private static async Task<ChangesDto> GetChangesAsync(ApiRequest request)
+    private static async Task<ChangesDto> GetChangesAsync(ApiRequest request, ChangesQuery query)
     {
-        var windowMs = ChangesQueries.ParseWindowMs(request.GetQueryValue("window"));
-        var query = new ChangesQuery { Node = request.Name, AtMs = request.PointInTimeMs ?? 0, WindowMs = windowMs };
+        query.WindowMs = ChangesQueries.ParseWindowMs(request.GetQueryValue("window"));
+        query.AtMs = request.PointInTimeMs ?? 0;
         if (request.GetQueryValue("alert_series") is { Length: > 0 } series)
         {
             query.AlertSeries = MetricSelectors.Parse(series, []);

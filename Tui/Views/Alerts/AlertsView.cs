@@ -50,7 +50,11 @@ internal sealed class AlertsView : IView
             },
             {
                 "show what changed before it",
-                ChangesView.CreateAlertKey(() => _list.Selected, 1) with { IsVisible = state => GetSelectedNodeId(state) is not null }
+                ChangesView.CreateAlertKey(() => _list.Selected, 1) with
+                {
+                    IsVisible = state =>
+                        GetSelectedNodeId(state) is not null || (_list.Selected is { } alert && AlertKeys.GetCheckName(alert) is not null),
+                }
             },
             { "show what fills the disk", DiskScans.DiskUsageView.CreateAlertKey(_ => _list.Selected, 1) },
             { "full text; who was notified", AlertTextView.CreateKey(0, state => AlertTextView.Open(state, _list.MarkedOrSelected)) },

@@ -119,6 +119,8 @@ internal sealed class BoardView : IView
     public bool IsReady(AppState state) =>
         _board.Error.Length > 0 || (_board.Frame is { } frame && _viewport.VisibleIndexes.All(i => frame.Panels[i].Data is not null));
 
+    public string? GetChartedNodeId(AppState state) => "";
+
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
         var source = _board.Source;
@@ -280,7 +282,11 @@ internal sealed class BoardView : IView
             ? state.Clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize]).ToString()
             : "now";
         var span = _board.Frame is { ShortenedRangeMs: > 0 and var rangeMs } ? TimeSpan.FromMilliseconds(rangeMs) : Range.Span;
-        return new PanelRenderer(screen, theme, span, endLabel) { IsStale = state.IsStale || _board.Error.Length > 0 };
+        return new PanelRenderer(screen, theme, span, endLabel)
+        {
+            IsStale = state.IsStale || _board.Error.Length > 0,
+            Marks = (state.Marks.Items, state.Clock.ViewTimeMs),
+        };
     }
 
     private void DrawPanels(PanelRenderer renderer, Rect area, BoardFrame frame, bool showsSelection)

@@ -15,6 +15,9 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
     /// <summary>Gets whether the data is out of date, in which case it is drawn without colors.</summary>
     public bool IsStale { get; init; }
 
+    /// <summary>Gets the marks to draw below line charts, and the time at the right edge of those charts.</summary>
+    public (IReadOnlyList<NodeEvent> Items, long EndMs) Marks { get; init; } = ([], 0);
+
     /// <param name="isFolded">Whether a heading hides its panels.</param>
     public void Draw(Rect area, BoardPanel panel, bool isSelected, bool isFolded)
     {
@@ -48,6 +51,11 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
                 // The dashboard has no log, so the panel shows as much of the stack trace as fits.
                 DrawError(content, $"internal error: {e}".ReplaceLineEndings(" "));
             }
+        }
+
+        if (panel.Type == BoardFormat.Line)
+        {
+            MarkRenderer.Draw(screen, area, Marks.Items, Marks.EndMs, range, theme);
         }
 
         // Warnings come first, because a narrow panel truncates its footer.

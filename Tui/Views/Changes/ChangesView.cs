@@ -3,17 +3,19 @@ using ClusterMonitor.Tui.Views.NodeDetails;
 
 namespace ClusterMonitor.Tui.Views.Changes;
 
-/// <summary>Shows what changed on the open node before an alert or the selected time.</summary>
+/// <summary>Shows what changed on the open node, or for a check, before an alert or the selected time.</summary>
 internal sealed class ChangesView : IView
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
     private long? _previousTimeMs;
     private AlertInfo? _alert;
+    private (string Name, string? NodeId)? _check;
     private (ChangesQuery? Query, object? Response) _loaded;
     private int _scrollOffset;
     private int _height;
     private bool _showsPackages;
+    private bool _hasNode;
 
     public ChangesView() => Keys = new KeyMap
     {
@@ -25,9 +27,13 @@ internal sealed class ChangesView : IView
                 IsVisible = state => GetResponse(state) is NodeChanges changes && changes.Events.Count(ChangesFormatter.IsPackage) > 1,
             }
         },
-        { "show what fills the disk", DiskScans.DiskUsageView.CreateKey(static state => state.Node.Id, GetAlert, 2) },
+        { "show what fills the disk", DiskScans.DiskUsageView.CreateKey(state => HasNode(state) ? state.Node.Id : null, GetAlert, 2) },
         { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 6) },
-        { "", new(Key.Enter, "node", 3, static state => state.ShowView<NodeView>()), CommonKeys.TimeNavigation.WithPosition(4) },
+        {
+            "",
+            new(Key.Enter, "node", 3, OpenNode) { IsVisible = HasNode },
+            CommonKeys.TimeNavigation.WithPosition(4)
+        },
         { "", Logs.LogsView.CreateKey(5) },
     };
 
@@ -52,16 +58,18 @@ internal sealed class ChangesView : IView
         }
 
         var query = ChangesQueries.ForAlert(alert);
-        if (state.LiveFleet.Find(query.Node) is null || KubernetesObjects.IsMetric(alert.Metric))
+        if (query.Check.Length > 0)
         {
-            var text = Alerts.AlertKeys.GetCheckName(alert) is null
-                ? "this alert does not belong to a monitored node"
-                : CommonKeys.CheckWithoutNodeNotice;
-            state.Notice = (text, false);
-            return;
+            OpenCheck(state, query.Check, state.LiveFleet.Find(query.Node)?.Id, alert);
         }
-
-        Open(state, query.Node, alert);
+        else if (state.LiveFleet.Find(query.Node) is null || KubernetesObjects.IsMetric(alert.Metric))
+        {
+            state.Notice = ("this alert does not belong to a monitored node", false);
+        }
+        else
+        {
+            Open(state, query.Node, alert);
+        }
     });
 
     /// <summary>Returns the alert that the view was opened for, unless the user has selected another node or time.</summary>
@@ -70,7 +78,8 @@ internal sealed class ChangesView : IView
         // Time travel rounds to whole seconds.
         var atMs = state.TimeTravel.SelectedTimeMs ?? 0;
         var query = _alert is null ? null : ChangesQueries.ForAlert(_alert);
-        return query is not null && query.Node == state.Node.Id && Math.Abs(query.AtMs - atMs) < 1000 ? _alert : null;
+        var isSameSubject = query?.Node == state.Node.Id || GetCheck(state) is not null;
+        return query is not null && isSameSubject && Math.Abs(query.AtMs - atMs) < 1000 ? _alert : null;
     }
 
     public long? GetArrowStepMs(AppState state) => 60_000;
@@ -78,15 +87,20 @@ internal sealed class ChangesView : IView
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
-    public string? ApplyArgument(AppState state, string argument) => NodeView.OpenByName(state, argument);
+    public string? ApplyArgument(AppState state, string argument)
+    {
+        _check = null;
+        return NodeView.OpenByName(state, argument);
+    }
 
-    public bool IsReady(AppState state) => state.Node.Id is null || GetResponse(state) is not null;
+    public bool IsReady(AppState state) => CreateQuery(state) is null || GetResponse(state) is not null;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
         if (CreateQuery(state) is { } query)
         {
-            yield return new SeedRequest($"changes {query.Node} {query.AtMs} {query.WindowMs}", query, r => _loaded = (query, r))
+            var key = $"changes {query.Node} {query.Check} {query.AtMs} {query.WindowMs}";
+            yield return new SeedRequest(key, query, r => _loaded = (query, r))
             {
                 Interval = query.AtMs == 0 ? PollInterval : null,
                 Timeout = ChangesQueries.Timeout,
@@ -107,7 +121,7 @@ internal sealed class ChangesView : IView
             {
                 QueryRefused error => error.Text,
                 RequestFailed failure => failure.Reason,
-                _ => state.Node.Id is null ? "no node selected; select one in the nodes view (1)" : "loading",
+                _ => CreateQuery(state) is null ? "no node selected; select one in the nodes view (1)" : "loading",
             };
             Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, "what changed"), message, theme);
             return;
@@ -150,18 +164,29 @@ internal sealed class ChangesView : IView
         }
     }
 
-    private static KeyboardShortcut CreateKey(int position, Action<AppState> open) =>
+    public static KeyboardShortcut CreateKey(int position, Action<AppState> open) =>
         new('W', "what changed", position, open) { ShortLabel = "changes" };
 
-    public static void Open(AppState state, string nodeId, AlertInfo? alert)
+    public static void Open(AppState state, string nodeId, AlertInfo? alert) => Open(state, nodeId, check: null, alert);
+
+    /// <param name="hostId">The node that hosts the target, or null if it is unknown.</param>
+    public static void OpenCheck(AppState state, string check, string? hostId, AlertInfo? alert) => Open(state, hostId, check, alert);
+
+    private static void Open(AppState state, string? nodeId, string? check, AlertInfo? alert)
     {
         var view = state.Views.OfType<ChangesView>().First();
         view._previousTimeMs = state.TimeTravel.SelectedTimeMs;
         view._alert = alert;
         view._scrollOffset = 0;
         view._showsPackages = false;
-        state.Nodes.Select(nodeId);
-        state.Node.Open(nodeId);
+        if (nodeId is not null)
+        {
+            state.Nodes.Select(nodeId);
+            state.Node.Open(nodeId);
+        }
+
+        view._check = check is null ? null : (check, state.Node.Id);
+        view._hasNode = nodeId is not null;
         state.Show(view);
         if (alert is not null && ChangesQueries.ForAlert(alert) is { AtMs: > 0 } query)
         {
@@ -169,9 +194,34 @@ internal sealed class ChangesView : IView
         }
     }
 
-    private ChangesQuery? CreateQuery(AppState state) => state.Node.Id is not { } id ? null
-        : GetAlert(state) is { } alert ? ChangesQueries.ForAlert(alert)
-        : new ChangesQuery { Node = id, AtMs = state.TimeTravel.SelectedTimeMs ?? 0 };
+    /// <summary>Returns the check that the view was opened for, unless the user has opened another node since.</summary>
+    private string? GetCheck(AppState state) => _check is { } check && check.NodeId == state.Node.Id ? check.Name : null;
+
+    private bool HasNode(AppState state) => _hasNode || GetCheck(state) is null;
+
+    private void OpenNode(AppState state)
+    {
+        if (HasNode(state))
+        {
+            state.ShowView<NodeView>();
+        }
+    }
+
+    private ChangesQuery? CreateQuery(AppState state)
+    {
+        if (GetAlert(state) is { } alert)
+        {
+            return ChangesQueries.ForAlert(alert);
+        }
+
+        var atMs = state.TimeTravel.SelectedTimeMs ?? 0;
+        if (GetCheck(state) is { } check)
+        {
+            return new ChangesQuery { Check = check, AtMs = atMs };
+        }
+
+        return state.Node.Id is { } id ? new ChangesQuery { Node = id, AtMs = atMs } : null;
+    }
 
     private object? GetResponse(AppState state) => Equals(_loaded.Query, CreateQuery(state)) ? _loaded.Response : null;
 

@@ -80,6 +80,7 @@ internal sealed class CheckLatencyChart
             state.TimeTravel.SelectedTimeMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");
         DrawLegend(screen, area, check, theme);
         DrawOutages(screen, area, check, state, theme);
+        MarkRenderer.Draw(screen, area, state.Marks.Items, state.Clock.ViewTimeMs, state.Node.Range.Span, theme);
     }
 
     private static IEnumerable<LocationStatus> GetChartedLocations(CheckInfo check) =>

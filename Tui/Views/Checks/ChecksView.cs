@@ -67,6 +67,7 @@ internal sealed class ChecksView : IView, IEntryList
             "open the check's node",
             new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) { IsVisible = state => GetSelectedNodeId(state) is not null }
         },
+        { "show what changed", Changes.ChangesView.CreateKey(7, ShowChanges) with { IsVisible = _ => ActiveCheck is not null } },
         {
             "chart another phase",
             new('y', "phase", 6, _ => _chart.CyclePhase(1)),
@@ -122,6 +123,8 @@ internal sealed class ChecksView : IView, IEntryList
 
     public bool IsReady(AppState state) =>
         _list.IsLoaded && !_list.IsLoadingHistory && (ActiveCheck is not { } check || _chart.IsReady(check));
+
+    public string? GetChartedNodeId(AppState state) => GetSelectedNodeId(state) ?? "";
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -320,6 +323,14 @@ internal sealed class ChecksView : IView, IEntryList
 
     private string? GetSelectedName(bool isPush) =>
         _list.Selected is { } check && (check.Kind == CheckKind.Push) == isPush ? check.Name : null;
+
+    private void ShowChanges(AppState state)
+    {
+        if (ActiveCheck is { } check)
+        {
+            Changes.ChangesView.OpenCheck(state, check.Name, GetSelectedNodeId(state), alert: null);
+        }
+    }
 
     private void Label(AppState state, string _) =>
         state.Form = EntrySelectionForm.ForCheckLabels([.. _list.MarkedOrSelected.Select(check => check.Name)]);

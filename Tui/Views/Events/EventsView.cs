@@ -7,6 +7,7 @@ internal sealed class EventsView : IView
     /// <summary>The amount of time after the event to include when navigating to it.</summary>
     private const long PostEventMarginMs = 10_000;
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan NodeEventsPollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly RowList<EventLine> _lines = new(static (a, b) => a == b) { PinsFirstRow = true };
@@ -18,7 +19,7 @@ internal sealed class EventsView : IView
     public EventsView() => Keys = new KeyMap
     {
         { "open the node at that time", new KeyboardShortcut(Key.Enter, "go to event", 2, OpenSelected) },
-        { "show or hide the intermediate states", new KeyboardShortcut('e', "all events", 2, _ => _showsAll = !_showsAll) },
+        { "show or hide intermediate and routine events", new KeyboardShortcut('e', "all events", 2, _ => _showsAll = !_showsAll) },
         {
             "",
             KeyboardShortcut.ForRowSelection(_ => _lines, 1),
@@ -70,6 +71,17 @@ internal sealed class EventsView : IView
             }
         })
         { Interval = PollInterval, Timeout = RequestTimeout };
+
+        var selection = _showsAll || _filter.Length > 0 ? NodeEventSelection.All : NodeEventSelection.Summary;
+        var nodeQuery = new NodeEventsQuery { FromMs = nowMs - HistoryWindowMs, ToMs = toMs, Selection = selection };
+        yield return new SeedRequest($"node events {selection}", nodeQuery, response =>
+        {
+            if (response is NodeEventList events)
+            {
+                log.SetNodeEvents(events);
+            }
+        })
+        { Interval = NodeEventsPollInterval, Timeout = RequestTimeout, QueueName = Name };
     }
 
     public KeyMap Keys { get; }
@@ -104,7 +116,7 @@ internal sealed class EventsView : IView
         if (_lines.Rows.Count == 0)
         {
             var text = !state.Events.IsLoaded ? $"loading {theme.Ellipsis}"
-                : state.Events.Lines.Count == 0 ? "no events in the last 7 days; state changes, alerts and actions appear here"
+                : state.Events.All.Count == 0 ? "no events in the last 7 days; state changes, alerts and actions appear here"
                 : _filter.Length > 0 ? "no events match the filter"
                 : "only intermediate states were recorded; press e to show them";
             Panel.DrawMessage(screen, inner, text, theme);
@@ -120,6 +132,7 @@ internal sealed class EventsView : IView
     {
         { HasOmittedAlerts: true } => "some alerts are not shown or searched; use the alert history",
         { IsFull: true } or { HasOmittedCorrections: true } or { HasOmittedCommands: true } => "older events are not shown or searched",
+        { HasOmittedNodeEvents: true } => "older jobs, package changes, starts or stops are not shown",
         _ => "",
     };
 
@@ -136,10 +149,7 @@ internal sealed class EventsView : IView
         { new("SUBJECT", 8, 16, 30, 0), (cell, line, _) => cell.DrawName(line.Name, cell.DefaultStyle.Bold), line => line.Name },
         { new("PREVIOUS", 14, 14, 14, 3, MinTableWidth: 116), (cell, line, _) => DrawPreviousState(cell, line) },
         { new("STATE", 14, 14, 14, 1), (cell, line, _) => DrawNewState(cell, line) },
-        {
-            new("REASON", 12, 60, 400, 2),
-            (cell, line, _) => cell.DrawText(ReasonFormatter.ShortenAddresses(line.Reason), cell.DefaultStyle)
-        },
+        { new("REASON", 12, 60, 400, 2), (cell, line, _) => cell.DrawText(line.ReasonLabel, cell.DefaultStyle) },
     };
 
     private static void DrawPreviousState(TableCell cell, EventLine line)
@@ -169,7 +179,11 @@ internal sealed class EventsView : IView
         {
             cell.DrawLabel('*', line.ToLabel, severity == Severity.Warning ? cell.Theme.Warning : cell.Theme.Text);
         }
-        else if (line is { Action.ExitCode: 0 } or { IsCommand: true })
+        else if (line.NodeEvent is { Event.Kind: ChangeEventKind.Mark })
+        {
+            cell.DrawLabel(MarkRenderer.Glyph, line.ToLabel, cell.Theme.Accent);
+        }
+        else if (line is { Action.ExitCode: 0 } or { IsCommand: true } or { NodeEvent.Event.Kind: not ChangeEventKind.JobFailure })
         {
             cell.DrawLabel('>', line.ToLabel, cell.Theme.Text);
         }
@@ -184,7 +198,7 @@ internal sealed class EventsView : IView
 
     private List<EventLine> GetFilteredEvents(AppState state)
     {
-        var lines = _showsAll ? state.Events.Lines : state.Events.Summary;
+        var lines = _showsAll ? state.Events.All : state.Events.Summary;
         return _filter.Length == 0
             ? lines
             : [.. lines.Where(l => ContainsFilter(l.Name) || ContainsFilter(l.Reason) || ContainsFilter(l.ToLabel))];

@@ -113,6 +113,8 @@ internal sealed class ExplorerView : IView
 
     public bool IsReady(AppState state) => _frame is not null || _error.Length > 0;
 
+    public string? GetChartedNodeId(AppState state) => "";
+
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
         FollowMarks(state);
@@ -171,6 +173,7 @@ internal sealed class ExplorerView : IView
             var renderer = new PanelRenderer(screen, theme, span, GetEndLabel(state))
             {
                 IsStale = state.IsStale || _error.Length > 0,
+                Marks = (state.Marks.Items, state.Clock.ViewTimeMs),
             };
             _slots = Arrange(body, frame.Panels.Count);
             foreach (var (index, slot) in _slots)

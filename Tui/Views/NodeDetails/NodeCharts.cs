@@ -133,6 +133,11 @@ internal sealed class NodeCharts
         var endLabel = nodeState.ChartEndMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
         var isStale = state.IsStale || (!state.TimeTravel.IsActive && !row.HasCurrentMetrics);
         AreaChart.DrawPlot(screen, inner, theme, chart.Style, columns, nodeState.DisplayedRange.Span, endLabel, isStale);
+        var endMs = nodeState.ChartEndMs ?? state.Clock.ViewTimeMs;
+
+        // Most alert markers are on the first chart, so the second one has the labels.
+        var hasLabels = index == (row.Identity.IsDevice ? Sent : Memory);
+        MarkRenderer.Draw(screen, frame, state.Marks.Items, endMs, nodeState.DisplayedRange.Span, theme, hasLabels);
         AlertMarkerRenderer.Draw(screen, frame, chart, index == (row.Identity.IsDevice ? Received : Cpu), state, theme);
     }
 }

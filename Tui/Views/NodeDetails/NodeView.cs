@@ -54,6 +54,8 @@ internal sealed class NodeView : IView
 
     public string GetTitle(AppState state) => state.LiveFleet.Find(state.Node.Id)?.Name ?? Name;
 
+    public string? GetChartedNodeId(AppState state) => state.Node.Id;
+
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
         state.Node.GetRequests()
             .Concat(state.FilteredAlerts.GetRequests(state.Alerts, state.Node.Id ?? "", ""))

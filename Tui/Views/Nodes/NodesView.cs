@@ -52,6 +52,8 @@ internal sealed class NodesView : IView
 
     public StatusProblem? SelectedProblem => _problems.Selected;
 
+    public string? GetChartedNodeId(AppState state) => _preview.IsVisible ? state.Node.Id : null;
+
     public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Nodes.Columns
         .OfType<MetricColumn>()
         .Select(column => column.CreateRequest(state.TimeTravel.SelectedTimeMs, state.Clock.SeedNowMs))

@@ -52,7 +52,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
                 ChangesView.CreateNodeKey(1) with
                 {
                     Bindings = [('W', ShowChanges)],
-                    IsVisible = state => state.LiveFleet.Find(panel.Selected?.NodeId) is not null,
+                    IsVisible = state => state.LiveFleet.Find(panel.Selected?.NodeId) is not null || FindCheck(state) is not null,
                 }
             },
             { "show what fills the disk", DiskScans.DiskUsageView.CreateAlertKey(FindAlert, 1) },
@@ -220,15 +220,29 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
     private void ShowChanges(AppState state)
     {
         var problem = panel.Selected!;
-        if (state.LiveFleet.Find(problem.NodeId) is null)
+        var nodeId = state.LiveFleet.Find(problem.NodeId)?.Id;
+        if (FindCheck(state) is { } check)
         {
-            var isCheck = problem.Kind == ProblemKind.Check || (FindAlert(state) is { } alert && AlertKeys.GetCheckName(alert) is not null);
-            var text = isCheck ? CommonKeys.CheckWithoutNodeNotice : $"{problem.Names[0]} does not belong to a monitored node";
-            state.Notice = (text, false);
-            return;
+            ChangesView.OpenCheck(state, check, nodeId, FindAlert(state));
+        }
+        else if (nodeId is null)
+        {
+            state.Notice = ($"{problem.Names[0]} does not belong to a monitored node", false);
+        }
+        else
+        {
+            ChangesView.Open(state, nodeId, FindAlert(state));
+        }
+    }
+
+    private string? FindCheck(AppState state)
+    {
+        if (FindAlert(state) is { } alert)
+        {
+            return ChangesQueries.GetCheck(alert) is { Length: > 0 } check ? check : null;
         }
 
-        ChangesView.Open(state, problem.NodeId, ProblemsPanel.FindAlert(problem, state));
+        return panel.Selected is { Kind: ProblemKind.Check } problem ? problem.Names[0] : null;
     }
 
     private AlertInfo? FindAlert(AppState state) => panel.Selected is { } problem ? ProblemsPanel.FindAlert(problem, state) : null;

@@ -5,6 +5,7 @@ using ClusterMonitor.Hosting.Net;
 using ClusterMonitor.Hosting.Settings;
 using ClusterMonitor.Messages;
 using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Changes;
 using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Host;
@@ -32,6 +33,9 @@ internal static class StagedAgent
             machine.GetMachineInfo(),
             labels);
         var jobs = new JobRegistry(null, time, Console.Error.WriteLine);
+        Directory.CreateDirectory(data);
+        var eventFile = new HostEventFile(Path.Combine(data, HostEventFile.FileName), Console.Error.WriteLine);
+        var events = new HostEventRecorder(machine, jobs, eventFile, interruption: null, time);
         if (name == TourNodes.Database)
         {
             jobs.Report("nightly-backup-to-object-storage", isStart: false, exitCode: 1, 754_000, "upload failed: bucket over quota");
@@ -42,6 +46,7 @@ internal static class StagedAgent
         {
             Machine = machine,
             Jobs = jobs,
+            Events = events,
             Applications = machine.CreateApplicationTable(),
             KubernetesObjects = machine.CreateKubernetesTable(),
             CheckRunner = new AgentCheckRunner(task => Task.FromResult(Probe(task, time)), time),

@@ -9,6 +9,8 @@ internal sealed class FakeSystemd : ISystemdClient
 
     public event Action<ServiceChange>? ServiceChanged;
 
+    public event Action<UnitState>? UnitChanged;
+
     public Dictionary<string, ServiceExit> Exits { get; } = [];
 
     public bool IsAvailable { get; set; } = true;
@@ -17,9 +19,7 @@ internal sealed class FakeSystemd : ISystemdClient
 
     public Dictionary<string, string> Aliases { get; } = [];
 
-    public HashSet<string> OnDemandUnits { get; } = [];
-
-    public Exception? OnDemandFault { get; set; }
+    public Dictionary<string, UnitState> States { get; } = [];
 
     public Dictionary<string, SystemdTimer> Timers { get; } = [];
 
@@ -41,13 +41,25 @@ internal sealed class FakeSystemd : ISystemdClient
 
     public void Signal(string name, string result, uint restarts) => ServiceChanged?.Invoke(new ServiceChange(name, result, restarts));
 
+    /// <summary>Changes the state of a service, updates its timestamps as systemd does, and emits both signals.</summary>
+    public void Transition(string name, string active, string subState, long timeMs, string result = "success", int exitCode = 0)
+    {
+        var previous = States.GetValueOrDefault(name);
+        var isStart = previous?.Unit.ActiveState is null or "inactive" or "failed" && active is not ("inactive" or "failed");
+        SetUnit(name, active, subState);
+        States[name] = new UnitState(
+            _units[name], isStart ? timeMs : previous?.StartedMs ?? 0, active == "active" ? timeMs : previous?.ActivatedMs ?? 0, timeMs);
+        ServiceChanged?.Invoke(new ServiceChange(name, result, 0, exitCode));
+        UnitChanged?.Invoke(States[name]);
+    }
+
     public Task<List<SystemdUnit>> ListUnitsAsync() =>
         Fault is null ? Task.FromResult(_units.Values.ToList()) : Task.FromException<List<SystemdUnit>>(Fault);
 
     public Task<string?> ResolveUnitPathAsync(string name) => Task.FromResult<string?>(Aliases.GetValueOrDefault(name, name));
 
-    public Task<bool> IsOnDemandAsync(string name) =>
-        OnDemandFault is null ? Task.FromResult(OnDemandUnits.Contains(name)) : Task.FromException<bool>(OnDemandFault);
+    public Task<UnitState> GetUnitStateAsync(SystemdUnit unit) =>
+        Task.FromResult(States.GetValueOrDefault(unit.Name, new UnitState(unit, 1, 1, 1)));
 
     public Task<SystemdTimer> GetTimerAsync(SystemdUnit timer) => Task.FromResult(Timers[timer.Path]);
 

@@ -21,7 +21,6 @@ public sealed class SystemdBusClientTests : IDisposable
         job stopped 'ExecStart=/bin/true'
         printf '[Service]\nExecStart=/bin/sleep 600\n[Install]\nAlias=store.service\n' >shop.service
         printf '[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=200ms\n' >crash.service
-        printf '[Service]\nType=dbus\nBusName=org.example.Bus\nExecStart=/bin/true\n' >bus.service
         systemctl enable --quiet shop.service stopped.timer
         systemctl start shop crash pre.timer allowed.timer skipped.timer blocked.timer
         """;
@@ -59,9 +58,8 @@ public sealed class SystemdBusClientTests : IDisposable
 
             Assert.Empty(expected.Except(GetJobStates()));
             Assert.InRange(GetCrashCount(), 3, int.MaxValue);
-            Assert.True(await client.IsOnDemandAsync("bus.service"));
-            Assert.False(await client.IsOnDemandAsync("crash.service"));
-            Assert.False(await client.IsOnDemandAsync("missing.service"));
+            var events = watch.Workloads.TakeEvents(includeHeld: true);
+            Assert.Contains(events, e => e.Text.StartsWith("unit crash.service failed with", StringComparison.Ordinal));
             Assert.Equal((true, false), (watch.IsRunning("store.service"), watch.IsRunning("crash.service")));
 
             IEnumerable<string> GetJobStates() => jobs.All.Select(job => $"{job.Name} {job.GetState(0)}");

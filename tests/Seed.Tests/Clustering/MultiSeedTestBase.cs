@@ -4,6 +4,7 @@ using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.NodeAgent.Sampling;
 using ClusterMonitor.Seed.Host.Cli;
 using ClusterMonitor.Seed.Host.Startup;
 using ClusterMonitor.Seed.Storage;
@@ -48,12 +49,13 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
         }
     }
 
-    private protected async Task RunAgentAsync(HostPort seed, CancellationToken stop)
+    private protected async Task RunAgentAsync(HostPort seed, CancellationToken stop, Action<AgentState>? onCreated = null)
     {
         var settings = LoadSettings(
             ("MONITOR_DATA", GetDataFolder("a").Path), ("MONITOR_NAME", "web"), ("MONITOR_AGENT_SEEDS", seed.ToString()));
         using var identity = AgentIdentity.Open(GetDataFolder("a"), "web", new Random(2));
         using var state = AgentCommand.CreateState(AgentOptions.FromSettings(settings, "web"), identity, TimeProvider.System, _ => { });
+        onCreated?.Invoke(state);
         await new AgentHost(
             AgentOptions.FromSettings(settings, "web"), state, new AgentEnvironment(TimeProvider.System, new Random(3), null))
             .RunAsync(stop);

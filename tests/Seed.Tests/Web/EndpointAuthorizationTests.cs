@@ -44,6 +44,7 @@ public sealed partial class EndpointAuthorizationTests : WebTestKit
 
     [Theory]
     [InlineData("jobs", "POST /api/v1/jobs/{name}")]
+    [InlineData("events", "POST /api/v1/events")]
     [InlineData(
         "metrics", "GET /metrics", "GET /api/v1/nodes", "GET /api/v1/nodes/{name}", "GET /api/v1/nodes/{name}/history", "GET /api/v1/top")]
     public async Task A_token_is_limited_to_its_purpose(string purpose, params string[] expected)

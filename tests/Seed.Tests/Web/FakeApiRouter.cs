@@ -304,6 +304,11 @@ internal sealed partial class FakeApiRouter : ReceiveActor
               "deleted": [{ "path": "/srv/old.log", "kind": "deleted", "bytes": 8192, "files": 1, "process": "app", "pid": 42 }]
             }
             """));
+        ReplyTo<NodeEventsQuery>(NodeEventList.Parser.ParseJson("""
+            { "events": [{
+              "event": { "timeMs": 1766094300000, "kind": 10, "subject": "deploy v2", "text": "mark by ci: deploy v2" },
+              "nodes": ["web-1"], "nodeCount": 1 }] }
+            """));
         ReplyTo<ChangesQuery>(NodeChanges.Parser.ParseJson("""
             {
               "node": "web-1", "fromMs": 1766094000000, "toMs": 1766094600000, "baselineMs": 600000,

@@ -23,14 +23,26 @@ public sealed class ChangesViewTests : ViewTestBase
     }
 
     [Fact]
-    public void The_alert_of_a_check_without_a_node_names_the_setting()
+    public void The_alert_of_a_check_without_a_node_opens_the_changes_of_the_check()
     {
         var alert = new AlertInfo { Id = "a70", NodeId = "service:shop", State = AlertState.Firing };
         _state.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } });
         Type("3");
         Assert.Contains("a70", ScreenText, StringComparison.Ordinal);
         Type("W");
-        Assert.Contains("runs-on", ScreenText, StringComparison.Ordinal);
+        Assert.Equal(("shop", ""), (Query.Check, Query.Node));
+    }
+
+    [Fact]
+    public void Marks_are_drawn_on_the_charts_of_a_node()
+    {
+        Type("\n");
+        var request = _state.GetRequests().Single(candidate => candidate.Request is NodeEventsQuery);
+        var mark = new ChangeEvent { TimeMs = _state.Clock.ViewTimeMs - 10_000, Kind = ChangeEventKind.Mark, Subject = "deploy v2" };
+        _state.Apply(request, new NodeEventList { Events = { new NodeEvent { Event = mark } } });
+
+        Assert.Equal(_state.Node.Id, ((NodeEventsQuery)request.Request).Node);
+        Assert.Contains("deploy v2 ^", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]

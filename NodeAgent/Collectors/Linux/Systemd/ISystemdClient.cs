@@ -75,13 +75,23 @@ internal sealed record TriggeredUnit(SystemdTime StartedAt, SystemdTime EndedAt,
 internal readonly record struct ServiceExit(string Result, int Status, bool IsSignal, long MemoryLimitBytes);
 
 /// <summary>The <c>Result</c> and <c>NRestarts</c> properties of a service after a state change.</summary>
-internal readonly record struct ServiceChange(string Path, string Result, uint Restarts);
+/// <param name="ExitCode">The exit code of the main process, or 0 if it has not exited.</param>
+internal readonly record struct ServiceChange(string Path, string Result, uint Restarts, int ExitCode = 0);
+
+/// <summary>The state of a unit and its timestamps in Unix milliseconds. Zero means never.</summary>
+/// <param name="StartedMs">The InactiveExitTimestamp property.</param>
+/// <param name="ActivatedMs">The ActiveEnterTimestamp property.</param>
+/// <param name="ChangedMs">The StateChangeTimestamp property.</param>
+internal sealed record UnitState(SystemdUnit Unit, long StartedMs, long ActivatedMs, long ChangedMs);
 
 /// <summary>A client for querying the systemd service manager.</summary>
 internal interface ISystemdClient : IDisposable
 {
     /// <summary>Raised on a background thread for every service state transition.</summary>
     event Action<ServiceChange>? ServiceChanged;
+
+    /// <summary>Raised on a background thread for every state transition of a service or scope.</summary>
+    event Action<UnitState>? UnitChanged;
 
     /// <summary>Gets whether the host is running systemd.</summary>
     bool IsAvailable { get; }
@@ -92,8 +102,7 @@ internal interface ISystemdClient : IDisposable
     /// <summary>Returns the object path for a unit name or alias, or null if the name is invalid.</summary>
     Task<string?> ResolveUnitPathAsync(string name);
 
-    /// <summary>Returns whether the unit is a D-Bus service that cannot be enabled, so that only requests start it.</summary>
-    Task<bool> IsOnDemandAsync(string name);
+    Task<UnitState> GetUnitStateAsync(SystemdUnit unit);
 
     Task<SystemdTimer> GetTimerAsync(SystemdUnit timer);
 

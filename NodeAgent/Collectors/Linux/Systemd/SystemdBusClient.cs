@@ -10,6 +10,7 @@ internal sealed class SystemdBusClient(string root, TimeProvider time) : ISystem
     private const string ServiceName = "org.freedesktop.systemd1";
     private const string ManagerPath = "/org/freedesktop/systemd1";
     private const string ManagerInterface = "org.freedesktop.systemd1.Manager";
+    private const string UnitInterface = "org.freedesktop.systemd1.Unit";
     private const string PropertiesInterface = "org.freedesktop.DBus.Properties";
     private const string AllInterfaces = "";
     private const int CldKilled = 2; // CLD_KILLED in waitid(2). CLD_DUMPED is 3.
@@ -20,6 +21,8 @@ internal sealed class SystemdBusClient(string root, TimeProvider time) : ISystem
     private DBusConnection? _connection;
 
     public event Action<ServiceChange>? ServiceChanged;
+
+    public event Action<UnitState>? UnitChanged;
 
     /// <summary>Gets whether the host was booted with systemd and the system bus socket exists. See sd_booted(3).</summary>
     public bool IsAvailable => Directory.Exists($"{root}/run/systemd/system") && File.Exists(_socketPath);
@@ -53,16 +56,8 @@ internal sealed class SystemdBusClient(string root, TimeProvider time) : ISystem
         }
     }
 
-    public async Task<bool> IsOnDemandAsync(string name)
-    {
-        if (await ResolveUnitPathAsync(name).ConfigureAwait(false) is not { } path)
-        {
-            return false;
-        }
-
-        var properties = await GetAllAsync(path, AllInterfaces).ConfigureAwait(false);
-        return GetString(properties, "Type") == "dbus" && GetString(properties, "UnitFileState") == "static";
-    }
+    public async Task<UnitState> GetUnitStateAsync(SystemdUnit unit) =>
+        ToUnitState(unit.Name, unit.Path, await GetAllAsync(unit.Path, UnitInterface).ConfigureAwait(false));
 
     public async Task<SystemdTimer> GetTimerAsync(SystemdUnit timer)
     {
@@ -176,8 +171,39 @@ internal sealed class SystemdBusClient(string root, TimeProvider time) : ISystem
         return new ServiceChange(
             message.PathAsString ?? "",
             GetString(changed, "Result"),
-            changed.TryGetValue("NRestarts", out var count) ? count.GetUInt32() : 0);
+            changed.TryGetValue("NRestarts", out var count) ? count.GetUInt32() : 0,
+            changed.TryGetValue("ExecMainStatus", out var status) ? status.GetInt32() : 0);
     }
+
+    private static UnitState? ReadUnitChange(Message message, object? state)
+    {
+        // A signal does not contain the unit name. The path encodes it with _XX for other bytes than letters and digits.
+        var path = message.PathAsString ?? "";
+        if (!path.EndsWith("_2eservice", StringComparison.Ordinal) && !path.EndsWith("_2escope", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var body = message.GetBodyReader();
+        body.ReadStringAsSpan(); // Skip the interface name.
+        var name = Uri.UnescapeDataString(path[(path.LastIndexOf('/') + 1)..].Replace('_', '%'));
+        return ToUnitState(name, path, body.ReadDictionaryOfStringToVariantValue());
+    }
+
+    private static UnitState ToUnitState(string name, string path, Properties properties) => new(
+        new SystemdUnit(name, GetString(properties, "ActiveState"), path) { SubState = GetString(properties, "SubState") },
+        GetMilliseconds(properties, "InactiveExitTimestamp"),
+        GetMilliseconds(properties, "ActiveEnterTimestamp"),
+        GetMilliseconds(properties, "StateChangeTimestamp"));
+
+    private static MatchRule CreateChangeRule(string interfaceName) => new()
+    {
+        Type = MessageType.Signal,
+        Sender = ServiceName,
+        Interface = PropertiesInterface,
+        Member = "PropertiesChanged",
+        Arg0 = interfaceName,
+    };
 
     private static MessageBuffer CreateMethodCall(DBusConnection bus, string path, string interfaceName, string member, string? argument)
     {
@@ -219,19 +245,23 @@ internal sealed class SystemdBusClient(string root, TimeProvider time) : ISystem
     {
         var bus = _connection = new DBusConnection($"unix:path={_socketPath}");
         await bus.ConnectAsync().ConfigureAwait(false);
-        var rule = new MatchRule
-        {
-            Type = MessageType.Signal,
-            Sender = ServiceName,
-            Interface = PropertiesInterface,
-            Member = "PropertiesChanged",
-            Arg0 = $"{ServiceName}.Service",
-        };
 
-        // The match rule is removed when the connection closes, so the subscription does not need to be disposed.
-        await bus.AddMatchAsync<ServiceChange>(rule, ReadChange, OnServiceChanged, emitOnCapturedContext: false).ConfigureAwait(false);
+        // The match rules are removed when the connection closes, so the subscriptions do not need to be disposed.
+        await bus.AddMatchAsync<ServiceChange>(
+            CreateChangeRule($"{ServiceName}.Service"), ReadChange, OnServiceChanged, emitOnCapturedContext: false).ConfigureAwait(false);
+        await bus.AddMatchAsync<UnitState?>(CreateChangeRule(UnitInterface), ReadUnitChange, OnUnitChanged, emitOnCapturedContext: false)
+            .ConfigureAwait(false);
         await bus.CallMethodAsync(CreateMethodCall(bus, ManagerPath, ManagerInterface, "Subscribe", null)).ConfigureAwait(false);
         return bus;
+    }
+
+    private void OnUnitChanged(Notification<UnitState?> notification)
+    {
+        // systemd also signals a unit that it has just loaded, which has no timestamps yet.
+        if (notification.HasValue && notification.Value is { ChangedMs: > 0, Unit.ActiveState.Length: > 0 } state)
+        {
+            UnitChanged?.Invoke(state);
+        }
     }
 
     private void OnServiceChanged(Notification<ServiceChange> notification)

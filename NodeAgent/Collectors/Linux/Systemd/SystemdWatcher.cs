@@ -18,11 +18,12 @@ internal sealed class SystemdWatcher : IUnitSource
     private readonly TimerReader _timerReader;
     private readonly CrashCounter _crashCounter;
     private readonly ServiceExitReader _exitReader;
-    private readonly ServiceStopLog _stopLog;
+    private readonly UnitRunWatcher _runWatcher;
     private readonly Dictionary<string, (string? Path, long Time)> _resolvedPaths = new(StringComparer.Ordinal);
     private Dictionary<string, long> _activatingSinceByUnit = [];
     private Dictionary<string, bool> _isRunningByName = [];
     private ImmutableArray<string> _watchedUnits = [];
+    private int _scopeChangeCount;
 
     public SystemdWatcher(ISystemdClient systemd, JobRegistry jobs, TimeProvider time)
     {
@@ -31,11 +32,21 @@ internal sealed class SystemdWatcher : IUnitSource
         _timerReader = new TimerReader(systemd, jobs, time);
         _crashCounter = new CrashCounter(time);
         _exitReader = new ServiceExitReader(systemd);
-        _stopLog = new ServiceStopLog(systemd, time);
+        Workloads = new WorkloadTracker(time);
+        _runWatcher = new UnitRunWatcher(systemd, Workloads, name => _timerReader.TriggeredUnits.Contains(name), time);
+        systemd.UnitChanged += state =>
+        {
+            _runWatcher.Add(state);
+            if (state.Unit.Name.EndsWith(".scope", StringComparison.Ordinal))
+            {
+                Interlocked.Increment(ref _scopeChangeCount);
+            }
+        };
         systemd.ServiceChanged += change =>
         {
             _crashCounter.Add(change);
             _exitReader.Add(change);
+            _runWatcher.Add(change);
             _timerReader.Invalidate(change.Path);
         };
     }
@@ -50,7 +61,10 @@ internal sealed class SystemdWatcher : IUnitSource
 
     public IReadOnlyDictionary<string, string> FailureReasons => _exitReader.FailureReasons;
 
-    public IReadOnlyList<UnitStop> Stops => _stopLog.Stops;
+    public WorkloadTracker Workloads { get; }
+
+    /// <summary>Gets a number that changes whenever a scope does. Container engines run each container in a scope.</summary>
+    public int ScopeChangeCount => Volatile.Read(ref _scopeChangeCount);
 
     public IReadOnlyList<string> AliasTargets { get; private set; } = [];
 
@@ -90,6 +104,7 @@ internal sealed class SystemdWatcher : IUnitSource
     {
         try
         {
+            var listedMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
             var units = await _systemd.ListUnitsAsync().ConfigureAwait(false);
             var crashes = _crashCounter.Update(units);
             await _timerReader.ReadAsync(units).ConfigureAwait(false);
@@ -103,7 +118,7 @@ internal sealed class SystemdWatcher : IUnitSource
             AliasTargets = [.. unitsByName.Values.OfType<SystemdUnit>().Select(u => u.Name).Except(watched)];
             CrashCounts = crashes.ToDictionary(c => c.Key, c => c.Value.Crashes, StringComparer.Ordinal);
             var reported = units.FindAll(u => !TimerReader.IsHealthCheck(u.Name));
-            await _stopLog.UpdateAsync(reported, _timerReader.TriggeredUnits).ConfigureAwait(false);
+            await _runWatcher.PollAsync(reported, listedMs).ConfigureAwait(false);
             reported.RemoveAll(u => _timerReader.TriggeredUnits.Contains(u.Name));
 
             // Assign Units last, because readers treat a new list instance as the signal that new data is available.

@@ -11,6 +11,7 @@ internal sealed record TokenPurpose(string Name, Permission Permissions)
     [
         new("metrics", Permission.ReadMetrics),
         new("jobs", Permission.ReportJobs),
+        new("events", Permission.AddEvents),
         Operations,
         new("config", Permission.Read | Permission.Configure),
     ];

@@ -106,7 +106,7 @@ public sealed class ScopeTests : DataFolderTestBase
         string[] routes =
         [
             "nodes/X", "nodes/X/history?metric=system.cpu.utilization", "nodes/X/changes", "nodes/X/charts?set=overview", "events?node=X",
-            "jobs?node=X",
+            "jobs?node=X", "node-events?node=X",
         ];
         foreach (var route in routes)
         {
@@ -122,6 +122,33 @@ public sealed class ScopeTests : DataFolderTestBase
             Assert.Contains("zebra", await AskAsync(unscoped, request));
             Assert.DoesNotContain("zebra", await AskAsync(scoped, request));
         }
+
+        await seed.StopAsync();
+    }
+
+    [Fact]
+    public async Task Marks_are_limited_to_the_scope_of_their_author_and_their_reader()
+    {
+        await using var seed = await StartAsync();
+        await PostAsync(_operator, "events", """{"text": "zebra release", "node": "zebra-1"}""");
+        await PostAsync(_operator, "events", """{"text": "shared release", "node": "zebra-1,apple-1"}""");
+        await PostAsync(_scopedOperator, "events", """{"text": "own release"}""");
+        await PostAsync(_scopedOperator, "events", """{"text": "foreign release", "node": "zebra-1"}""", 400);
+        foreach (var body in (string[])["{}", """{"text": "a\nb"}""", """{"text": "a", "node": ""}""", """{"text": "a", "node": "x*"}"""])
+        {
+            await PostAsync(_operator, "events", body, 400);
+        }
+
+        var visible = await GetAsync(_scopedViewer, "node-events");
+        Assert.Equal(["own release", "shared release"], visible.AsArray().Select(e => (string?)e!["subject"]));
+        Assert.DoesNotContain("zebra", visible.ToJsonString());
+        Assert.DoesNotContain("own release", (await GetAsync(_viewer, "nodes/zebra-1/changes")).ToJsonString());
+
+        // The host of this check is outside the scope.
+        var changes = (await GetAsync(_scopedViewer, "checks/apple-shop/changes")).ToJsonString();
+        Assert.Contains("runs-on=NODE", changes);
+        Assert.DoesNotContain("zebra", changes);
+        Assert.Contains("zebra release", (await GetAsync(_viewer, "checks/apple-shop/changes")).ToJsonString());
 
         await seed.StopAsync();
     }

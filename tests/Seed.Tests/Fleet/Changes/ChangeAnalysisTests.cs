@@ -46,7 +46,7 @@ public sealed class ChangeAnalysisTests
         AddGauge("system.memory.usage", "By", m => m < 244 ? 8e9 : 1e8);
         var changes = Analyze(Event(245, ChangeEventKind.Unit, "ssh.service", "unit ssh.service started"));
         Assert.Equal(["node rebooted"], changes.Summary);
-        Assert.Equal(At(244), Assert.Single(changes.Events).TimeMs);
+        Assert.Equal([At(245), At(244)], changes.Events.Select(e => e.TimeMs));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class ChangeAnalysisTests
         AddGauge("systemd.unit.failed", "1", m => m < 247 ? None : 1, ("unit", "a.service"));
         Assert.Equal(
             [
-                "unit a.service failed", "file system /mnt unmounted", "container db restarted",
+                "unit a.service failed", "file system /mnt unmounted", "container db started",
                 "out of memory: 2 processes killed in container db",
             ],
             Analyze(Event(231, ChangeEventKind.Container, "db", "container db started")).Events.Select(e => e.Text));
@@ -408,6 +408,92 @@ public sealed class ChangeAnalysisTests
             new Sample(StartMs + (second * 1000), [], [new(1, "gzip", second >= 60 && second < idleFromSecond ? 9000 : 0, 0, 1)]));
         var process = Assert.Single(BusyProcessDetector.Detect([SampleColumns.Of(0, [.. samples])], At(1), At(4), 0)!);
         Assert.Equal(isStillBusy, process.IsStillBusy);
+    }
+
+    [Fact]
+    public void Each_stored_event_is_listed_and_a_frequent_job_does_not_hide_another()
+    {
+        var changes = Analyze(
+        [
+            Event(241, ChangeEventKind.Unit, "shop.service", "unit shop.service restarted"),
+            Event(248, ChangeEventKind.Unit, "shop.service", "unit shop.service restarted"),
+            Event(221, ChangeEventKind.Job, "nightly", "job nightly finished after 2s"),
+            .. Enumerable.Range(222, 28).Select(minute => Event(minute, ChangeEventKind.Job, "poll", "job poll finished after 1s")),
+        ]);
+        Assert.Equal([At(248), At(241)], changes.Events.Where(e => e.Subject == "shop.service").Select(e => e.TimeMs));
+        Assert.Contains(changes.Events, e => e.Subject == "nightly");
+    }
+
+    [Theory]
+    [InlineData("shop", "package shop installed (8m earlier); unit shop.service started (59s earlier)")]
+    [InlineData("xfsprogs", "package xfsprogs installed (8m earlier)|unit shop.service started (59s earlier)")]
+    public void Each_event_in_a_notification_has_its_own_age(string package, string expected)
+    {
+        ChangeEvent[] events =
+        [
+            Event(241, ChangeEventKind.Package, package, $"package {package} installed"),
+            Event(249, ChangeEventKind.Unit, "shop.service", "unit shop.service started"),
+        ];
+        Assert.Equal(expected.Split('|'), CreateAnalysis().ToMessage("web-1", events, forNotification: true).Summary);
+    }
+
+    [Theory]
+    [InlineData("system.cpu.utilization")]
+    [InlineData("system.filesystem.missing")]
+    public void The_latest_mark_leads_the_summary_of_any_alert(string metric)
+    {
+        ChangeEvent[] events =
+        [
+            Event(222, ChangeEventKind.Mark, "v1", "mark v1"),
+            Event(225, ChangeEventKind.Mark, "v2", "mark v2"),
+            .. Enumerable.Range(245, 4).Select(minute => Event(minute, ChangeEventKind.Action, $"{minute}", $"restart {minute}")),
+        ];
+        var summary = CreateAnalysis().ToMessage("web-1", events, new MetricSelector { Metric = metric }, forNotification: true).Summary;
+        Assert.Equal(["mark v2 (24m earlier)", "restart 248 (1m earlier)", "restart 247 (2m earlier)"], summary);
+    }
+
+    [Fact]
+    public void A_slowdown_names_the_mark_and_the_job_that_preceded_it()
+    {
+        ChangeEvent[] events =
+        [
+            .. ((int[])[241, 243, 248]).Select(minute => Event(minute, ChangeEventKind.Mark, $"v{minute}", $"mark v{minute}")),
+            Event(245, ChangeEventKind.Job, "reindex", "job reindex started"),
+            Event(246, ChangeEventKind.Job, "reindex", "job reindex finished after 1m"),
+        ];
+        var slowdown = new MetricChange { Text = "slow", SinceMs = At(245) + 10_000 };
+        Assert.Equal(
+            ["slow", "job reindex started (10s before the slowdown)", "mark v243 (2m 10s before the slowdown)"],
+            CreateAnalysis().ToMessage("web-1", events, slowdown: slowdown).Summary);
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(200, false)]
+    public void A_job_is_running_until_it_ends_or_the_node_reboots(int rebootMinute, bool isRunning)
+    {
+        var summary = Analyze(
+            Event(130, ChangeEventKind.Job, "dump", "job dump started"), Event(rebootMinute, ChangeEventKind.Reboot, "", "node rebooted"));
+        Assert.Equal(isRunning, summary.Summary.Any(line => line.StartsWith("job dump running for 1h 59m", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_package_manager_is_a_busy_process_only_if_it_changed_packages(bool hasChanges)
+    {
+        ChangeEvent[] events = hasChanges ? [Event(245, ChangeEventKind.Package, "vim", "package vim installed")] : [];
+        var analysis = CreateAnalysis(new BusyProcess(new BusyWorkload { Name = "apt-get" }, IsStillBusy: true));
+        Assert.Equal(hasChanges, analysis.ToMessage("web-1", events).Workloads.Count > 0);
+    }
+
+    [Fact]
+    public void Values_that_always_grow_are_omitted()
+    {
+        AddGauge("postgresql.transactions.id_age", "{transaction}", m => m < 245 ? 24 : 44, ("application", "db"));
+        AddGauge("requests_served", "", m => m < 245 ? m : m * 100);
+        AddGauge("queue", "", m => m < 245 ? 5 : m);
+        Assert.Equal(["queue"], Analyze().Metrics.Select(change => change.Selector.Metric));
     }
 
     private static long At(int minute) => StartMs + (minute * 60_000L);

@@ -103,6 +103,50 @@ public sealed class ChangesReaderTests : ArchiveTestBase
         Assert.Equal(isShown, (await ReadAsync(query)).Summary.Contains("largest: /srv/export.tar"));
     }
 
+    [Theory]
+    [InlineData(4, 250)]
+    [InlineData(45, 250)]
+    [InlineData(45, 30)]
+    public async Task The_response_time_of_a_check_is_compared_and_a_slowdown_is_dated(int minutes, int slowMs)
+    {
+        var metric = MetricDescriptor.Of("check.duration", "s", MetricKind.Gauge, -3, ("check", "shop"), ("phase", "all"));
+        var schema = new MetricSchema([metric]);
+        var slowSecond = (minutes * 60) - 85;
+        var aggregate = Harness.ConnectAgent();
+        aggregate.Tell(schema.ToProto(), Harness.Agent.Ref);
+        for (var minute = 0; minute < minutes; minute++)
+        {
+            Sample[] samples =
+            [
+                .. Enumerable.Range(minute * 60, 60)
+                    .Select(second => new Sample(NodeTestData.T0 + (second * 1000), [GetResponseMs(second)], [])),
+            ];
+            aggregate.Tell(NodeTestData.CreateBlock(7, minute + 1, samples, schema), Harness.Agent.Ref);
+            Harness.WaitForAck(minute + 1);
+        }
+
+        var changes = await ReadAsync(new ChangesQuery { Check = "shop", AtMs = NodeTestData.T0 + (minutes * 60_000) - 1 });
+
+        Assert.Contains("runs-on=NODE", changes.Notes[^1], StringComparison.Ordinal);
+        if (slowMs == 250)
+        {
+            Assert.StartsWith("response time of check shop: 250", Assert.Single(changes.Summary), StringComparison.Ordinal);
+            Assert.Equal(NodeTestData.T0 + (slowSecond * 1000), Assert.Single(changes.Metrics).SinceMs);
+        }
+        else
+        {
+            Assert.StartsWith("No slowdown", changes.Notes[0], StringComparison.Ordinal);
+        }
+
+        // The first request is slow because the agent is still starting.
+        long GetResponseMs(int second) => second switch
+        {
+            0 => 600,
+            _ when second >= slowSecond => slowMs,
+            _ => 5 + (second % 3),
+        };
+    }
+
     private ChangesQuery StoreBurstInLastMinute(int minutes, int burstSeconds = 60)
     {
         var aggregate = Harness.ConnectAgent();
@@ -134,7 +178,7 @@ public sealed class ChangesReaderTests : ArchiveTestBase
         var seed = Harness.Agent.Sys.ActorOf(Props.Create(() => new FakeSeed(_alerts)));
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NextDayMs));
         var history = new IdenticalNodesHistory(new NodeHistory(Harness.Registry, History, Warnings.Add), clock);
-        return new ChangesReader(history, seed, Harness.Registry, seed, seed, clock);
+        return new ChangesReader(history, seed, Harness.Registry, seed, seed, clock) { Checks = seed };
     }
 
     private sealed class FakeSeed : ReceiveActor
@@ -144,6 +188,8 @@ public sealed class ChangesReaderTests : ArchiveTestBase
             Receive<FleetNodeQuery>(query => Sender.Tell(new FleetNode { NodeId = query.NameOrId }));
             Receive<ScopeMatchQuery>(_ => Sender.Tell(new ScopeMatches(Enumerable.Range(1, 10_000).ToDictionary(i => $"n{i}", _ => ""))));
             Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
+            var check = new CheckInfo { Name = "shop", Locations = { new LocationStatus { NodeId = "n1", Result = LocationResult.Passed } } };
+            Receive<ChecksPull>(_ => Sender.Tell(new ChecksFrame { Checks = { check } }));
             Receive<AlertsQuery>(_ => Sender.Tell(alerts));
         }
     }

@@ -22,12 +22,21 @@ public sealed class MultiSeedChangesTests : MultiSeedTestBase
         await JoinAsync("b", a);
         var b = await StartAsync("b");
         using var stop = new CancellationTokenSource();
-        var agent = RunAgentAsync(b.Address, stop.Token);
-        await WaitForAsync(b.Address.ToString(), "^(?!.*(starts are missing|no samples|failed to)).*What changed on web");
+        var agent = RunAgentAsync(b.Address, stop.Token, state => state.Jobs!.Report("dump", isStart: false, exitCode: 3, 0, ""));
+        await WaitForAsync(b.Address.ToString(), "^(?!.*(stops may be missing|no samples|failed to)).*What changed on web");
+        await RunAsync("a", "event", "add", "deploy v2", "--seed", a.Address.ToString());
+
+        // The test agent reports only to seed b, so seed a has its events only if the database is shared.
+        foreach (var (seed, folder, jobCount) in new[] { (a, "a", settings.Length > 0 ? 1 : 0), (b, "b", 1) })
+        {
+            await WaitUntilAsync($"seed {folder} lists each event once", async () =>
+                await QueryAsync(seed, folder, "event", "list") is { } list
+                && Regex.Count(list, "job dump failed") == jobCount && Regex.Count(list, "deploy v2") == 1);
+        }
 
         await stop.CancelAsync();
         await agent;
-        await WaitForAsync(b.Address.ToString(), "starts are missing.*node state changed");
+        await WaitForAsync(b.Address.ToString(), "stops may be missing.*node state changed.*job dump failed");
         await b.StopAsync();
         await a.StopAsync();
     }

@@ -65,6 +65,17 @@ public sealed class NotificationChangesTests
     }
 
     [Fact]
+    public async Task An_alert_that_follows_a_mark_waits_for_its_changes_even_if_its_check_has_no_host()
+    {
+        var cache = new AlertChangesCache((_, _) => _result.Task, _ => _scan.Task, _clock, _warnings.Enqueue) { HasMarks = (_, _) => true };
+        AlertInfo[] alerts = [new(CreateAlert(1)) { NodeId = "service:shop" }];
+        cache.Prefetch(alerts, _evidence.Enqueue);
+        var waiting = cache.FindAsync(alerts);
+        _result.SetResult(Found);
+        Assert.Equal(Found, await waiting);
+    }
+
+    [Fact]
     public async Task A_failed_read_is_logged_and_does_not_block_the_next()
     {
         _result.SetException(new IOException("disk error"));

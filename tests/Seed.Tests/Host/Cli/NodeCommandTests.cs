@@ -56,6 +56,30 @@ public sealed class NodeCommandTests : CliTestBase
     }
 
     [Fact]
+    public async Task Events_and_marks_are_listed_by_both_commands_after_a_rename_and_without_the_agent()
+    {
+        const string Mark = "deploy ${HOME} \"v2\" <b>`x`</b>";
+        var logs = Directory.CreateDirectory(Path.Combine(Folder.Path, "root/var/log")).FullName;
+        var line = $"{TimeProvider.System.GetLocalNow():yyyy-MM-dd HH:mm:ss} install curl:amd64 <none> 7.88\n";
+        await File.WriteAllTextAsync(Path.Combine(logs, "dpkg.log"), line);
+        Assert.Equal("Added a mark on 1 node\n", await RunSuccessfullyAsync("event", "add", Mark, "--node", "web-*"));
+        await NodeRegistryHarness.WaitUntilAsync(async () =>
+            OperatingSystem.IsWindows() || (await RunSuccessfullyAsync("event", "list")).Contains("package curl", StringComparison.Ordinal));
+        await _stopAgent();
+        await RunSuccessfullyAsync("node", "rename", "web-1", "shop-1");
+
+        var changes = JsonNode.Parse(await RunSuccessfullyAsync("node", "changes", "shop-1", "--json"))!["events"]!.AsArray();
+        var listed = (await RunSuccessfullyAsync("event", "list", "--json", "--node-events", "--node", "shop-1")).Trim().Split('\n')
+            .Select(json => JsonNode.Parse(json)!["event"]).OfType<JsonNode>().Reverse().ToList();
+
+        Assert.Equal(changes.Where(e => (string?)e!["kind"] != "state").Select(Describe), listed.Select(Describe));
+        Assert.Contains(listed, e => (string?)e["subject"] == Mark && (string?)e["nodes"]![0] == "shop-1");
+        Assert.DoesNotContain("deploy", await RunSuccessfullyAsync("event", "list", "--json"), StringComparison.Ordinal);
+
+        static string Describe(JsonNode? e) => $"{e!["time"]} {e["text"]}";
+    }
+
+    [Fact]
     public async Task A_removal_is_an_event_and_hides_the_mute_of_its_node()
     {
         await RunSuccessfullyAsync("alert", "mute", "--node", "web-*", "--for", "1h", "--reason", "migration");

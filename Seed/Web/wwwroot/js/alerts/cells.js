@@ -105,8 +105,7 @@ export function renderCompactDetails(alert) {
 /** @param {Alert} alert */
 function renderChangesButton(alert) {
   const onclick = () => import('../changes/dialog.js').then(dialog => dialog.openAlertChangesDialog(alert)).catch(showErrorToast);
-  const hasNode = isCheckAlert(alert) ? alert.machine_id !== null : alert.node_id !== 'seed';
-  return hasNode && !isKubernetesAlert(alert) ? [' ', h('button', { 'data-changes': true, onclick }, 'What changed')] : [];
+  return alert.node_id !== 'seed' && !isKubernetesAlert(alert) ? [' ', h('button', { 'data-changes': true, onclick }, 'What changed')] : [];
 }
 
 /** @param {Alert} alert */

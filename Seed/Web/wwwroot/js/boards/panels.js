@@ -60,7 +60,7 @@ function renderBody({ type, max }, { series, columns, rows }) {
 function createLinePanel(panel, actions, options) {
   const { title, unit, stacked, warning, critical } = panel;
   const chart = createChart({
-    title, unit, stacked, max: panel.max ?? undefined, actions, enlargeable: false, highestFirst: true, ...options,
+    title, unit, stacked, max: panel.max ?? undefined, actions, enlargeable: false, highestFirst: true, marksOf: '', ...options,
   });
   const thresholds = [{ value: warning, tone: 'warn', label: 'Warning' }, { value: critical, tone: 'crit', label: 'Critical' }]
     .flatMap(({ value, ...rest }) => value === null ? [] : [{ value, ...rest }]);

@@ -13,6 +13,7 @@ import { createAlertQuery, loadChanges } from './query.js';
  * @property {string} text
  * @property {number} usual_low
  * @property {number} usual_high
+ * @property {string | null} since The start of the slowdown of a check.
  * @property {string} chart_from
  * @property {(number | null)[]} chart
  * @property {{ text: string } | null} other_nodes
@@ -60,8 +61,11 @@ function renderChart({ chart, usual_low: low, usual_high: high }) {
 function renderMetric(change, { node, to }) {
   const attributes = Object.entries(change.attributes).map(pair => pair.join('=')).join(',');
   const chart = attributes ? `${change.metric}{${attributes}}` : change.metric;
+  const href = change.since ? getPageUrl('checks', { name: change.attributes.check, from: change.chart_from, to }, null)
+    : getPageUrl('node', { name: node, chart, from: change.chart_from, to }, null);
   return h('li', {}, renderChart(change), h('div', {},
-    h('a', { href: getPageUrl('node', { name: node, chart, from: change.chart_from, to }, null) }, change.text),
+    h('a', { href }, change.text),
+    change.since && h('span', { class: 'sub' }, `since ${formatDateTime(change.since, true)}`),
     change.other_nodes && h('span', { class: 'sub' }, change.other_nodes.text)));
 }
 
@@ -91,21 +95,21 @@ function renderEvents(events) {
   return events.filter(event => collapsed.indexOf(event) <= 0).map(event => renderEvent(event.time, event === collapsed[0]
     ? h('details', {}, h('summary', {}, `${collapsed.length} package changes`),
       h('ul', { class: 'stack tight' }, collapsed.map(({ time, text }) => renderEvent(time, text))))
-    : h('span', {}, renderMessage(event.text))));
+    : h('span', {}, event.kind === 'mark' ? event.text : renderMessage(event.text))));
 }
 
 /** @param {Changes} changes */
 function renderChanges(changes) {
+  const baseline = changes.baseline_seconds > 0 ? `, compared with the previous ${formatDuration(changes.baseline_seconds * SECOND)}` : '';
   return h('div', { class: 'stack' },
     h('p', { class: 'quiet' }, `${changes.node}, ${formatDateTime(changes.from, true)} – ${formatTime(changes.to)}`),
     h('ul', { class: 'stack tight summary' }, changes.summary.map(line => h('li', {}, renderMessage(line)))),
-    changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, note))),
+    changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, renderMessage(note)))),
     renderSection('Top consumers', changes.consumers.filter(line => !changes.summary.includes(line)).map(line => h('li', {}, line))),
     renderSection('Events', renderEvents(changes.events)),
     renderSection('Processes and containers', changes.workloads.map(({ text, since }) =>
       h('li', {}, since ? `${text}, since ${formatDateTime(since)}` : text))),
-    renderSection(`Metrics, compared with the previous ${formatDuration(changes.baseline_seconds * SECOND)}`,
-      changes.metrics.map(change => renderMetric(change, changes))));
+    renderSection(`Metrics${baseline}`, changes.metrics.map(change => renderMetric(change, changes))));
 }
 
 /**
@@ -115,6 +119,15 @@ function renderChanges(changes) {
  */
 export function openChangesDialog(node, at, duration) {
   return showChanges({ node, at, duration });
+}
+
+/**
+ * @param {string} check
+ * @param {number | null} at The end of the window in Unix milliseconds, or null for now.
+ * @param {number} [duration] The length of the window in milliseconds.
+ */
+export function openCheckChangesDialog(check, at, duration) {
+  return showChanges({ check, at, duration });
 }
 
 /**

@@ -1,4 +1,5 @@
 // A time series chart. It is drawn in SVG and colored by CSS, so it follows the theme without being redrawn.
+import { getErrorMessage } from '../lib/api.js';
 import { findAll, h, icon, setText, svg } from '../lib/dom.js';
 import { getFormatter } from '../lib/format.js';
 import { SECOND, formatDateTime, formatDuration, now } from '../lib/time.js';
@@ -6,6 +7,7 @@ import { getPinnedTime, onUrlChange } from '../lib/url.js';
 import { getTimeTicks, getValueTicks } from './axes.js';
 import { bindCursor } from './cursor.js';
 import { clamp, getAreaPath, getExtent, getLinePath, stack } from './geometry.js';
+import { loadMarks } from './marks.js';
 
 const TOP_PX = 10;
 const TIME_AXIS_PX = 20;
@@ -17,6 +19,7 @@ const CHARACTER_WIDTH_PX = 6;
 const COLOR_COUNT = 8;
 const MAX_FILLED_SERIES = 3;
 const MIN_LINED_LAYER_RATIO = 0.02;
+const MIN_MARK_LABEL_LENGTH = 4;
 const MIN_STALE_AGE_MS = 15 * SECOND;
 
 /** @typedef {import('./geometry.js').Values} Values */
@@ -63,6 +66,7 @@ const MIN_STALE_AGE_MS = 15 * SECOND;
  * @property {boolean} [sharedCursor] Defaults to true.
  * @property {boolean} [pinnable] Whether clicking pins the page to the time under the pointer. Defaults to true.
  * @property {boolean} [zoomable] Whether dragging sets the page's time range. Defaults to true.
+ * @property {string | null} [marksOf] The node whose marks are shown, or an empty string for all nodes. Defaults to no marks.
  */
 
 /** @type {import('./cursor.js').Cursor} */
@@ -198,6 +202,25 @@ function renderAnnotations(layout) {
 }
 
 /**
+ * Draws a line for each mark. A label ends at its line, and is shortened to fit after the previous mark.
+ * @param {Layout} layout
+ * @param {import('./marks.js').Mark[]} marks Newest first.
+ */
+function renderMarks({ data, left, bottom, x }, marks) {
+  const visible = marks.filter(mark => mark.time >= data.from && mark.time <= data.to);
+  return visible.flatMap(({ time, text }, index) => {
+    const previousX = index + 1 < visible.length ? x(visible[index + 1].time) : left;
+    const length = Math.floor((x(time) - previousX - 8) / CHARACTER_WIDTH_PX);
+    const characters = [...text];
+    const label = characters.length <= length ? text : `${characters.slice(0, length - 1).join('')}…`;
+    return [
+      svg('path', { class: 'mark', d: `M${x(time)} 0V${bottom}` }),
+      ...length >= Math.min(MIN_MARK_LABEL_LENGTH, characters.length) ? [renderLabel(x(time) - 4, TOP_PX - 2, 'end', label, 'mark')] : [],
+    ];
+  });
+}
+
+/**
  * @param {ChartData} data
  * @param {number} time
  */
@@ -274,6 +297,8 @@ export function createChart(options) {
   let data;
   /** @type {Layout | undefined} */
   let layout;
+  /** @type {import('./marks.js').Mark[]} */
+  let marks = [];
   let size = { width: 0, height: 0 };
 
   /** @param {Series[]} series */
@@ -310,11 +335,29 @@ export function createChart(options) {
   function render() {
     if (data && size.width > 2 * MIN_VALUE_AXIS_PX) {
       layout = createLayout(data, options, hidden, size);
-      dataLayer.replaceChildren(...renderAxes(layout), ...renderSeries(layout, stacked), ...renderAnnotations(layout));
+      dataLayer.replaceChildren(...renderAxes(layout), ...renderSeries(layout, stacked), ...renderAnnotations(layout),
+        ...renderMarks(layout, marks));
     } else {
       layout = undefined;
     }
     renderCursor();
+  }
+
+  /**
+   * @param {string} node
+   * @param {ChartData} range
+   */
+  async function updateMarks(node, { from, to }) {
+    try {
+      const loaded = await loadMarks(node, from, to);
+      if (loaded !== marks && loaded.length + marks.length > 0) {
+        marks = loaded;
+        render();
+      }
+    } catch (error) {
+      setText(message, data?.message || `Marks are not shown: ${getErrorMessage(error)}`);
+      message.hidden = false;
+    }
   }
 
   function getCursorTime() {
@@ -394,6 +437,9 @@ export function createChart(options) {
         sortLegend(data.series);
       }
       render();
+      if (options.marksOf != null) {
+        updateMarks(options.marksOf, data);
+      }
     },
   };
 }

@@ -33,9 +33,9 @@ export function createResponseCharts(name) {
   const ruleLink = h('a', { class: 'small', 'data-needs': 'configure', href: getPageUrl('rule', { metric: getSelector('all') }, null) },
     'New rule');
   const byLocation = createChart({ title: 'Response time', subtitle: 'by location', unit: 's', large: true, pinnable: false,
-    actions: [ruleLink] });
+    actions: [ruleLink], marksOf: '' });
   const byPhase = createChart({ title: 'Response time', subtitle: 'by phase, averaged across locations', unit: 's', stacked: true,
-    pinnable: false });
+    pinnable: false, marksOf: '' });
   return {
     elements: [byLocation.element, byPhase.element],
 

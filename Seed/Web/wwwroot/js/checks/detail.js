@@ -1,7 +1,7 @@
 import { isOpen } from '../alerts/model.js';
 import { renderTargetAlerts } from '../alerts/target-alerts.js';
 import { createBars, getDayBars, getHalfHourBars } from '../charts/bars.js';
-import { createRangePicker, setRange } from '../charts/range.js';
+import { createRangePicker, getRange, setRange } from '../charts/range.js';
 import { ApiError, get, getErrorMessage, post } from '../lib/api.js';
 import { formatComparison } from '../lib/catalog.js';
 import { isEnabled, listEntries, toggleEnabled } from '../lib/config.js';
@@ -212,8 +212,14 @@ export function showCheck(name) {
     };
     const openMaintenance = async () => (await import('../alerts/maintenance.js'))
       .openMaintenanceDialog(name, Date.parse(running?.maintenance_until ?? '') > now(), 'check');
+    const showChanges = async () => {
+      const { from, to, isLive } = getRange();
+      const { openCheckChangesDialog } = await import('../changes/dialog.js');
+      return isLive ? openCheckChangesDialog(name, null) : openCheckChangesDialog(name, to, to - from);
+    };
     const isRunning = Boolean(running) && !isPaused();
     return [
+      isRunning && renderButton('What changed', 'read', showChanges),
       isRunning && (running?.kind === 'push'
         ? renderButton('Replace URL', 'configure', () => confirmReplaceUrl(name))
         : renderButton('Test', 'configure', () => runTest(name))),

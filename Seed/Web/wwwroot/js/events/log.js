@@ -5,7 +5,7 @@ import { STATES } from '../lib/states.js';
 import { MINUTE, SECOND, formatDuration } from '../lib/time.js';
 
 /**
- * A state change, a correction, an alert that fired or resolved, or an operator's action.
+ * A state change, a correction, an alert that fired or resolved, an operator's action, a mark or an event on a node.
  * @typedef {object} LogEvent
  * @property {string} time
  * @property {string} node The node or check, or the operator's name.
@@ -14,7 +14,8 @@ import { MINUTE, SECOND, formatDuration } from '../lib/time.js';
  * @property {string} [alert] The ID of the alert. `to` is then its severity or "resolved".
  * @property {boolean} [isCorrection] True if the period that starts at `time` counts as the state `to`.
  * @property {boolean} [isOutage] True for an alert that stands for an outage of a removed node.
- * @property {boolean} [isFleet] True for an alert that has no node or check.
+ * @property {string} [kind] The kind of a mark or of an event on a node. `to` is then empty.
+ * @property {boolean} [isFleet] True for an alert or mark that has no single node or check.
  * @property {boolean} [service] True for a check.
  * @property {{ id: string, ended: string | null } | null} [action]
  */
@@ -51,6 +52,24 @@ function getCorrectionEvent({ node, service, from, to, state, reason }) {
   const duration = to === null ? '' : ` for ${formatDuration(Date.parse(to) - Date.parse(from))}`;
   const text = `reclassified as ${STATES[state].label.toLowerCase()}${duration}: ${reason}`;
   return { time: from, node, service, to: state, reason: text, isCorrection: true };
+}
+
+/**
+ * Loads the marks and the events on nodes. They are always read in full, because an agent can deliver them long after their time.
+ * @param {number} from
+ * @param {number} to
+ * @param {'summary' | 'all'} show
+ * @param {AbortSignal} signal
+ * @returns {Promise<{ events: LogEvent[], isTruncated: boolean }>}
+ */
+export async function loadNodeEvents(from, to, show, signal) {
+  const query = { since: new Date(from).toISOString(), until: new Date(to).toISOString(), show };
+  const { json, headers } = await send('GET', withQuery('node-events', query), { signal });
+  const events = json.map((/** @type {any} */ { time, kind, text, nodes, node_count: count }) => {
+    const group = count === 0 ? 'All nodes' : pluralize(count, 'node');
+    return { time, kind, node: count === 1 ? nodes[0] : group, to: '', reason: text, isFleet: count !== 1 };
+  });
+  return { events, isTruncated: headers.has('X-Truncated') };
 }
 
 /** The events of a time range. After the first page, only new events are requested. */

@@ -85,7 +85,7 @@ export function createChartGrid(parent, nodeName, onRemove) {
       ...addedAs ? [h('button', { class: 'btn sm ghost', 'aria-label': `Remove ${title}`, onclick: () => onRemove?.(addedAs) }, 'Remove')]
         : [],
     ];
-    const chart = createChart({ title, subtitle, unit: '', stacked, max: max ?? undefined, actions });
+    const chart = createChart({ title, subtitle, unit: '', stacked, max: max ?? undefined, actions, marksOf: nodeName });
     chart.element.dataset.added = addedAs ?? '';
     panels.set(chart.element, { spec, chart, rangeKey: '', requestedAt: 0, sampleTime: 0, isLoading: false, isIncomplete: false });
     observer.observe(chart.element);

@@ -75,7 +75,8 @@ function render(wall) {
   const current = JSON.stringify(wall.panels.map(panel => ({ ...panel, data: null })));
   const isNewLayout = current !== layout;
   if (isNewLayout) {
-    views = wall.panels.map(panel => panel.type === 'heading' ? { element: h('h2', {}, panel.title) } : createPanel(panel, []));
+    views = wall.panels.map(panel => panel.type === 'heading' ? { element: h('h2', {}, panel.title) }
+      : createPanel(panel, [], { marksOf: null }));
     views.forEach(({ element }, index) => element.style.setProperty('--width', String(wall.panels[index].width)));
     container.replaceChildren(...views.map(view => view.element));
     layout = current;

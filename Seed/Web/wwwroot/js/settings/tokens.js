@@ -16,6 +16,7 @@ const PRECONDITION_FAILED = 412;
 const PURPOSES = new Map([
   ['metrics', 'Read metrics'],
   ['jobs', 'Report job runs'],
+  ['events', 'Add deploy marks'],
   ['operations', 'Handle alerts and run actions'],
   ['config', 'Change checks, rules and receivers'],
 ]);
