@@ -9,8 +9,7 @@ internal static class NodeShowCommand
     /// <summary>The lines that a long list of alerts leaves for the file systems, including the blank line and the heading.</summary>
     private const int ReservedFilesystemLines = 5;
 
-    /// <summary>The width of a forecast, which takes precedence over the sizes.</summary>
-    private const int MaxNoteWidth = 50;
+    private const int MaxForecasts = 3;
 
     public static void AddTo(ProgramCommand node)
     {
@@ -36,8 +35,9 @@ internal static class NodeShowCommand
             var metrics = new NodeDetailMetrics(detail);
             WriteFacts(run.Output, row, detail, metrics, clock);
             WriteValues(run.Output, row);
+            WriteForecasts(run.Output, metrics.Filesystems, clock);
             WriteAlerts(run.Output, alerts, row, clock);
-            WriteFilesystems(run.Output, metrics.Filesystems, row, clock);
+            WriteFilesystems(run.Output, metrics.Filesystems, row);
             return ExitCodes.Success;
         });
     }
@@ -84,6 +84,27 @@ internal static class NodeShowCommand
         }
     }
 
+    /// <summary>Writes sentences, because a narrow terminal would drop or shorten a column of the file system table.</summary>
+    private static void WriteForecasts(CommandOutput output, IReadOnlyList<FilesystemUsage> filesystems, Clock clock)
+    {
+        var filling = filesystems.Where(f => f.Forecast is { FullMs: > 0 }).OrderBy(f => f.Forecast!.FullMs).ToList();
+        if (filling.Count == 0)
+        {
+            return;
+        }
+
+        output.WriteLine();
+        foreach (var filesystem in filling.Take(MaxForecasts))
+        {
+            output.WriteLine($"{filesystem.Mount}: {ForecastFormatter.Format(filesystem.Forecast, clock)}");
+        }
+
+        if (filling.Count > MaxForecasts)
+        {
+            output.WriteLine($"and {filling.Count - MaxForecasts} more; --json includes all forecasts");
+        }
+    }
+
     private static void WriteAlerts(CommandOutput output, AlertsFrame frame, FleetRow row, Clock clock)
     {
         var active = frame.Alerts.Where(alert => alert.NodeId == row.Id && alert.State != AlertState.Resolved);
@@ -106,17 +127,14 @@ internal static class NodeShowCommand
         }
     }
 
-    private static void WriteFilesystems(CommandOutput output, IReadOnlyList<FilesystemUsage> filesystems, FleetRow row, Clock clock)
+    private static void WriteFilesystems(CommandOutput output, IReadOnlyList<FilesystemUsage> filesystems, FleetRow row)
     {
         if (filesystems.Count == 0)
         {
             return;
         }
 
-        // A long list is truncated, so the file systems that have a fault or are filling up come first.
-        var ordered = filesystems.OrderBy(f => f.Fault.Length == 0)
-            .ThenBy(f => f.Forecast is { FullMs: > 0 } ? f.Forecast.FullMs : long.MaxValue);
-        var rows = ordered.Select(filesystem => new[]
+        var rows = filesystems.Select(filesystem => new[]
         {
             filesystem.Mount,
             Quantity.Percent(filesystem.Utilization, new char[Quantity.BufferSize]).ToString(),
@@ -126,14 +144,12 @@ internal static class NodeShowCommand
                 ", ",
                 row.HasCurrentMetrics ? "" : "at the last sample",
                 filesystem.Remark,
-                ForecastFormatter.Format(filesystem.Forecast, clock),
                 filesystem.LimitedBy.Length > 0 ? $"limited by {filesystem.LimitedBy}" : ""),
-        }).ToList();
-        var noteWidth = Math.Clamp(rows.Max(cells => cells[^1].Length), 1, MaxNoteWidth);
+        });
         output.WriteLine();
         output.WriteTopRows(
-            [Value("FILE SYSTEM"), Number("USED"), Number("FREE", 2), Number("SIZE", 3), Text("NOTE", 1) with { MinTextWidth = noteWidth }],
-            rows,
+            [Value("FILE SYSTEM"), Number("USED"), Number("FREE", 2), Number("SIZE", 3), Text("NOTE", 1)],
+            [.. rows],
             output.RemainingLines,
             "file systems");
 
