@@ -64,10 +64,10 @@ internal sealed class ChecksView : IView, IEntryList
             ConfigKeys.Create(KeyboardShortcut.PaletteOnly, "label", 8, () => _list.Selected?.Name, Label)
         },
         {
-            "open the check's node",
-            new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) { IsVisible = state => GetSelectedNodeId(state) is not null }
+            "open its node or what changed",
+            new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) { IsVisible = state => GetSelectedNodeId(state) is not null },
+            Changes.ChangesView.CreateKey(7, ShowChanges) with { IsVisible = _ => ActiveCheck is not null }
         },
-        { "show what changed", Changes.ChangesView.CreateKey(7, ShowChanges) with { IsVisible = _ => ActiveCheck is not null } },
         {
             "chart another phase",
             new('y', "phase", 6, _ => _chart.CyclePhase(1)),
