@@ -24,7 +24,7 @@ internal static class TourPlan
     /// <summary>The commands whose rows depend on timing. Only their first line and their headings are compared.</summary>
     private static readonly string[] TimingCommands =
     [
-        "event list", "node changes", "metric history", "board show", "dashboard frame", "report --month", "rule test",
+        "event list", "node changes", "check changes", "metric history", "board show", "dashboard frame", "report --month", "rule test",
         "audit list", "query up --since",
     ];
 
