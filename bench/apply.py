@@ -91,6 +91,10 @@ def read_version(seed: Cluster) -> int | None:
     return int(next(iter(versions), 0))
 
 
+def count_running_seeds(cluster: Cluster) -> int:
+    return [json.loads(line)["state"] for line in cluster.tui("seed", "list", "--json").stdout.splitlines()].count("up")
+
+
 def kill_during_apply(cluster: Cluster, kills: int) -> None:
     generator = random.Random(option("--random-seed", 1))
     seed = cluster.seed("--no-agent")
@@ -108,7 +112,9 @@ def kill_during_apply(cluster: Cluster, kills: int) -> None:
         client.kill()
         survivor = read_version(second)
         seed = cluster.start_seed("--no-agent")
-        restarted = until("the seed to restart", lambda: read_version(cluster), 180, 1)
+        # A command would otherwise fail over to the second seed.
+        until("the seed to restart", lambda: count_running_seeds(cluster) == 2, 180, 1)
+        restarted = read_version(cluster)
         until("the seeds to agree", lambda: read_version(second) == read_version(cluster), 60, 1)
         print(f"killed during version {version}: the second seed had {survivor}, and the first one restarted with {restarted}", flush=True)
 
