@@ -11,7 +11,7 @@ internal interface IMachine
     /// <summary>Gets the starts and stops of units, timer jobs and containers, or null if they are not tracked.</summary>
     WorkloadTracker? Workloads => null;
 
-    /// <summary>Updates <see cref="Workloads"/> from the sources that must be polled. Called every few seconds, never concurrently.</summary>
+    /// <summary>Updates <see cref="Workloads"/> from the polled sources. Called every few seconds, never concurrently.</summary>
     void PollWorkloads()
     {
     }

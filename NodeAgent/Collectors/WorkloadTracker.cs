@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
-/// <summary>Tracks the running units, jobs and containers, and turns their starts and stops into events. This type is thread-safe.</summary>
+/// <summary>Tracks running units, jobs and containers, and turns their starts and stops into events. This type is thread-safe.</summary>
 internal sealed class WorkloadTracker(TimeProvider time)
 {
     public const string Stopped = "stopped";

@@ -22,7 +22,7 @@ public sealed class MonitorSerializerTests
         Type[] enrollmentFrames = [typeof(EnrollmentGreeting), typeof(EnrollmentRequest), typeof(EnrollmentResponse)];
 
         // These messages are stored in their own tables or files, outside the journal.
-        Type[] storedRows = [typeof(RawHour), typeof(RollupRow), typeof(AgentRun)];
+        Type[] storedRows = [typeof(RawHour), typeof(RollupRow), typeof(AgentRun), typeof(HostEventRecord)];
         var missing = all.Except(MonitorSerializer.Types).Except(enrollmentFrames).Except(storedRows).Where(t => !nestedTypes.Contains(t));
         Assert.Empty(missing);
         Assert.NotEmpty(all);

@@ -43,7 +43,7 @@ internal sealed class JobRegistry
         }
     }
 
-    /// <summary>Occurs when the start or end of a run is reported. The event omits the output, because it goes into notifications.</summary>
+    /// <summary>Occurs when a start or end is reported. The output is omitted, because events appear in notifications.</summary>
     public event Action<ChangeEvent>? Reported;
 
     public IReadOnlyCollection<Job> All

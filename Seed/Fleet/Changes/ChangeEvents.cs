@@ -75,7 +75,7 @@ internal static class ChangeEvents
             });
     }
 
-    /// <summary>Selects the newest events of a kind in turn from each subject, so that a frequent job does not hide a nightly one.</summary>
+    /// <summary>Selects the newest events from each subject in turn, so that a frequent job does not hide a nightly one.</summary>
     public static IEnumerable<ChangeEvent> TakeNewest(IEnumerable<ChangeEvent> newestFirst, int count) => newestFirst
         .GroupBy(e => e.Subject, StringComparer.Ordinal)
         .SelectMany(subject => subject.Index())

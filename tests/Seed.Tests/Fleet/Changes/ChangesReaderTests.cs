@@ -188,7 +188,8 @@ public sealed class ChangesReaderTests : ArchiveTestBase
             Receive<FleetNodeQuery>(query => Sender.Tell(new FleetNode { NodeId = query.NameOrId }));
             Receive<ScopeMatchQuery>(_ => Sender.Tell(new ScopeMatches(Enumerable.Range(1, 10_000).ToDictionary(i => $"n{i}", _ => ""))));
             Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
-            var check = new CheckInfo { Name = "shop", Locations = { new LocationStatus { NodeId = "n1", Result = LocationResult.Passed } } };
+            var location = new LocationStatus { NodeId = "n1", Result = LocationResult.Passed };
+            var check = new CheckInfo { Name = "shop", Locations = { location } };
             Receive<ChecksPull>(_ => Sender.Tell(new ChecksFrame { Checks = { check } }));
             Receive<AlertsQuery>(_ => Sender.Tell(alerts));
         }

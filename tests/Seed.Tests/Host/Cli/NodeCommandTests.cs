@@ -64,7 +64,8 @@ public sealed class NodeCommandTests : CliTestBase
         await File.WriteAllTextAsync(Path.Combine(logs, "dpkg.log"), line);
         Assert.Equal("Added a mark on 1 node\n", await RunSuccessfullyAsync("event", "add", Mark, "--node", "web-*"));
         await NodeRegistryHarness.WaitUntilAsync(async () =>
-            OperatingSystem.IsWindows() || (await RunSuccessfullyAsync("event", "list")).Contains("package curl", StringComparison.Ordinal));
+            OperatingSystem.IsWindows()
+            || (await RunSuccessfullyAsync("event", "list")).Contains("package curl", StringComparison.Ordinal));
         await _stopAgent();
         await RunSuccessfullyAsync("node", "rename", "web-1", "shop-1");
 
