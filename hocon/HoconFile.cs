@@ -32,20 +32,31 @@ public static class HoconFile
         string path, Func<string, string?> environment, HoconObject? fallback, Func<string, string?>? getOverride) =>
         Parse(path, environment, fallback, file => getOverride?.Invoke(file) ?? Load(file, beforeRead: null));
 
-    /// <summary>Like <see cref="Read"/>, but multiline strings do not depend on the line endings with which a file was saved.</summary>
-    public static HoconObject ReadWithUnixLineEndings(string path, Func<string, string?> environment) =>
-        Parse(path, environment, fallback: null, file => Load(file, beforeRead: null)?.Replace("\r\n", "\n", StringComparison.Ordinal));
+    /// <summary>
+    /// Like <see cref="Read"/>, but the result does not depend on the checkout: a missing include is an error, and the lines of a
+    /// multiline string always end with a line feed.
+    /// </summary>
+    public static HoconObject ReadStrictly(string path, Func<string, string?> environment) => Parse(
+        path,
+        environment,
+        fallback: null,
+        file => Load(file, beforeRead: null)?.Replace("\r\n", "\n", StringComparison.Ordinal),
+        requiresIncludes: true);
 
-    private static HoconObject Parse(string path, Func<string, string?> environment, HoconObject? fallback, Func<string, string?> load)
+    private static HoconObject Parse(
+        string path, Func<string, string?> environment, HoconObject? fallback, Func<string, string?> load, bool requiresIncludes = false)
     {
         path = ExpandHomePath(path, environment);
         var text = load(path) ?? throw new HoconException(new HoconOrigin(path, 0, 0), "file not found");
-        return HoconReader.Read(
-            text,
-            NormalizePath(path),
-            (including, requested) => ResolveInclude(including, ExpandHomePath(requested, environment), load),
-            environment,
-            fallback);
+        return HoconReader.Read(text, NormalizePath(path), Include, environment, fallback);
+
+        HoconSource? Include(string including, string requested)
+        {
+            var source = ResolveInclude(including, ExpandHomePath(requested, environment), load);
+            return source is null && requiresIncludes
+                ? throw new HoconException(new HoconOrigin(including, 0, 0), $"the included file \"{requested}\" was not found")
+                : source;
+        }
     }
 
     private static string ExpandHomePath(string path, Func<string, string?> environment)

@@ -68,9 +68,12 @@ internal sealed class ConfigDocument
     /// <summary>Returns a line for each error, which starts with its file and line.</summary>
     public IEnumerable<string> FormatErrors(ConfigApplyResult result)
     {
-        foreach (var error in result.Errors)
+        var errors = result.Errors.Select(error => (Error: error, Origin: FindOrigin(error)))
+            .OrderBy(item => item.Origin?.Source, StringComparer.Ordinal)
+            .ThenBy(item => item.Origin?.Line);
+        foreach (var (error, found) in errors)
         {
-            var origin = FindOrigin(error) is { } found ? $"{found}: " : "";
+            var origin = found is null ? "" : $"{found}: ";
             yield return $"{origin}{(error.Name.Length > 0 ? $"{error.Kind}/{error.Name}: " : "")}{error.Refusal.Text}";
         }
 

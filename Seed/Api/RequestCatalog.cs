@@ -110,7 +110,7 @@ internal static class RequestCatalog
 
         // The handler checks the permissions of each kind.
         Command<ApplyConfig>(
-            Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.apply", ""), ConfigApplyScopeRules.ApplyAsync),
+            Configure, RequestTarget.Local, r => r.DryRun ? null : new("config.apply", ""), ConfigApplyScopeRules.ApplyAsync),
         Query<KumaDatabasePart>(Configure, RequestTarget.Local),
         Command<RenderReport>(
             r => r.HasReceiver ? Configure : Read, RequestTarget.Local, r => r.HasReceiver ? new("report.send", r.Receiver) : null),

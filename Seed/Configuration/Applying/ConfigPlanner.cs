@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
+using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Store;
 using static ClusterMonitor.Seed.Configuration.EntryValidator;
@@ -151,6 +152,11 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
         }
 
         Require(kind.WritePermission);
+        if (_snapshot.Find(kind.Name, name) is null && kind.HasExpired(body))
+        {
+            return new PreparedChange([]) { Warnings = ["not created, because it has expired; change \"expires\", or remove the entry"] };
+        }
+
         var prepared = PrepareBody(kind, name, FromPortable(kind, body), _snapshot, caller);
         return IsUnchanged(prepared, _snapshot) ? null : prepared;
     }
@@ -203,6 +209,7 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
 
         var warnings = _completed.SelectMany(
             done => GetWarnings(done.Step, done.Prepared), (done, text) => $"{done.Step.Kind.Name}/{done.Step.Name}: {text}");
+        warnings = warnings.Concat(StatusPageReferences.GetWarnings(getKind(ChecksFile.Kind), _initial, _snapshot));
         var result = new ConfigApplyResult
         {
             Changes = { changes },

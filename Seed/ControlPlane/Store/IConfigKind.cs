@@ -53,6 +53,9 @@ internal interface IConfigKind
     /// <exception cref="HoconException">The body cannot be applied repeatedly.</exception>
     HoconObject FromPortable(HoconObject body) => body;
 
+    /// <summary>Returns whether a body from a file describes access that has ended, and which is therefore not created.</summary>
+    bool HasExpired(HoconObject body) => false;
+
     /// <summary>Returns why an entry is kept although the applied files lack it, or null if it can be deleted.</summary>
     string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller) => null;
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Applying;
@@ -71,7 +72,6 @@ internal sealed class ValidateConfigCommand(CommandInvocation run)
         return Task.CompletedTask;
     });
 
-    /// <summary>The web UI saves an export of the checks as checks.conf too, but that has no other key than its kind.</summary>
     private async Task ValidateOrCollectAsync(string path, List<string> entryPaths)
     {
         switch (Path.GetFileName(path))
@@ -79,16 +79,26 @@ internal sealed class ValidateConfigCommand(CommandInvocation run)
             case "seed.conf":
                 ValidateSettings(LoadSettings(path));
                 break;
-            case "rules.conf":
+            case "rules.conf" when !IsExport(path):
                 await ValidateRulesCommand.CheckAsync(run, path).ConfigureAwait(false);
                 break;
-            case "checks.conf" when ConfigFileReader.Parse(run.Context, path).Fields is not [{ Key: ChecksFile.Kind }]:
+            case "checks.conf" when !IsExport(path):
                 ValidateChecks(path);
                 break;
             default:
                 entryPaths.Add(path);
                 break;
         }
+    }
+
+    /// <summary>An export is often saved under the name of its kind. Only an export has named routes, or checks in a block.</summary>
+    private bool IsExport(string path)
+    {
+        using var rootAccess = ServiceAccountScope.AccessAsRoot(path);
+        var defaults = Path.GetFileName(path) == "rules.conf" ? DefaultRules.Document : null;
+        var file = HoconFile.Read(path, run.Context.Environment.GetValueOrDefault, defaults);
+        return file.Fields.Any(field => field is { Key: ChecksFile.Kind or RulesDocument.RoutesKey, Value: HoconObject entries }
+            && !entries.Fields.Any(key => CheckCatalog.Find(key.Key) is not null && key.Value is HoconScalar));
     }
 
     private MonitorSettings LoadSettings(string path)

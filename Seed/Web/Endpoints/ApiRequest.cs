@@ -202,25 +202,27 @@ internal static class SeedApiExtensions
             await router.Ask<object>(query, timeout ?? DefaultTimeout, cancellationToken).ConfigureAwait(false) switch
             {
                 T response => response,
-                QueryRefused refusal => throw new BadHttpRequestException(
-                    refusal.Text,
-                    refusal.Reason switch
-                    {
-                        QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric or QueryRefusal.NotFound => StatusCodes.Status404NotFound,
-                        QueryRefusal.NotAuthorized => StatusCodes.Status403Forbidden,
-                        QueryRefusal.Conflict => StatusCodes.Status409Conflict,
-                        QueryRefusal.PreconditionFailed => StatusCodes.Status412PreconditionFailed,
-                        QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
-                        _ => StatusCodes.Status400BadRequest,
-                    })
-                {
-                    Data =
-                    {
-                        [ErrorMiddleware.FieldKey] = refusal.IsInvalidName ? EntryNameField : Json.NullIfEmpty(refusal.Field),
-                        [ErrorMiddleware.DetailKey] = Json.NullIfEmpty(refusal.Detail),
-                    },
-                },
+                QueryRefused refusal => throw refusal.ToHttpException(),
                 var other => throw new InvalidOperationException(
                     $"unexpected response {other.GetType().Name} to {((query as CallerRequest)?.Request ?? query).GetType().Name}"),
             };
+
+    public static BadHttpRequestException ToHttpException(this QueryRefused refusal) => new(
+        refusal.Text,
+        refusal.Reason switch
+        {
+            QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric or QueryRefusal.NotFound => StatusCodes.Status404NotFound,
+            QueryRefusal.NotAuthorized => StatusCodes.Status403Forbidden,
+            QueryRefusal.Conflict => StatusCodes.Status409Conflict,
+            QueryRefusal.PreconditionFailed => StatusCodes.Status412PreconditionFailed,
+            QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
+            _ => StatusCodes.Status400BadRequest,
+        })
+    {
+        Data =
+        {
+            [ErrorMiddleware.FieldKey] = refusal.IsInvalidName ? EntryNameField : Json.NullIfEmpty(refusal.Field),
+            [ErrorMiddleware.DetailKey] = Json.NullIfEmpty(refusal.Detail),
+        },
+    };
 }

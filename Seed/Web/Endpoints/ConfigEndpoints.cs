@@ -2,7 +2,6 @@ using System.Text.Json;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.ControlPlane.Auth;
-using ClusterMonitor.Seed.History.Query;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -58,7 +57,7 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
                 RequestBodyType = typeof(JsonElement),
                 CanCreate = true,
             });
-        app.MapPost(RoutePrefix, ApplyAsync).RequirePermission(Permission.Operate, Permission.Configure)
+        app.MapPost(RoutePrefix, ApplyAsync).RequirePermission(Permission.Configure)
             .WithMetadata(new ApiOperation("Apply an export, in HOCON or JSON, in one transaction", typeof(ConfigApplyResultDto))
             {
                 RequestBodyType = typeof(JsonElement),
@@ -162,13 +161,17 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
         try
         {
             var document = new ConfigDocument();
-            document.Add(HoconReader.Read(text.Replace("\r\n", "\n", StringComparison.Ordinal), "request"));
+            document.Add(HoconReader.Read(text.Replace("\r\n", "\n", StringComparison.Ordinal), "request", environment: RejectVariable));
             return (document, document.CreateRequest(prune, isDryRun));
         }
         catch (Exception e) when (e is HoconException or UserError)
         {
             throw new BadHttpRequestException(CheckTarget.RedactMessage(e.Message));
         }
+
+        // An optional substitution would silently remove its key, which can be a secret.
+        static string RejectVariable(string name) => throw new UserError(
+            $"the API does not substitute variables, such as {FreeTextTruncator.Truncate(name)}; use `clustermonitor config apply`");
     }
 
     private static void SetMetadataHeaders(HttpResponse response, ConfigItem item)
@@ -269,8 +272,8 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
         var result = await AskAsync<ConfigApplyResult>(context, request, ConfigDocument.ApplyTimeout).ConfigureAwait(false);
         if (result.Errors is [var first, ..])
         {
-            throw new QueryRefusedException(
-                new QueryRefused { Reason = first.Refusal.Reason, Text = string.Join('\n', document.FormatErrors(result)) });
+            throw new QueryRefused { Reason = first.Refusal.Reason, Text = string.Join('\n', document.FormatErrors(result)) }
+                .ToHttpException();
         }
 
         await CompressedResponse.FromJson(ConfigApplyResultDto.From(result, isDryRun)).SendAsync(context).ConfigureAwait(false);

@@ -15,7 +15,6 @@ internal static class ConfigFileReader
         RecurseSubdirectories = true,
         MaxRecursionDepth = 100,
         IgnoreInaccessible = false,
-        MatchCasing = MatchCasing.CaseInsensitive,
     };
 
     /// <exception cref="HoconException">A file is invalid or cannot be read.</exception>
@@ -43,7 +42,7 @@ internal static class ConfigFileReader
         }
 
         using var rootAccess = ServiceAccountScope.AccessAsRoot(file);
-        return HoconFile.ReadWithUnixLineEndings(file, context.Environment.GetValueOrDefault);
+        return HoconFile.ReadStrictly(file, context.Environment.GetValueOrDefault);
     }
 
     public static List<string> FindFiles(string path)
@@ -56,13 +55,19 @@ internal static class ConfigFileReader
 
         try
         {
-            var files = Directory.EnumerateFiles(path, "*.conf", SearchOptions).Take(MaxFiles + 1).Order(StringComparer.Ordinal).ToList();
-            return files.Count switch
+            var entries = Directory.EnumerateFiles(path, "*", SearchOptions).Take(MaxFiles + 1).Order(StringComparer.Ordinal).ToList();
+            if (entries.Count > MaxFiles)
             {
-                0 => throw CreateError("the directory has no files that end in .conf"),
-                > MaxFiles => throw CreateError($"the directory has more than {MaxFiles} files that end in .conf; combine them"),
-                _ => files,
-            };
+                throw CreateError($"the directory has more than {MaxFiles} files; name a subdirectory, or combine the files");
+            }
+
+            if (entries.Find(entry => File.ResolveLinkTarget(entry, returnFinalTarget: true) is { Exists: false }) is { } link)
+            {
+                throw CreateError($"the target of the link {link} does not exist; restore it, or delete the link");
+            }
+
+            var files = entries.FindAll(entry => entry.EndsWith(".conf", StringComparison.OrdinalIgnoreCase));
+            return files.Count > 0 ? files : throw CreateError("the directory has no files that end in .conf");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -147,6 +147,40 @@ public sealed class ConfigApiTests : DataFolderTestBase
     }
 
     [Fact]
+    public async Task File_is_applied_or_rejected_with_its_lines()
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(Folder, out _);
+        await using var seed = await StartSeedAsync();
+        using var http = await CreateClientAsync("operator");
+        (string Query, string Body, int Status, string Expected)[] requests =
+        [
+            ("", "checks.a.ping = a\nroutes.b.receivers = [c]", 400, "request:2:"),
+            ("", "users.bob.role = viewer", 403, "admin"),
+            ("", "checks.a { ping = a, title = ${?PATH} }", 400, "does not substitute"),
+            ("?dry-run", "checks.a.ping = a", 200, "created"),
+            ("", """{"checks": {"a": {"ping": "a"}}}""", 200, "created"),
+            ("", "checks.a.ping = a", 200, "\"unchanged\":1"),
+            ("?prune", "", 400, "no entries"),
+            ("?prune", "checks.b.ping = b", 200, "deleted"),
+        ];
+
+        foreach (var (query, body, status, expected) in requests)
+        {
+            using var content = new StringContent(body);
+            using var response = await http.PostAsync($"../config{query}", content);
+            Assert.Contains(expected, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Equal(status, (int)response.StatusCode);
+        }
+
+        var configToken = new Caller("ci", Role.Operator, "token") { Permissions = Permission.Read | Permission.Configure };
+        var result = await seed.RequestRouter.Ask<ConfigApplyResult>(
+            new CallerRequest(configToken, Applying.TestConfigStore.Parse("checks.c.ping = c")), TimeSpan.FromSeconds(20));
+        Assert.Single(result.Changes);
+        await seed.StopAsync();
+    }
+
+    [Fact]
     public async Task Receiver_test_has_the_restrictions_and_secret_handling_of_saving()
     {
         Folder.CreateSubdirectory(Folder.SeedDirectory);

@@ -28,6 +28,8 @@ internal abstract class AccountKind : IConfigKind
 
     public virtual HoconObject FromPortable(HoconObject body) => body;
 
+    public virtual bool HasExpired(HoconObject body) => false;
+
     public virtual string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller) => null;
 
     /// <summary>
@@ -76,6 +78,10 @@ internal abstract class AccountKind : IConfigKind
             yield return $"{name} is no longer limited to the purpose {purpose.Name}; set \"purpose\" to restore the restriction";
         }
     }
+
+    /// <summary>Returns false for an invalid time, which <see cref="Prepare"/> reports.</summary>
+    protected static bool HasExpired(HoconObject body, DateTimeOffset now) => body.Find(["expires"]) is HoconScalar expires
+        && DateTimeOffset.TryParse(expires.Text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) && time <= now;
 
     protected static DateTimeOffset? ReadExpiry(ConfigBlock block, DateTimeOffset now) =>
         EntryBody.ReadTime(block, "expires") is var expiresAt && expiresAt <= now

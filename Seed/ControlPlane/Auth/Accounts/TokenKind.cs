@@ -75,6 +75,8 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         ? throw new ConfigBlock(body, "").CreateError("for", "would extend the token each time it is applied; set \"expires\" instead")
         : body;
 
+    public override bool HasExpired(HoconObject body) => HasExpired(body, time.GetUtcNow());
+
     public override string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller)
     {
         var current = accounts.GetSnapshot(snapshot);

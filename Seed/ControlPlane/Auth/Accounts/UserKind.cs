@@ -87,6 +87,8 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
     public override HoconObject? ToPortable(HoconObject body, ConfigSnapshot snapshot) =>
         body.TryGet("issuer", out _) ? null : body.Without("id", User.PasswordHashKey, User.TwoFactorKey);
 
+    public override bool HasExpired(HoconObject body) => HasExpired(body, time.GetUtcNow());
+
     public override string? GetPruneRefusal(string name, ConfigSnapshot snapshot, Caller caller)
     {
         if (caller.Credential == "session" && caller.Name.Equals(name, StringComparison.OrdinalIgnoreCase))

@@ -58,6 +58,25 @@ public sealed class ConfigPlannerTests : IDisposable
         Assert.Contains(expected, Assert.Single(_seed.Apply(text, prune: true).Errors).Refusal.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("users")]
+    [InlineData("tokens")]
+    public void Expired_access_is_skipped(string kind)
+    {
+        var result = Apply($"{kind}.old {{ role = viewer, expires = \"2001-01-01T00:00:00Z\" }}, checks.a.ping = a");
+
+        Assert.Equal("a", Assert.Single(result.Changes).Name);
+        Assert.Contains("has expired", Assert.Single(result.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Pruning_the_check_of_a_status_page_is_a_warning()
+    {
+        Assert.Empty(Apply("checks.a.ping = a, status-pages.p { title = T, groups.G.Shop.check = a }").Warnings);
+
+        Assert.StartsWith("status-pages/p: the check a does not", Assert.Single(Apply("checks.b.ping = b", prune: true).Warnings));
+    }
+
     [Fact]
     public void Only_the_kinds_in_the_files_are_pruned()
     {

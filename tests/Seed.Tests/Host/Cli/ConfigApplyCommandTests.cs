@@ -65,9 +65,12 @@ public sealed class ConfigApplyCommandTests : CliTestBase
             (Write("c.conf", "shop { http = a }"), "c.conf:1:15: shop.http is a string; write each entry as KIND.NAME"),
             (Write("d.conf", "rules.a { metric = cpu, above = 5% }"), "d.conf:1:20: rules/a: metric must be a full name"),
             (Write("e.conf", "# nothing\nchecks {}"), "the input has no entries"),
+            (Write("f.conf", "include \"gone.inc\"\nchecks.a.ping = a"), "\"gone.inc\" was not found"),
+            (Path.GetDirectoryName(Write("linked/a.conf", "checks.a.ping = a"))!, "the target of the link"),
             (Path.Combine(Folder.Path, "empty"), "has no files"),
             (Path.Combine(Folder.Path, "missing.conf"), "file not found"),
         ];
+        Directory.CreateSymbolicLink(Path.Combine(Folder.Path, "linked", "more"), "gone");
 
         foreach (var (path, expected) in inputs)
         {
@@ -128,7 +131,7 @@ public sealed class ConfigApplyCommandTests : CliTestBase
     [InlineData("seed.conf", "monitor.seed.port = 4053", "monitor.seed.web.host = localhost")]
     [InlineData("seed.conf", "", "monitor.seed.history.keep-raw = 7")]
     [InlineData("checks.conf", "a.ping = a", "a.pign = a")]
-    [InlineData("checks.conf", "checks.a.ping = a", "checks.a { ping = a, every = 5 }")]
+    [InlineData("checks.conf", "checks.a.ping = a, boards.b.panels = [{ query = up }]", "checks.a { ping = a, every = 5 }")]
     [InlineData("rules.conf", "receivers.a { type = command, command = /bin/true }", "routes = [{ receivers = [b] }]")]
     [InlineData("all.conf", "receivers.a { type = slack, url = \"<secret>\" }, routes.a.receivers = [a]", "routes.a.receivers = [b]")]
     public async Task Files_are_validated_without_a_seed(string name, string valid, string invalid)

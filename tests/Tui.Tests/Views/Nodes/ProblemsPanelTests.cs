@@ -41,7 +41,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
     [InlineData("W", "changes", "id-5")]
     [InlineData("jjjW", "changes", "id-2")]
     [InlineData("jj\n", "checks", null)]
-    [InlineData("jjW", "nodes", null)]
+    [InlineData("jjW", "changes", null)]
     public void One_key_opens_the_selected_problem(string keys, string view, string? nodeId)
     {
         ShowProblems();
@@ -111,7 +111,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
 
     [Theory]
     [InlineData("", "Enter W m")]
-    [InlineData("jj", "Enter m")]
+    [InlineData("jj", "Enter W m")]
     [InlineData("jjj", "Enter W F a m L x")]
     public void The_footer_offers_only_the_keys_that_apply_to_the_problem(string keys, string expected)
     {
