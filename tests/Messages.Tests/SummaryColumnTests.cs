@@ -21,7 +21,8 @@ public sealed class SummaryColumnTests
     public void Every_NodeVitals_metric_field_has_a_column()
     {
         // The disk column also shows inode and btrfs metadata usage.
-        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers", "applications", "inodes", "disk_metadata", "reboot_required"];
+        string[] excludedFields =
+            ["time_ms", "taken_to_seed_ms", "containers", "applications", "inodes", "disk_metadata", "reboot_required"];
         Assert.Equal(NodeSummary.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
     }
 
