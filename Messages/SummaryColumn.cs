@@ -151,11 +151,11 @@ public sealed record SummaryColumn(
         return selector;
     }
 
-    private static bool IsLocal(MetricDescriptor metric)
-    {
-        // Exclude disk images such as snaps and CDs, which are always full, and network shares, which are monitored on the file server.
-        var type = metric.Attribute("type");
-        return type is null
-            || !(RemoteFilesystems.Contains(type) || ImageFilesystems.Contains(type) || type.StartsWith("fuse.", StringComparison.Ordinal));
-    }
+    /// <summary>
+    /// Excludes disk images such as snaps and CDs, which are always full, and network shares, which are monitored on the file server.
+    /// </summary>
+    public static bool IsLocalFilesystem(string type) =>
+        !(RemoteFilesystems.Contains(type) || ImageFilesystems.Contains(type) || type.StartsWith("fuse.", StringComparison.Ordinal));
+
+    private static bool IsLocal(MetricDescriptor metric) => metric.Attribute("type") is not { } type || IsLocalFilesystem(type);
 }

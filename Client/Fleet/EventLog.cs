@@ -244,6 +244,12 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
             _latestAlertMs = Math.Max(_latestAlertMs, timeMs);
             var summary = text.StartsWith($"{alert.Node}: ", StringComparison.Ordinal) ? text[(alert.Node.Length + 2)..] : text;
+            if (isResolved && alert.ClearDelayMs > 0 && AlertFormatter.GetDurationMs(alert) is { } durationMs)
+            {
+                // The time between the two lines of an alert includes the wait for the recovery, so it is not the duration.
+                summary = $"lasted {Durations.Format(durationMs)}, ended {Durations.Format(alert.ClearDelayMs)} earlier: {summary}";
+            }
+
             var isCheck = alert.NodeId.StartsWith("service:", StringComparison.Ordinal);
             newLines.Add(new EventLine(timeMs, alert.NodeId, alert.Node, 0, 0, summary, IsRejected: false, isCheck)
             {

@@ -73,7 +73,8 @@ internal sealed partial class FilterTerms<T>
     {
         if (FieldRegex().Match(term.Text) is not { Success: true } match)
         {
-            return null;
+            var isFieldName = _fields.TextFields.Contains(term.Text, StringComparer.OrdinalIgnoreCase) || _fields.IsComparable(term.Text);
+            return isFieldName ? $"the field \"{term.Text}\" needs a value; {_fields.Usage}" : null;
         }
 
         var (field, separator, value) = (match.Groups["field"].Value, match.Groups["separator"].Value, match.Groups["value"].Value);
@@ -101,6 +102,11 @@ internal sealed partial class FilterTerms<T>
             return $"invalid term \"{term.Text}\"; {_fields.Usage}";
         }
 
+        if (separator != ":" && _fields.IsComparable(field) && NumberRegex().IsMatch(value))
+        {
+            return $"missing unit in \"{term.Text}\"; write it like {term.Text}GiB";
+        }
+
         return separator != ":" && _fields.IsComparable(field)
             ? $"invalid comparison \"{term.Text}\"; write it like cpu>80, rx<10MB or ram>8GiB"
             : $"unknown field \"{field}\"; {_fields.Usage}";
@@ -113,6 +119,9 @@ internal sealed partial class FilterTerms<T>
     /// <summary>Host names with a port and URLs are text, so the field of a colon consists of letters and is not a URL scheme.</summary>
     [GeneratedRegex("^(?:(?<field>[A-Za-z_]+)(?<separator>:)(?!//)|(?<field>[^=<>:]+)(?<separator>[=<>]))(?<value>.*)$")]
     private static partial Regex FieldRegex();
+
+    [GeneratedRegex(@"^[0-9]+(\.[0-9]+)?$")]
+    private static partial Regex NumberRegex();
 
     /// <summary>The closing quote is optional, because a filter is applied while it is being typed.</summary>
     [GeneratedRegex("""(?:"[^"]*"?|[^\s"])+""")]

@@ -97,6 +97,14 @@ internal sealed class NodeDetailMetrics(NodeDetail detail)
     /// <inheritdoc cref="NodeSeriesIndex.Find"/>
     public double Find(string name, params (string Key, string Value)[] attributes) => _index.Find(name, attributes);
 
+    /// <summary>Returns the local file system that will be full first, or else the fullest one. Returns null if none is measured.</summary>
+    public FilesystemUsage? FindFilesystemToScan() => Filesystems
+        .Where(f => !double.IsNaN(f.Utilization))
+        .Where(f => f.Series.Attributes.All(a => a.Key != "type" || SummaryColumn.IsLocalFilesystem(a.Value)))
+        .OrderBy(f => f.Forecast is { FullMs: > 0 } forecast ? forecast.FullMs : long.MaxValue)
+        .ThenByDescending(f => f.Utilization)
+        .FirstOrDefault();
+
     private static string GetMount(NodeSeries series) => series.GetAttribute("mountpoint") ?? "";
 
     private static CustomMetric CreateCustomMetric(NodeSeries entry)

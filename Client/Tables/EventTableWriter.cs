@@ -18,7 +18,7 @@ internal static class EventTableWriter
             l.ReasonLabel,
         }).ToList();
         output.WriteTable(
-            [Value("TIME"), Value("NODE"), Value("FROM", 2), Status("TO"), Text("REASON")], rows, "no events in this time range");
+            [Value("TIME"), Value("SUBJECT"), Value("FROM", 2), Status("EVENT"), Text("REASON")], rows, "no events in this time range");
     }
 
     /// <summary>Writes events for streaming output, without headers and with fixed column widths.</summary>

@@ -199,9 +199,12 @@ public sealed class ProgramRunner
 
         var command = parseResult.CommandResult.Command;
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
+        var hint = command.Arguments is [.., { Name: "TEXT" }]
+            ? "; enclose TEXT in quotes if it contains spaces"
+            : CommandSuggester.FormatHint(command, unknownToken);
         return unknownToken.StartsWith('-')
             ? $"unknown option {unknownToken}{SpellingSuggester.FormatHint(unknownToken.Split('=')[0], options)}"
-            : $"unknown command or argument \"{unknownToken}\"{CommandSuggester.FormatHint(command, unknownToken)}";
+            : $"unknown command or argument \"{unknownToken}\"{hint}";
     }
 
     /// <summary>Lists all required arguments, because the parser reports the last one when an earlier one is omitted.</summary>

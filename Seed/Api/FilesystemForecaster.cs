@@ -50,9 +50,7 @@ internal static class FilesystemForecaster
             return null;
         }
 
-        var trend = new TrendEstimator(WindowMs);
-        trend.Backfill(points);
-        var seconds = trend.EstimateSecondsToFull(points[^1].Value);
+        var seconds = EstimateSecondsToFull(points);
         if (double.IsNaN(seconds))
         {
             return null;
@@ -61,15 +59,26 @@ internal static class FilesystemForecaster
         var forecast = new FilesystemForecast { Mountpoint = mountpoint };
         if (seconds < TrendEstimator.HorizonSeconds)
         {
-            forecast.FullMs = points[^1].TimeMs + (long)(seconds * 1000);
             if (FindGrowthStart(points) is { } start)
             {
                 forecast.GrowingSinceMs = points[start].TimeMs;
                 forecast.MayHaveStartedEarlier = start == 0;
+
+                // The time before the growth flattens the trend, which makes the estimate too optimistic.
+                seconds = double.MinNumber(seconds, EstimateSecondsToFull([.. points.Skip(start)]));
             }
+
+            forecast.FullMs = points[^1].TimeMs + (long)(seconds * 1000);
         }
 
         return forecast;
+    }
+
+    private static double EstimateSecondsToFull(IReadOnlyList<(long TimeMs, double Value)> points)
+    {
+        var trend = new TrendEstimator(WindowMs);
+        trend.Backfill(points);
+        return trend.EstimateSecondsToFull(points[^1].Value);
     }
 
     /// <summary>

@@ -13,13 +13,19 @@ internal static class DiskUsageCommand
     {
         var command = node.AddCommand("disk", "Scan a directory of a node, and show what uses its space and inodes");
         var name = new Argument<string>("NODE") { Description = "Node name or ID" };
-        var path = new Argument<string>("PATH") { Description = "Directory to scan", DefaultValueFactory = _ => "/" };
+        var path = new Argument<string?>("PATH")
+        {
+            Description = "Directory to scan [default: the file system that will be full first, or else the fullest]",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var json = new Option<bool>("--json") { Description = "Print the result as a JSON object" };
         command.Add(name, path, json);
         command.SetHandler(async run =>
         {
-            var query = new DiskUsageQuery { Node = run.Arguments.GetRequiredValue(name), Path = run.Arguments.GetRequiredValue(path) };
-            var usage = await ScanAsync(run, query).ConfigureAwait(false);
+            await using var link = SeedLink.Open(run);
+            var query = new DiskUsageQuery { Node = run.Arguments.GetRequiredValue(name) };
+            query.Path = run.Arguments.GetValue(path) ?? await FindDefaultPathAsync(link, query.Node).ConfigureAwait(false);
+            var usage = await ScanAsync(run, link, query).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
                 run.Context.Out.WriteLine(Json.Serialize(new DiskUsageDto(usage)));
@@ -33,9 +39,15 @@ internal static class DiskUsageCommand
         });
     }
 
-    private static async Task<DiskUsage> ScanAsync(CommandInvocation run, DiskUsageQuery query)
+    private static async Task<string> FindDefaultPathAsync(SeedLink link, string node)
     {
-        await using var link = SeedLink.Open(run);
+        var query = new NodeQuery { Node = node, IncludeForecasts = true };
+        var detail = await link.AskAboutNodeAsync<NodeDetail>(node, query).ConfigureAwait(false);
+        return new NodeDetailMetrics(detail).FindFilesystemToScan()?.Mount ?? "/";
+    }
+
+    private static async Task<DiskUsage> ScanAsync(CommandInvocation run, SeedLink link, DiskUsageQuery query)
+    {
         var usage = await link.AskAboutNodeAsync<DiskUsage>(query.Node, new DiskUsageQuery(query) { Start = true }, RequestTimeout)
             .ConfigureAwait(false);
         while (usage.State == DiskScanStates.Running)

@@ -35,13 +35,10 @@ internal static class MarkRenderer
             var width = Math.Min(DisplayWidth.GetTextWidth(text), x - (previousX ?? frame.X) - 3);
             if (hasLabels && width >= Math.Min(MinLabelWidth, text.Length))
             {
-                screen.Put(x - width - 2, y, ' ', style);
-                screen.DrawText(x - width - 1, y, text, style, width);
-                if (width < DisplayWidth.GetTextWidth(text))
-                {
-                    screen.Put(x - 2, y, theme.IsAscii ? '~' : '…', style);
-                }
-
+                var label = TruncateStart(text, width, theme.Ellipsis);
+                var labelX = x - DisplayWidth.GetTextWidth(label) - 1;
+                screen.Put(labelX - 1, y, ' ', style);
+                screen.DrawText(labelX, y, label, style, width);
                 screen.Put(x - 1, y, ' ', style);
             }
 
@@ -50,5 +47,22 @@ internal static class MarkRenderer
 
         int? GetColumn(NodeEvent mark) =>
             endMs - mark.Event.TimeMs is >= 0 and var ageMs && ageMs < spanMs ? frame.Right - 2 - (int)(ageMs * plotWidth / spanMs) : null;
+    }
+
+    /// <summary>Keeps the end of the text, because marks usually differ in a trailing version.</summary>
+    private static string TruncateStart(string text, int width, char ellipsis)
+    {
+        if (DisplayWidth.GetTextWidth(text) <= width)
+        {
+            return text;
+        }
+
+        var rest = text.AsSpan();
+        while (!rest.IsEmpty && DisplayWidth.GetTextWidth(rest) >= width)
+        {
+            rest = rest[StringInfo.GetNextTextElementLength(rest)..];
+        }
+
+        return $"{ellipsis}{rest}";
     }
 }

@@ -24,8 +24,10 @@ internal sealed class DiskUsageView : IView
     };
 
     private string? _nodeId;
-    private string _firstPath = "/";
-    private string _path = "/";
+
+    /// <summary>The path at which the view was opened, or null until the details of the node have determined it.</summary>
+    private string? _firstPath;
+    private string _path = "";
     private object? _response;
     private bool _needsStart;
     private int _scanNumber;
@@ -41,7 +43,7 @@ internal sealed class DiskUsageView : IView
         { "change the sort order", new KeyboardShortcut('s', "sort", 4, _ => SetOrder((_order + 1) % Orders.Length)) },
         {
             "go up a level, or go back",
-            new KeyboardShortcut(Key.Esc, "back", 2, GoBack) { GetLabel = () => _path == _firstPath ? "back" : "up" }
+            new KeyboardShortcut(Key.Esc, "back", 2, GoBack) { GetLabel = () => IsAtFirstPath ? "back" : "up" }
         },
         { "", KeyboardShortcut.ForRowSelection(_ => _list) },
     };
@@ -53,6 +55,8 @@ internal sealed class DiskUsageView : IView
     public string ArgumentName => "NODE";
 
     public KeyMap Keys { get; }
+
+    private bool IsAtFirstPath => _firstPath is null || _path == _firstPath;
 
     private bool CanOpenSelected => _list.Selected is { } entry && DiskUsageFormatter.CanScan(entry);
 
@@ -67,7 +71,7 @@ internal sealed class DiskUsageView : IView
 
     public static KeyboardShortcut CreateNodeKey(int position) => CreateKey(Changes.ChangesView.GetTargetNodeId, _ => null, position);
 
-    /// <summary>Creates the key that opens the file system of the alert, another full one of the node, or its root directory.</summary>
+    /// <summary>Creates the key that opens the file system of the alert, or else the one that most needs attention on the node.</summary>
     public static KeyboardShortcut CreateKey(Func<AppState, string?> getNodeId, Func<AppState, AlertInfo?> getAlert, int position) =>
         new('F', "disk usage", position, state =>
         {
@@ -96,6 +100,17 @@ internal sealed class DiskUsageView : IView
             Reset(nodeId, FindNodeAlert(state, nodeId));
         }
 
+        if (_firstPath is null)
+        {
+            var detailQuery = new NodeQuery { Node = nodeId, IncludeForecasts = true };
+            yield return new SeedRequest($"{Name} {_scanNumber} details", detailQuery, response => OnDetailResponse(nodeId, response))
+            {
+                Interval = IdlePollInterval,
+                Timeout = RequestTimeout,
+            };
+            yield break;
+        }
+
         // A rejected start stays on the screen until the user scans again.
         var scanNumber = _scanNumber;
         var query = new DiskUsageQuery { Node = nodeId, Path = _path, Start = _needsStart };
@@ -117,7 +132,7 @@ internal sealed class DiskUsageView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var title = state.Fleet.Find(state.Node.Id) is { } node ? $"{_path} on {node.Name}" : "disk usage";
+        var title = _firstPath is not null && state.Fleet.Find(state.Node.Id) is { } node ? $"{_path} on {node.Name}" : "disk usage";
         var inner = Panel.Draw(screen, area, theme, title, $"by {Orders[_order].Name}");
         if (_response is not DiskUsage usage)
         {
@@ -178,20 +193,38 @@ internal sealed class DiskUsageView : IView
     {
         _nodeId = nodeId;
         _order = alert?.Metric.Contains(".inodes.", StringComparison.Ordinal) == true ? Orders.Length - 1 : 0;
-        _firstPath = FindMountpoint(alert) ?? "/";
-        Scan(_firstPath);
+        _firstPath = FindMountpoint(alert);
+        Scan(_firstPath ?? "");
+    }
+
+    private void OnDetailResponse(string nodeId, object response)
+    {
+        if (nodeId != _nodeId || _firstPath is not null)
+        {
+            return;
+        }
+
+        if (response is NodeDetail detail)
+        {
+            _firstPath = new NodeDetailMetrics(detail).FindFilesystemToScan()?.Mount ?? "/";
+            Scan(_firstPath);
+        }
+        else
+        {
+            _response = response;
+        }
     }
 
     /// <summary>Shows the previous result of the parent directory, because another scan can take minutes.</summary>
     private void GoBack(AppState state)
     {
-        if (_path == _firstPath)
+        if (IsAtFirstPath)
         {
             state.GoBack();
             return;
         }
 
-        Scan(DiskUsageFormatter.GetParent(_path) ?? _firstPath);
+        Scan(DiskUsageFormatter.GetParent(_path) ?? "/");
         _needsStart = false;
     }
 

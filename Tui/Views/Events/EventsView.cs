@@ -216,6 +216,7 @@ internal sealed class EventsView : IView
         if (line.IsCheck)
         {
             state.OpenCheck(line.Name);
+            state.SeekTo(line.TimeMs + PostEventMarginMs);
         }
         else if (state.Fleet.Find(line.NodeId) is { } node)
         {

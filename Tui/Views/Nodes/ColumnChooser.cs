@@ -12,6 +12,8 @@ internal sealed class ColumnChooser
     {
         [Key.CursorUp] = _ => _selectedIndex = Math.Max(0, _selectedIndex - 1),
         [Key.CursorDown] = _ => _selectedIndex = Math.Min(_entries.Count - 1, _selectedIndex + 1),
+        [Key.Home, Key.PageUp] = _ => _selectedIndex = 0,
+        [Key.End, Key.PageDown] = _ => _selectedIndex = _entries.Count - 1,
         [Key.CursorLeft] = _ => MoveSelected(-1),
         [Key.CursorRight] = _ => MoveSelected(1),
         [Key.Esc, Key.Enter, 'q'] = _ => IsOpen = false,

@@ -114,6 +114,7 @@ internal sealed class NodesView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var list = state.Nodes;
+        var viewArea = area;
         _isStoppedNodeSelected = list.Selected is { IsReporting: false };
         area = _problems.Draw(screen, area, state, theme);
 
@@ -163,7 +164,7 @@ internal sealed class NodesView : IView
         Panel.DrawFooter(screen, area, error ?? DescribeMarks(state), error is null ? theme.Accent : theme.Warning, theme);
         if (_columnChooser.IsOpen)
         {
-            _columnChooser.Draw(screen, area, theme);
+            _columnChooser.Draw(screen, viewArea, theme);
         }
     }
 

@@ -45,6 +45,18 @@ public sealed class EventLogTests
         Assert.Equal([("resolved", "free"), ("critical", "full")], log.Lines.Select(line => (line.ToLabel, line.Reason)));
     }
 
+    [Fact]
+    public void A_delayed_resolution_states_the_duration_of_the_alert()
+    {
+        var log = new EventLog();
+        var alert = new AlertInfo { Id = "a1", Node = "db", State = AlertState.Resolved, Text = "db: free", FiredText = "db: full" };
+        (alert.SinceMs, alert.FiredMs, alert.ResolvedMs, alert.ClearDelayMs) = (10_000, 12_000, 133_000, 60_000);
+
+        log.AppendAlerts(log.CreateAlertsQuery(0, 200_000), new AlertsResponse { Alerts = { alert } });
+
+        Assert.Equal("lasted 1m 03s, ended 1m earlier: free", log.Lines[0].Reason);
+    }
+
     [Theory]
     [InlineData(AvailabilityState.AvailabilityJoining, "waiting for first result", "pending", "joining")]
     [InlineData(AvailabilityState.AvailabilityLeft, "check paused", "paused", "left")]

@@ -15,6 +15,7 @@ public sealed class FleetRowTests
                 FieldType.Float => (object)(float)field.FieldNumber,
                 FieldType.Double => (double)field.FieldNumber,
                 FieldType.Int64 => (long)field.FieldNumber,
+                FieldType.Bool => true,
                 _ => field.FieldNumber,
             });
         }
@@ -24,5 +25,6 @@ public sealed class FleetRowTests
         row.Apply(new FleetNode { Summary = new NodeSummary() });
         Assert.Equal(new NodeSummary(), row.Metrics);
         Assert.False(row.Metrics.HasUpdates);
+        Assert.False(row.Metrics.HasRebootRequired);
     }
 }

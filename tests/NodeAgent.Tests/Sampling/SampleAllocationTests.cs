@@ -32,7 +32,7 @@ public sealed class SampleAllocationTests
 
         // The clock metrics do not come from the fixture.
         var columns = state.LatestSample!.Schema.Descriptors.Count(d => !d.Name.Contains(".clock.", StringComparison.Ordinal));
-        Assert.Equal((2 * Seconds, 82), (state.SampleCount, columns));
+        Assert.Equal((2 * Seconds, 84), (state.SampleCount, columns));
         Assert.InRange(bytesPerSample, 1, 6_000);
 
         void CollectSamples(int samples)

@@ -37,6 +37,23 @@ public sealed class FilesystemForecasterTests
     }
 
     [Theory]
+    [InlineData(300, 190, 3060)]
+    [InlineData(300, 390, 2880)]
+    [InlineData(300, 550, 2700)]
+    [InlineData(7200, 3600, 36_000)]
+    public void Recent_growth_is_estimated_from_its_start(int flatSeconds, int growthSeconds, int remainingSeconds)
+    {
+        var rate = 0.7 / (growthSeconds + remainingSeconds);
+        var points = Enumerable.Range(0, flatSeconds + growthSeconds + 1)
+            .Select(second => (TimeMs: StartMs + (second * 1000L), Math.Round(0.3 + (Math.Max(0, second - flatSeconds) * rate), 4)))
+            .ToList();
+
+        var forecast = FilesystemForecaster.Estimate("/", points)!;
+
+        Assert.InRange((forecast.FullMs - points[^1].TimeMs) / 1000.0, remainingSeconds * 0.95, remainingSeconds * 1.05);
+    }
+
+    [Theory]
     [InlineData(0.5, 0.5)]
     [InlineData(0.2, 0.8)]
     [InlineData(0.8, 0.2)]

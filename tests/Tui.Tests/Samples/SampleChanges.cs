@@ -7,6 +7,7 @@ internal static class SampleChanges
     public static void LoadDiskUsage(AppState state)
     {
         DiskEntry[] entries = [CreateDirectory("/var", 30), CreateDirectory("/srv", 9), CreateDirectory("/home", 1)];
+        state.View.GetRequests(state).Single().OnResponse(new NodeDetail());
         state.View.GetRequests(state).Single().OnResponse(new DiskUsage
         {
             Path = "/",

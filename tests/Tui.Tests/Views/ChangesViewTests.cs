@@ -46,6 +46,32 @@ public sealed class ChangesViewTests : ViewTestBase
     }
 
     [Fact]
+    public void A_long_mark_keeps_its_version()
+    {
+        Type("\n");
+        var request = _state.GetRequests().Single(candidate => candidate.Request is NodeEventsQuery);
+        var subject = $"deploy {new string('x', 180)} 2.8.1";
+        var mark = new ChangeEvent { TimeMs = _state.Clock.ViewTimeMs - 10_000, Kind = ChangeEventKind.Mark, Subject = subject };
+        _state.Apply(request, new NodeEventList { Events = { new NodeEvent { Event = mark } } });
+
+        Assert.Matches(@"…x+ 2\.8\.1 \^", ScreenText);
+    }
+
+    [Fact]
+    public void An_event_of_a_check_opens_the_check_at_its_time()
+    {
+        var firedMs = (_state.Clock.SeedNowMs / 1000 * 1000) - 3_600_000;
+        var alert = new AlertInfo { Id = "a70", NodeId = "service:shop", Node = "shop", Text = "sluggish", FiredMs = firedMs };
+        alert.State = AlertState.Firing;
+        _state.Events.AppendAlerts(_state.Events.CreateAlertsQuery(0, _state.Clock.SeedNowMs), new AlertsResponse { Alerts = { alert } });
+        Type("7/sluggish\n");
+        Assert.Contains("shop", ScreenText, StringComparison.Ordinal);
+        Type("\n");
+
+        Assert.Equal(("checks", firedMs + 10_000), (_state.View.Name, _state.TimeTravel.SelectedTimeMs));
+    }
+
+    [Fact]
     public void Follows_time_travel_without_showing_the_previous_result()
     {
         Type("\nW");

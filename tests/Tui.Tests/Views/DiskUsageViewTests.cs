@@ -1,9 +1,32 @@
+using ClusterMonitor.Messages.Metrics;
 using ClusterMonitor.Tui.Tests.Terminal;
 
 namespace ClusterMonitor.Tui.Tests.Views;
 
 public sealed class DiskUsageViewTests() : WindowTestBase(80, 24)
 {
+    [Theory]
+    [InlineData("/srv", "/srv")]
+    [InlineData("/share", "/var")]
+    [InlineData("", "/var")]
+    public void F_on_a_node_scans_the_local_file_system_that_is_filling_up_or_else_the_fullest(string filling, string expected)
+    {
+        Type("1jF");
+        var detail = new NodeDetail { Forecasts = { new FilesystemForecast { Mountpoint = filling, FullMs = 1 } } };
+        (string, string, double)[] filesystems = [("/", "ext4", 0.1), ("/srv", "xfs", 0.3), ("/var", "ext4", 0.6), ("/share", "nfs", 0.9)];
+        foreach (var (mount, type, utilization) in filesystems)
+        {
+            var metric = MetricDescriptor.Of(
+                "system.filesystem.utilization", "1", MetricKind.Gauge, -4, ("mountpoint", mount), ("type", type));
+            detail.Metrics.Add(MetricSchema.ToProto(metric));
+            detail.Current.Add(utilization);
+        }
+
+        Respond(GetActiveRequest<NodeQuery>(), detail);
+
+        Assert.Equal(expected, GetActiveRequest<DiskUsageQuery>().Path);
+    }
+
     [Fact]
     public void F_scans_the_file_system_of_the_alert_and_Enter_and_Backspace_change_the_level()
     {

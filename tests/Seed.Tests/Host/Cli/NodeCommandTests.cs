@@ -56,6 +56,15 @@ public sealed class NodeCommandTests : CliTestBase
     }
 
     [Fact]
+    public async Task The_error_for_an_unquoted_mark_suggests_quotes()
+    {
+        var (code, _, error) = await RunAsync("event", "add", "deploy", "shop", "3");
+
+        Assert.Equal(ExitCodes.Usage, code);
+        Assert.Contains("enclose TEXT in quotes", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Events_and_marks_are_listed_by_both_commands_after_a_rename_and_without_the_agent()
     {
         const string Mark = "deploy ${HOME} \"v2\" <b>`x`</b>";

@@ -29,6 +29,17 @@ public sealed class NodesViewTests : ViewTestBase
     }
 
     [Fact]
+    public void The_column_chooser_is_not_limited_to_the_height_of_a_short_list()
+    {
+        _state.FilterNodes("gpu-a001");
+        Type(":columns\n");
+        Press(Key.End);
+        Type(" ");
+
+        Assert.Matches(@"(?s)\[x\] state.*\[x\] reboot", ScreenText);
+    }
+
+    [Fact]
     public void Column_visibility_and_order_are_saved_in_the_preferences()
     {
         Type(":columns\n ");

@@ -202,7 +202,7 @@ function renderAnnotations(layout) {
 }
 
 /**
- * Draws a line for each mark. A label ends at its line, and is shortened to fit after the previous mark.
+ * Draws a line for each mark. A label ends at its line, and loses its start to fit after the previous mark, so a version stays visible.
  * @param {Layout} layout
  * @param {import('./marks.js').Mark[]} marks Newest first.
  */
@@ -212,7 +212,7 @@ function renderMarks({ data, left, bottom, x }, marks) {
     const previousX = index + 1 < visible.length ? x(visible[index + 1].time) : left;
     const length = Math.floor((x(time) - previousX - 8) / CHARACTER_WIDTH_PX);
     const characters = [...text];
-    const label = characters.length <= length ? text : `${characters.slice(0, length - 1).join('')}…`;
+    const label = characters.length <= length ? text : `…${characters.slice(1 - length).join('')}`;
     return [
       svg('path', { class: 'mark', d: `M${x(time)} 0V${bottom}` }),
       ...length >= Math.min(MIN_MARK_LABEL_LENGTH, characters.length) ? [renderLabel(x(time) - 4, TOP_PX - 2, 'end', label, 'mark')] : [],

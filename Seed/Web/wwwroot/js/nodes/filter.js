@@ -207,7 +207,8 @@ export function parseFilter(filter) {
 export function describeTermError({ term, isNegated }, fields, labelKeys) {
   const match = /^([A-Za-z_]+)(:)(?!\/\/)(.*)$/.exec(term) ?? /^([^=<>:]+)([=<>])(.*)$/.exec(term);
   if (!match) {
-    return null;
+    const isFieldName = fields.textFields?.includes(term.toLowerCase()) || fields.isComparable(term);
+    return isFieldName ? `the field "${term}" needs a value; ${fields.usage}` : null;
   }
   const [, field, separator, value] = match;
   if (term.toLowerCase().startsWith(STATE_PREFIX)) {
@@ -224,6 +225,9 @@ export function describeTermError({ term, isNegated }, fields, labelKeys) {
   }
   if (fields.textFields?.includes(field)) {
     return `invalid term "${term}"; ${fields.usage}`;
+  }
+  if (separator !== ':' && fields.isComparable(field) && /^\d+(\.\d+)?$/.test(value)) {
+    return `missing unit in "${term}"; write it like ${term}GiB`;
   }
   return separator !== ':' && fields.isComparable(field)
     ? `invalid comparison "${term}"; write it like cpu>80, rx<10MB or ram>8GiB`

@@ -81,7 +81,8 @@ function render() {
   setText(find('h1'), outages + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ' in this time range'));
   setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
-    + (getParam('show') === 'all' ? '' : `, summarized in ${pluralize(summary.length, 'row')}`)
+    + (nodeEvents.events.length > 0 ? `, ${pluralize(nodeEvents.events.length, 'other event')}` : '')
+    + (getParam('show') === 'all' ? '' : `, summarized in ${pluralize(summary.length + nodeEvents.events.length, 'row')}`)
     + (nodeEvents.isTruncated ? '. Older jobs, package changes, starts or stops are not shown' : '')
     + (log.hasOmittedCorrections ? '. Older corrections are not shown' : '')
     + (log.hasOmittedOperations ? '. Older renames or removals are not shown' : '')
