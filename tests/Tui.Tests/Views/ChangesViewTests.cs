@@ -54,7 +54,7 @@ public sealed class ChangesViewTests : ViewTestBase
         var mark = new ChangeEvent { TimeMs = _state.Clock.ViewTimeMs - 10_000, Kind = ChangeEventKind.Mark, Subject = subject };
         _state.Apply(request, new NodeEventList { Events = { new NodeEvent { Event = mark } } });
 
-        Assert.Matches(@"…x+ 2\.8\.1 \^", ScreenText);
+        Assert.Matches(@"~x+ 2\.8\.1 \^", ScreenText);
     }
 
     [Fact]
