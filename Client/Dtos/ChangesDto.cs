@@ -59,6 +59,8 @@ internal readonly struct MetricChangeDto(MetricChange change)
     public double? UsualHigh => Json.FiniteOrNull(change.UsualHigh);
     public double? Score => Json.FiniteOrNull(change.Score);
     public DateTimeOffset? Since => Json.ToTimestamp(change.SinceMs);
+    public DateTimeOffset? Until => Json.ToTimestamp(change.UntilMs);
+    public IEnumerable<string> PrecededBy => change.PrecededBy;
     public DateTimeOffset? ChartFrom => Json.ToTimestamp(change.ChartFromMs);
     public long ChartStepSeconds => change.ChartStepMs / 1000;
     public IEnumerable<double?> Chart => change.Chart.Select(Json.FiniteOrNull);

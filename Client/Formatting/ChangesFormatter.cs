@@ -39,22 +39,39 @@ internal static class ChangesFormatter
     {
         List<ChangesLine> lines =
         [
-            .. changes.Summary.Select(text => new ChangesLine("", AddStartTime(text))),
+            .. changes.Summary.Select(text => new ChangesLine("", FormatSummary(text))),
             .. changes.Notes.Select(text => new ChangesLine("", text, ChangesLineStyle.Note)),
         ];
         var events = collapsePackages ? CollapsePackages(changes.Events) : changes.Events;
-        AddSection("Top consumers", [.. changes.Consumers.Except(changes.Summary).Select(text => new ChangesLine("", text))]);
+        var slowdowns = changes.Metrics.Where(metric => metric.SinceMs > 0);
+        AddSection("Growing memory", [.. changes.Workloads.Where(workload => workload.SinceMs > 0).Select(FormatWorkload)]);
+        AddSection("Other slowdowns", [.. slowdowns.Skip(1).SelectMany(FormatSlowdown)]);
         AddSection("Events", [.. events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
-        AddSection("Processes and containers", [.. changes.Workloads.Select(FormatWorkload)]);
+        AddSection("Processes and containers", [.. changes.Workloads.Where(workload => workload.SinceMs == 0).Select(FormatWorkload)]);
         AddSection(
             changes.BaselineMs == 0 ? "Metrics" : $"Metrics, compared with the previous {Durations.Format(changes.BaselineMs)}",
             [.. changes.Metrics.SelectMany(FormatMetric)]);
+        AddSection("Top consumers", [.. changes.Consumers.Except(changes.Summary).Select(text => new ChangesLine("", text))]);
         return lines;
 
+        string FormatSummary(string text) => changes.Metrics.FirstOrDefault(m => m.Text == text) is { } metric ? AddPeriod(metric) : text;
+
         // The seed does not know the time zone of the client.
-        string AddStartTime(string text) => changes.Metrics.FirstOrDefault(metric => metric.Text == text) is { SinceMs: > 0 } change
-            ? $"{text}, since {FormatTime(change.SinceMs, clock)}"
-            : text;
+        string AddPeriod(MetricChange metric)
+        {
+            if (metric.SinceMs == 0)
+            {
+                return metric.Text;
+            }
+
+            var start = FormatTime(metric.SinceMs, clock) + (metric.SinceMs < changes.FromMs ? " (before this window)" : "");
+            return metric.UntilMs == 0
+                ? $"{metric.Text}, since {start}"
+                : $"{metric.Text}, from {start} until {FormatTime(metric.UntilMs, clock)}";
+        }
+
+        IEnumerable<ChangesLine> FormatSlowdown(MetricChange slowdown) =>
+            [new("", AddPeriod(slowdown)), .. slowdown.PrecededBy.Select(text => new ChangesLine("  ", text))];
 
         void AddSection(string heading, ChangesLine[] items)
         {
@@ -69,7 +86,7 @@ internal static class ChangesFormatter
 
         IEnumerable<ChangesLine> FormatMetric(MetricChange metric)
         {
-            yield return new ChangesLine($"{FormatChart(metric, glyphs, chartWidth)}  ", AddStartTime(metric.Text));
+            yield return new ChangesLine($"{FormatChart(metric, glyphs, chartWidth)}  ", AddPeriod(metric));
             if (metric.OtherNodes is { } nodes)
             {
                 yield return new ChangesLine(new string(' ', chartWidth + 2), FormatComparison(nodes), ChangesLineStyle.Note);

@@ -203,6 +203,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         IntervalMs = check.IntervalMs,
         Quorum = check.Quorum,
         SlowerThanMs = check.SlowerThanMs,
+        SlowWarningMs = check.SlowWarningMs,
         TlsInsecure = check.TlsInsecure,
         Labels = { check.Labels },
         Title = check.Title,

@@ -13,6 +13,7 @@ internal sealed class ChangeAnalysis
     private const int MaxWorkloadsPerKind = 5;
     private const int MaxEventsPerKind = 20;
 
+    private readonly long _fromMs;
     private readonly long _atMs;
     private readonly long _eventsFromMs;
     private readonly List<ChangeEvent> _events;
@@ -20,12 +21,14 @@ internal sealed class ChangeAnalysis
     private readonly bool _hasRebooted;
 
     /// <param name="processes">The processes that became busy, or null if there is no process data.</param>
-    public ChangeAnalysis(ChangeWindow window, List<BusyProcess>? processes, long atMs, long bootedMs)
+    /// <param name="fromMs">The requested start, which is before that of the window if the history is short.</param>
+    public ChangeAnalysis(ChangeWindow window, List<BusyProcess>? processes, long atMs, long bootedMs, long? fromMs = null)
     {
         Window = window;
         Latest = new LatestValues(window.History);
+        _fromMs = fromMs ?? window.FromMs;
         _atMs = atMs;
-        _eventsFromMs = GetEventsFromMs(window.FromMs, atMs);
+        _eventsFromMs = GetEventsFromMs(Math.Min(_fromMs, window.FromMs), atMs);
         _processes = processes;
         _events = [.. SeriesEventDetector.Detect(window.History, bootedMs)];
         _hasRebooted = _events.Exists(e => e.Kind == ChangeEventKind.Reboot && e.TimeMs >= Math.Max(_eventsFromMs, window.History.FirstMs));
@@ -59,7 +62,7 @@ internal sealed class ChangeAnalysis
             .Aggregate(0.0, double.MaxNumber);
         var loadPerCore = node is { Cores: > 0 } ? load / node.Cores : 0;
         var processes = window.CanCompare ? BusyProcessDetector.Detect(samples, window.FromMs, atMs, loadPerCore) : [];
-        return new ChangeAnalysis(window, processes, atMs, node?.BootedMs ?? 0)
+        return new ChangeAnalysis(window, processes, atMs, node?.BootedMs ?? 0, fromMs)
         {
             Latest = forNotification && window.BaselineMs >= ReliableBaselineMs
                 ? LatestValues.Read(reader, atMs, cancellationToken)
@@ -73,14 +76,15 @@ internal sealed class ChangeAnalysis
     /// <param name="reported">The stored events and those of the seed. Earlier ones reveal the jobs that are still running.</param>
     /// <param name="alertSeries">The alert's series, which determines the top consumers listed first in the summary.</param>
     /// <param name="forNotification">Whether the summary omits changes that have ended or have only a short baseline.</param>
-    /// <param name="slowdown">The response time of a check if it rose, which leads the summary.</param>
+    /// <param name="slowdowns">The slowdowns of checks. The first one leads the summary.</param>
     public NodeChanges ToMessage(
         string node,
         IReadOnlyList<ChangeEvent> reported,
         MetricSelector? alertSeries = null,
         bool forNotification = false,
-        MetricChange? slowdown = null)
+        IReadOnlyList<MetricChange>? slowdowns = null)
     {
+        slowdowns ??= [];
         var events = ChangeEvents.Merge(_events, reported, _eventsFromMs, _atMs);
         var listedEvents = events.GroupBy(e => e.Kind).SelectMany(kind => ChangeEvents.TakeNewest(kind, MaxEventsPerKind));
         var hasPackageChanges = events.Exists(e => e.Kind == ChangeEventKind.Package);
@@ -88,12 +92,12 @@ internal sealed class ChangeAnalysis
         var changes = new NodeChanges
         {
             Node = node,
-            FromMs = Window.FromMs,
+            FromMs = _fromMs,
             ToMs = _atMs,
             BaselineMs = Window.CanCompare ? Window.BaselineMs : 0,
             Events = { listedEvents.OrderByDescending(e => e.TimeMs) },
             Workloads = { GetWorkloads(Metrics, processes), GrowingPrograms },
-            Metrics = { Metrics.Take(MaxMetrics).Select(ToMessage) },
+            Metrics = { slowdowns.Select(AddPrecedingEvents), Metrics.Take(MaxMetrics).Select(ToMessage) },
             Notes = { GetNotes() },
             Consumers = { GetConsumers(alertSeries).OfType<string>() },
         };
@@ -128,8 +132,9 @@ internal sealed class ChangeAnalysis
             Workloads = { workloads },
             Metrics = { metrics.Take(MaxMetrics).Select(ToMessage) },
         };
-        var summary = new ChangeSummary(candidates, e => Describe(e, reported.Contains(e), forNotification, slowdown))
-            .Create([.. summaryEvents], [.. runningJobs], slowdown);
+        var latest = slowdowns.Count > 0 ? slowdowns[0] : null;
+        var summary = new ChangeSummary(candidates, e => Describe(e, reported.Contains(e), forNotification, latest))
+            .Create([.. summaryEvents], [.. runningJobs], latest);
         if (alertSeries is not null)
         {
             summary.InsertRange(0, changes.Consumers);
@@ -137,6 +142,12 @@ internal sealed class ChangeAnalysis
 
         changes.Summary.Add(summary.Take(ChangeSummary.MaxLines));
         return changes;
+
+        MetricChange AddPrecedingEvents(MetricChange slowdown)
+        {
+            var preceding = ChangeSummary.GetPrecedingEvents([.. GetSummaryEvents(events, reported)], slowdown);
+            return new(slowdown) { PrecededBy = { preceding.Select(e => Describe(e, reported.Contains(e), forNotification, slowdown)) } };
+        }
     }
 
     /// <summary>On a new node, the derived events before the first sample are part of provisioning.</summary>
@@ -213,7 +224,11 @@ internal sealed class ChangeAnalysis
             yield break;
         }
 
-        if (Window.BaselineMs < ReliableBaselineMs)
+        if (Window.FromMs > _fromMs)
+        {
+            yield return $"Short history: only the last {Durations.Format(_atMs - Window.FromMs)} of the node's metrics are compared.";
+        }
+        else if (Window.BaselineMs < ReliableBaselineMs)
         {
             yield return $"Short history: usual ranges are based on only {Durations.Format(Window.BaselineMs)}.";
         }

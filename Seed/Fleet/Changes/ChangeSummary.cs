@@ -22,7 +22,7 @@ internal sealed class ChangeSummary(NodeChanges changes, Func<ChangeEvent, strin
 
     /// <param name="events">The candidate events, newest first.</param>
     /// <param name="runningJobs">The result of <see cref="FindRunningJobs"/>.</param>
-    /// <param name="slowdown">The response time of a check if it rose; otherwise, null.</param>
+    /// <param name="slowdown">The latest slowdown of a check, or null if there is none.</param>
     public List<string> Create(IReadOnlyList<ChangeEvent> events, IReadOnlyList<ChangeEvent> runningJobs, MetricChange? slowdown)
     {
         var leading = GetLeadingEvents(events, slowdown);
@@ -49,6 +49,11 @@ internal sealed class ChangeSummary(NodeChanges changes, Func<ChangeEvent, strin
         lines.AddRange(sources.SelectMany(source => source.Index()).OrderBy(line => line.Index).Select(line => line.Item));
         return [.. lines.Take(MaxLines)];
     }
+
+    /// <summary>Returns the last mark and the last other change before a slowdown began, newest first.</summary>
+    /// <param name="events">The candidate events, newest first.</param>
+    public static IEnumerable<ChangeEvent> GetPrecedingEvents(IReadOnlyList<ChangeEvent> events, MetricChange slowdown) =>
+        GetLeadingEvents(events, slowdown).Where(e => e.TimeMs < slowdown.SinceMs + ChangeWindow.FineStepMs);
 
     /// <summary>Returns the latest mark. For a slowdown, returns the last mark and the last other change before it began.</summary>
     private static List<ChangeEvent> GetLeadingEvents(IReadOnlyList<ChangeEvent> events, MetricChange? slowdown)

@@ -48,6 +48,6 @@ internal sealed record ChangeWindow(NodeExtrema History, long FromMs)
             history, ArchiveIntervals.Floor(history.Series.Count > 0 ? Math.Max(fromMs, earliestMs) : fromMs, history.Range.StepMs));
     }
 
-    private static HistoryRange Align(long fromMs, long atMs, long stepMs) =>
+    public static HistoryRange Align(long fromMs, long atMs, long stepMs) =>
         new(ArchiveIntervals.Floor(fromMs, stepMs), ArchiveIntervals.Floor(atMs, stepMs) + stepMs, stepMs);
 }

@@ -169,23 +169,20 @@ internal sealed class ChangesReader(
         {
             var stored = await ChangeSourceReader.ReadStoredAsync(StoredEvents, node.NodeId, eventsFromMs, atMs).ConfigureAwait(false);
             var checkResults = await responseTimes.ConfigureAwait(false);
-            var slowdowns = checkResults.Select(result => result.Slowdown).OfType<MetricChange>().OrderBy(change => change.Score).ToList();
             List<HostEvents> reports = [stored, .. seedReports];
             var changes = source.ToMessage(
                 name,
                 [.. reports.SelectMany(report => report.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State)],
                 query.AlertSeries,
                 forNotification,
-                slowdowns.LastOrDefault());
-            foreach (var slowdown in slowdowns)
-            {
-                changes.Metrics.Insert(0, slowdown);
-            }
-
+                [.. checkResults.SelectMany(result => result.Slowdowns).OrderByDescending(ResponseTimeReader.GetRank)]);
             changes.Notes.Add(reports.SelectMany(report => report.Notes));
-            if (check is not null)
+            changes.Notes.Add(checkResults.Where(r => check is not null || r.Slowdowns.Count > 0).Select(r => r.Note).OfType<string>());
+
+            // The evidence of an alert starts with the top consumers, which do not explain the alert of a check.
+            if (forNotification && query.Check.Length > 0)
             {
-                changes.Notes.Add(checkResults.Where(result => result.Slowdown is null).Select(result => result.Note));
+                changes.Consumers.Clear();
             }
 
             return changes;
@@ -194,7 +191,6 @@ internal sealed class ChangesReader(
         async Task<NodeChanges> DescribeCheckAsync(ChangeAnalysis source)
         {
             var changes = await CreateChangesAsync(source, $"check {query.Check}", []).ConfigureAwait(false);
-            changes.FromMs = fromMs;
             changes.Notes.Remove(ChangeAnalysis.NoSamplesNote);
             changes.Notes.Add(
                 $"The host of this check is unknown. To see its changes, run `clustermonitor check edit {query.Check} runs-on=NODE`.");
@@ -206,13 +202,6 @@ internal sealed class ChangesReader(
             await Task.WhenAny(Task.WhenAll(sources), gracePeriod).ConfigureAwait(false);
             var reports = await Task.WhenAll(sources.Where(source => !forNotification || source.IsCompleted)).ConfigureAwait(false);
             var changes = await CreateChangesAsync(analysis, node.Identity?.Name ?? node.NodeId, reports).ConfigureAwait(false);
-
-            // The window is shortened only to make room for a baseline.
-            if (!analysis.Window.CanCompare)
-            {
-                changes.FromMs = fromMs;
-            }
-
             if (scan is null)
             {
                 return changes;

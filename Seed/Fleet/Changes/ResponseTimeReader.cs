@@ -1,19 +1,26 @@
+using ClusterMonitor.Seed.History.Archive;
 using ClusterMonitor.Seed.History.Query;
 
 namespace ClusterMonitor.Seed.Fleet.Changes;
 
-/// <param name="Slowdown">The change if the response time rose; otherwise, null.</param>
-/// <param name="Note">Describes the result if there is no slowdown.</param>
-internal sealed record ResponseTimeResult(MetricChange? Slowdown, string Note);
+/// <param name="Slowdowns">The slowdowns in the window, latest first.</param>
+/// <param name="Note">Explains why there are no slowdowns or why some are omitted; otherwise, null.</param>
+internal sealed record ResponseTimeResult(IReadOnlyList<MetricChange> Slowdowns, string? Note);
 
-/// <summary>Compares the response time of a check with its baseline. It is stored as a metric of each location.</summary>
+/// <summary>Finds the slowdowns of a check. Its response time is stored as a metric of each location.</summary>
 /// <param name="forNotification">Whether to require a long baseline and a slowdown that still lasts.</param>
 internal sealed class ResponseTimeReader(INodeHistory history, long fromMs, long atMs, bool forNotification)
 {
     private const int MaxLocations = 3;
+    private const int MaxSlowdowns = 5;
 
-    /// <summary>Response times vary more than other durations, because each value is a single request.</summary>
+    // Response times vary more than other durations, because each value is a single request.
     private const double MinChangeSeconds = 0.05;
+    private const double MinChangeFactor = 1.5;
+
+    /// <summary>Returns a key that is highest for a slowdown that still lasts, and otherwise for the one that ended last.</summary>
+    public static (long EndMs, double Score) GetRank(MetricChange slowdown) =>
+        (slowdown.UntilMs == 0 ? long.MaxValue : slowdown.UntilMs, slowdown.Score);
 
     /// <param name="scope">The caller's scope, or null if it is unrestricted.</param>
     public async Task<ResponseTimeResult> ReadAsync(CheckInfo check, ResolvedScope? scope, CancellationToken cancellationToken)
@@ -25,84 +32,91 @@ internal sealed class ResponseTimeReader(INodeHistory history, long fromMs, long
         var results = await history
             .ReadManyAsync([.. nodeIds], range.FromMs, range.ToMs, reader => Read(reader, check, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
-        return results.Values.MaxBy(result => result.Slowdown?.Score ?? 0)
-            ?? new ResponseTimeResult(null, $"The response time of check {check.Name} was not compared: too few results are stored.");
+        return results.Values.MaxBy(result => result.Slowdowns.Select(GetRank).FirstOrDefault())
+            ?? new ResponseTimeResult([], $"The response time of check {check.Name} was not compared: too few results are stored.");
     }
 
-    private static double GetPercentile(IEnumerable<double> values, double fraction)
+    private static double GetMedian(IEnumerable<double> values)
     {
         var sorted = values.Where(double.IsFinite).Order().ToList();
-        return sorted[(int)(fraction * (sorted.Count - 1))];
+        return sorted[(sorted.Count - 1) / 2];
     }
 
-    /// <summary>Returns the consecutive slow steps that end in the window and add up to the most time, or null if there are none.</summary>
-    private static (int Start, int Length)? FindSlowPeriod(double[] values, int windowStart, Func<double, bool> isSlow)
-    {
-        var periods = new List<(int Start, int Length)>();
-        for (var step = 0; step < values.Length; step++)
-        {
-            var length = values.Skip(step).TakeWhile(isSlow).Count();
-            if (length > 0 && step + length > windowStart)
-            {
-                periods.Add((step, length));
-            }
+    /// <summary>Ignores the values above the threshold of the check, unless there are no others.</summary>
+    private static double GetUsual(double[] baseline, double thresholdSeconds) =>
+        GetMedian(baseline.Where(seconds => seconds <= thresholdSeconds).DefaultIfEmpty(GetMedian(baseline)));
 
-            step += length;
-        }
+    private static double GetThresholdSeconds(CheckInfo check) =>
+        new[] { check.SlowWarningMs, check.SlowerThanMs }.Where(ms => ms > 0).Select(ms => ms / 1000.0)
+            .DefaultIfEmpty(double.PositiveInfinity)
+            .Min();
 
-        return periods.Count == 0 ? null : periods.MaxBy(period => values.Skip(period.Start).Take(period.Length).Sum());
-    }
+    private static List<ResponseTime> GetResults(NodeExtrema extrema) =>
+    [
+        .. extrema.Series.Take(1)
+            .SelectMany(series => series.Max.Select((seconds, step) => new ResponseTime(extrema.GetTimeMs(step), seconds)))
+            .Where(result => double.IsFinite(result.Seconds)),
+    ];
+
+    private static string Format(double seconds) => Quantity.Format(seconds, "s");
 
     private ResponseTimeResult? Read(NodeHistoryReader reader, CheckInfo check, CancellationToken cancellationToken)
     {
+        // A short history moves the end of the baseline into the requested window, but all of that window is searched.
         var window = ChangeWindow.Read(reader, fromMs, atMs, IsResponseTime, cancellationToken);
         if (!window.CanCompare || (forNotification && window.BaselineMs < ChangeAnalysis.ReliableBaselineMs))
         {
             return null;
         }
 
-        // The usual range is between the quartiles, because a few slow requests, such as the first one, must not hide a slowdown.
         var series = window.History.Series[0];
-        var values = series.Max;
-        var windowStart = window.FirstStep;
-        var peak = GetPercentile(values.Skip(windowStart), 1);
-        var low = GetPercentile(series.Min.Take(windowStart), 0.25);
-        var score = new ChangeScore(0, peak, low, GetPercentile(values.Take(windowStart), 0.75));
-        Func<double, bool> isSlow = seconds => score.IsChanged(seconds, MinChangeSeconds);
-        var usual = $"usually {Format(score.Low)} to {Format(score.High)}";
-        var unchanged = new ResponseTimeResult(null, $"No slowdown of check {check.Name}: response time up to {Format(peak)}, {usual}.");
-        if (!score.IsIncrease || FindSlowPeriod(values, windowStart, isSlow) is not var (start, length))
+        var threshold = GetThresholdSeconds(check);
+        var high = GetUsual(series.Max[..window.FirstStep], threshold);
+        var low = Math.Min(high, GetUsual(series.Min[..window.FirstStep], threshold));
+        var usual = Format(low) == Format(high) ? $"usually {Format(high)}" : $"usually {Format(low)} to {Format(high)}";
+        var limit = Math.Min(threshold, Math.Max(high * MinChangeFactor, high + MinChangeSeconds));
+
+        var results = GetResults(window.History);
+        if (window.History.Range.StepMs > ChangeWindow.FineStepMs && Slowdown.FindAll(results, limit, fromMs) is [var first, ..])
         {
-            return unchanged;
+            results = Refine(results, Math.Min(first.SinceMs, ArchiveIntervals.Floor(fromMs, ArchiveIntervals.MinuteMs)));
         }
 
-        // One slow request counts only if the baseline has nothing like it.
-        var isSustained = (length - 1) * window.History.Range.StepMs > check.IntervalMs;
-        var isUnprecedented = peak > 2 * GetPercentile(values.Take(windowStart), 0.99);
-        if (!(isSustained || isUnprecedented) || (forNotification && start + length <= series.LastStep))
+        var slowdowns = Slowdown.FindAll(results, limit, fromMs).FindAll(IsReported);
+        if (slowdowns.Count == 0)
         {
-            return unchanged;
+            var peak = results.Where(result => result.TimeMs >= fromMs).DefaultIfEmpty(results[^1]).Max(result => result.Seconds);
+            return new ResponseTimeResult([], $"No slowdown of check {check.Name}: response time up to {Format(peak)}, {usual}.");
         }
 
-        var value = GetPercentile(values.Skip(start).Take(length), 0.5);
-        var slowdown = score with { Value = value, Score = (value - score.High) / Math.Max(score.High, MinChangeSeconds) };
-        var text = $"response time of check {check.Name}: {Format(value)}, {usual}";
-        var change = MetricChangeDetector.ToMessage(new ChangedSeries(series, slowdown, text), window);
-        change.SinceMs = window.History.GetTimeMs(start);
-
-        // Deployments can be less than a minute apart.
-        var firstStep = new HistoryRange(change.SinceMs, change.SinceMs + window.History.Range.StepMs, ChangeWindow.FineStepMs);
-        if (reader.ReadExtrema(firstStep, IsResponseTime, cancellationToken) is { Series: [var detail] } detailed)
-        {
-            var step = Array.FindIndex(detail.Max, isSlow.Invoke);
-            change.SinceMs = detailed.GetTimeMs(Math.Max(0, step));
-        }
-
-        return new ResponseTimeResult(change, "");
+        var note = $"Showing the latest {MaxSlowdowns} of {slowdowns.Count} slowdowns of check {check.Name}.";
+        return new ResponseTimeResult(
+            [.. slowdowns.TakeLast(MaxSlowdowns).Reverse().Select(ToMessage)], slowdowns.Count > MaxSlowdowns ? note : null);
 
         bool IsResponseTime(MetricDescriptor metric) =>
             metric.Name == "check.duration" && metric.Attribute("phase") == "all" && metric.Attribute("check") == check.Name;
 
-        static string Format(double seconds) => Quantity.Format(seconds, "s");
+        // One-minute steps would merge slowdowns that are less than two minutes apart. They are kept if raw samples have expired.
+        List<ResponseTime> Refine(List<ResponseTime> minutes, long startMs)
+        {
+            var range = ChangeWindow.Align(startMs, atMs, ChangeWindow.FineStepMs);
+            var detailed = GetResults(reader.ReadExtrema(range, IsResponseTime, cancellationToken));
+            var firstMinuteMs = minutes.First(result => result.TimeMs >= startMs).TimeMs;
+            return detailed.Count > 0 && detailed[0].TimeMs < firstMinuteMs + ArchiveIntervals.MinuteMs ? detailed : minutes;
+        }
+
+        bool IsReported(Slowdown slowdown) => (!forNotification || slowdown.UntilMs == 0)
+            && (slowdown.Results[^1].TimeMs - slowdown.SinceMs > check.IntervalMs || slowdown.Results.Any(r => r.Seconds > threshold));
+
+        MetricChange ToMessage(Slowdown slowdown)
+        {
+            var value = GetMedian(slowdown.Results.Select(result => result.Seconds));
+            var score = new ChangeScore(Math.Max(0, value - high) / Math.Max(high, MinChangeSeconds), value, low, high);
+            var text = $"response time of check {check.Name}: {Format(value)}, {usual}";
+            var change = MetricChangeDetector.ToMessage(new ChangedSeries(series, score, text), window);
+            change.SinceMs = slowdown.SinceMs;
+            change.UntilMs = slowdown.UntilMs;
+            return change;
+        }
     }
 }

@@ -54,8 +54,18 @@ internal static class DiskFindings
             lines.Add($"{usage.Path} was scanned {Durations.Format(changes.ToMs - startedMs)} earlier");
         }
 
+        // Notes are shown before the events, so those of a scan that may be unrelated stay with its result.
+        var notes = usage.Notes.Select(note => $"{NotePrefix}{usage.Path}: {note}.");
+        if (alertSeries is null)
+        {
+            lines.AddRange(notes);
+        }
+        else
+        {
+            changes.Notes.Add(notes);
+        }
+
         AddTo(changes, lines, alertSeries);
-        changes.Notes.Add(usage.Notes.Select(note => $"{NotePrefix}{usage.Path}: {note}."));
     }
 
     public static void AddTo(NodeChanges changes, IReadOnlyList<string> lines, MetricSelector? alertSeries)

@@ -74,7 +74,8 @@ internal sealed class EventsView : IView
 
         var selection = _showsAll || _filter.Length > 0 ? NodeEventSelection.All : NodeEventSelection.Summary;
         var nodeQuery = new NodeEventsQuery { FromMs = nowMs - HistoryWindowMs, ToMs = toMs, Selection = selection };
-        yield return new SeedRequest($"node events {selection}", nodeQuery, response =>
+        var key = selection == NodeEventSelection.All ? "all node events" : "node events";
+        yield return new SeedRequest(key, nodeQuery, response =>
         {
             if (response is NodeEventList events)
             {

@@ -92,6 +92,22 @@ public sealed class ChangesViewTests : ViewTestBase
         Assert.Contains("package lib19 upgraded", ScreenText, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_leak_and_an_earlier_slowdown_precede_the_events_and_a_disk_scan_follows_them()
+    {
+        var changes = SampleChanges.Create();
+        changes.Consumers.Add(Enumerable.Range(0, 50).Select(i => $"largest: /directory{i}"));
+        changes.Workloads.Add(new BusyWorkload { Text = "program leak memory", SinceMs = changes.FromMs });
+        changes.Metrics.Add(new MetricChange { Text = "latest", SinceMs = changes.ToMs });
+        changes.Metrics.Add(
+            new MetricChange { Text = "earlier", SinceMs = changes.FromMs - 1, UntilMs = changes.ToMs, PrecededBy = { "job dump" } });
+        Type("W");
+        _state.View.GetRequests(_state).Single().OnResponse(changes);
+
+        Assert.Matches(
+            @"(?s)program leak memory.*earlier, from \S+ \(before this window\) until .*job dump.*Events.*restarted", ScreenText);
+    }
+
     [Theory]
     [InlineData("3")]
     [InlineData("9")]

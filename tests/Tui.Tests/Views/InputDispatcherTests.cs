@@ -76,7 +76,7 @@ public sealed class InputDispatcherTests : ViewTestBase
         Press('-');
         Assert.Contains(GetRequestKeys(), k => k.StartsWith($"chart {_state.Nodes.Rows[0].Id} 0 15m", StringComparison.Ordinal));
         Press('7');
-        Assert.Equal(["fleet", "alerts", "events", "actions of all nodes", "alert events", "node events Summary"], GetRequestKeys());
+        Assert.Equal(["fleet", "alerts", "events", "actions of all nodes", "alert events", "node events"], GetRequestKeys());
 
         string[] GetRequestKeys() => [.. _state.GetRequests().Select(q => q.Key)];
     }

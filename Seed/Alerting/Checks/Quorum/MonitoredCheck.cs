@@ -230,6 +230,7 @@ internal sealed class MonitoredCheck(Check check, AvailabilityHistory history)
             IntervalMs = Check.Task.IntervalMs,
             Quorum = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
             SlowerThanMs = Check.MaxResponseTimeMs,
+            SlowWarningMs = Check.SlowWarningMs,
             TlsInsecure = Check.Task.Tls is { Insecure: true },
             HostNode = HostNode?.Name ?? "",
             Title = Check.Title,

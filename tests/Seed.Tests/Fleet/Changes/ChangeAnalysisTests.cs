@@ -464,7 +464,20 @@ public sealed class ChangeAnalysisTests
         var slowdown = new MetricChange { Text = "slow", SinceMs = At(245) + 10_000 };
         Assert.Equal(
             ["slow", "job reindex started (10s before the slowdown)", "mark v243 (2m 10s before the slowdown)"],
-            CreateAnalysis().ToMessage("web-1", events, slowdown: slowdown).Summary);
+            CreateAnalysis().ToMessage("web-1", events, slowdowns: [slowdown]).Summary);
+    }
+
+    [Fact]
+    public void Each_slowdown_has_its_own_preceding_events()
+    {
+        ChangeEvent[] events =
+            [Event(242, ChangeEventKind.Job, "dump", "job dump started"), Event(247, ChangeEventKind.Mark, "v2", "mark v2")];
+        MetricChange[] slowdowns = [new() { Text = "later", SinceMs = At(247) }, new() { SinceMs = At(242), UntilMs = At(243) }];
+
+        var changes = CreateAnalysis().ToMessage("web-1", events, slowdowns: slowdowns);
+
+        Assert.Equal(["later", "mark v2 (when the slowdown began)"], changes.Summary.Take(2));
+        Assert.Equal(["job dump started (when the slowdown began)"], changes.Metrics[1].PrecededBy);
     }
 
     [Theory]

@@ -10,6 +10,12 @@ namespace ClusterMonitor.Seed.Tests.Fleet.Changes;
 public sealed class ChangesReaderTests : ArchiveTestBase
 {
     private readonly AlertsResponse _alerts = new();
+    private readonly CheckInfo _check = new()
+    {
+        Name = "shop",
+        IntervalMs = 5_000,
+        Locations = { new LocationStatus { NodeId = "n1", Result = LocationResult.Passed } },
+    };
 
     [Theory]
     [InlineData(4)]
@@ -109,21 +115,8 @@ public sealed class ChangesReaderTests : ArchiveTestBase
     [InlineData(45, 30)]
     public async Task The_response_time_of_a_check_is_compared_and_a_slowdown_is_dated(int minutes, int slowMs)
     {
-        var metric = MetricDescriptor.Of("check.duration", "s", MetricKind.Gauge, -3, ("check", "shop"), ("phase", "all"));
-        var schema = new MetricSchema([metric]);
         var slowSecond = (minutes * 60) - 85;
-        var aggregate = Harness.ConnectAgent();
-        aggregate.Tell(schema.ToProto(), Harness.Agent.Ref);
-        for (var minute = 0; minute < minutes; minute++)
-        {
-            Sample[] samples =
-            [
-                .. Enumerable.Range(minute * 60, 60)
-                    .Select(second => new Sample(NodeTestData.T0 + (second * 1000), [GetResponseMs(second)], [])),
-            ];
-            aggregate.Tell(NodeTestData.CreateBlock(7, minute + 1, samples, schema), Harness.Agent.Ref);
-            Harness.WaitForAck(minute + 1);
-        }
+        StoreResponseTimes(minutes, GetResponseMs);
 
         var changes = await ReadAsync(new ChangesQuery { Check = "shop", AtMs = NodeTestData.T0 + (minutes * 60_000) - 1 });
 
@@ -145,6 +138,86 @@ public sealed class ChangesReaderTests : ArchiveTestBase
             _ when second >= slowSecond => slowMs,
             _ => 5 + (second % 3),
         };
+    }
+
+    [Theory]
+    [InlineData(8, 0)]
+    [InlineData(14, 0)]
+    [InlineData(14, 300)]
+    public async Task Each_slowdown_in_the_requested_window_is_listed_latest_first(int minutes, int warningMs)
+    {
+        _check.SlowWarningMs = warningMs;
+        StoreResponseTimes(minutes, second => second switch
+        {
+            >= 245 and < 315 => 900,
+            >= 395 and < 470 => 450,
+            _ => 2,
+        });
+        var query = new ChangesQuery { Check = "shop", AtMs = GetTimeMs(minutes * 60) - 1, WindowMs = 3_600_000 };
+
+        var changes = await ReadAsync(query);
+
+        Assert.Equal(query.WindowMs, changes.ToMs - changes.FromMs);
+        Assert.Equal(["response time of check shop: 450ms, usually 2ms"], changes.Summary);
+        Assert.Equal(
+            [(GetTimeMs(395), GetTimeMs(470)), (GetTimeMs(245), GetTimeMs(315))], changes.Metrics.Select(m => (m.SinceMs, m.UntilMs)));
+
+        var ongoing = Assert.Single((await ReadAsync(new ChangesQuery(query) { AtMs = GetTimeMs(460), WindowMs = 60_000 })).Metrics);
+        Assert.Equal((GetTimeMs(395), 0L), (ongoing.SinceMs, ongoing.UntilMs));
+    }
+
+    [Fact]
+    public async Task A_response_time_above_the_threshold_of_the_check_never_becomes_usual()
+    {
+        _check.SlowWarningMs = 300;
+        StoreResponseTimes(30, second => second < 120 ? 290 : 310);
+
+        var changes = await ReadAsync(new ChangesQuery { Check = "shop", AtMs = GetTimeMs(30 * 60) - 1 });
+
+        Assert.Equal(["response time of check shop: 310ms, usually 290ms"], changes.Summary);
+        Assert.Equal(GetTimeMs(120), Assert.Single(changes.Metrics).SinceMs);
+    }
+
+    [Fact]
+    public async Task A_short_history_keeps_the_requested_window_and_notes_the_compared_part()
+    {
+        var changes = await ReadAsync(StoreBurstInLastMinute(4));
+
+        Assert.Equal(600_000, changes.ToMs - changes.FromMs);
+        Assert.StartsWith("Short history: only the last ", changes.Notes[0], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", 1)]
+    [InlineData("shop", 0)]
+    public async Task The_alert_of_a_check_has_no_top_consumers(string check, int expectedCount)
+    {
+        var samples = NodeTestData.CreateSamples(1, 10).Select(s => s with { Processes = [new(7, "db", 9, 200 << 20, 1)] });
+        Harness.ConnectAgent().Tell(NodeTestData.CreateBlock(7, 1, [.. samples]), Harness.Agent.Ref);
+        Harness.WaitForAck(1);
+        var query = new ChangesQuery { Node = "n1", Check = check, AtMs = GetTimeMs(10) };
+
+        Assert.Equal(expectedCount, (await CreateReader().ReadForNotificationAsync(query, CancellationToken.None)).Consumers.Count);
+    }
+
+    private static long GetTimeMs(int second) => NodeTestData.T0 + (second * 1000L);
+
+    private void StoreResponseTimes(int minutes, Func<int, long> getResponseMs)
+    {
+        var metric = MetricDescriptor.Of("check.duration", "s", MetricKind.Gauge, -3, ("check", "shop"), ("phase", "all"));
+        var schema = new MetricSchema([metric]);
+        var aggregate = Harness.ConnectAgent();
+        aggregate.Tell(schema.ToProto(), Harness.Agent.Ref);
+        for (var minute = 0; minute < minutes; minute++)
+        {
+            Sample[] samples =
+            [
+                .. Enumerable.Range(minute * 60, 60)
+                    .Select(second => new Sample(NodeTestData.T0 + (second * 1000), [getResponseMs(second)], [])),
+            ];
+            aggregate.Tell(NodeTestData.CreateBlock(7, minute + 1, samples, schema), Harness.Agent.Ref);
+            Harness.WaitForAck(minute + 1);
+        }
     }
 
     private ChangesQuery StoreBurstInLastMinute(int minutes, int burstSeconds = 60)
@@ -175,7 +248,7 @@ public sealed class ChangesReaderTests : ArchiveTestBase
 
     private ChangesReader CreateReader()
     {
-        var seed = Harness.Agent.Sys.ActorOf(Props.Create(() => new FakeSeed(_alerts)));
+        var seed = Harness.Agent.Sys.ActorOf(Props.Create(() => new FakeSeed(_alerts, _check)));
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NextDayMs));
         var history = new IdenticalNodesHistory(new NodeHistory(Harness.Registry, History, Warnings.Add), clock);
         return new ChangesReader(history, seed, Harness.Registry, seed, seed, clock) { Checks = seed };
@@ -183,13 +256,11 @@ public sealed class ChangesReaderTests : ArchiveTestBase
 
     private sealed class FakeSeed : ReceiveActor
     {
-        public FakeSeed(AlertsResponse alerts)
+        public FakeSeed(AlertsResponse alerts, CheckInfo check)
         {
             Receive<FleetNodeQuery>(query => Sender.Tell(new FleetNode { NodeId = query.NameOrId }));
             Receive<ScopeMatchQuery>(_ => Sender.Tell(new ScopeMatches(Enumerable.Range(1, 10_000).ToDictionary(i => $"n{i}", _ => ""))));
             Receive<EventsQuery>(_ => Sender.Tell(new EventsResponse()));
-            var location = new LocationStatus { NodeId = "n1", Result = LocationResult.Passed };
-            var check = new CheckInfo { Name = "shop", Locations = { location } };
             Receive<ChecksPull>(_ => Sender.Tell(new ChecksFrame { Checks = { check } }));
             Receive<AlertsQuery>(_ => Sender.Tell(alerts));
         }

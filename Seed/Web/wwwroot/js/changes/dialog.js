@@ -14,6 +14,8 @@ import { createAlertQuery, loadChanges } from './query.js';
  * @property {number} usual_low
  * @property {number} usual_high
  * @property {string | null} since The start of the slowdown of a check.
+ * @property {string | null} until The end of the slowdown, if it has ended.
+ * @property {string[]} preceded_by
  * @property {string} chart_from
  * @property {(number | null)[]} chart
  * @property {{ text: string } | null} other_nodes
@@ -54,6 +56,18 @@ function renderChart({ chart, usual_low: low, usual_high: high }) {
     svg('path', { class: 'line', d: path.join('') }));
 }
 
+/** @param {MetricChange} change */
+function formatPeriod({ since, until }) {
+  const start = since && formatDateTime(since, true);
+  return until ? `from ${start} until ${formatTime(until)}` : `since ${start}`;
+}
+
+/** @param {MetricChange} change */
+function renderSlowdown(change) {
+  return h('li', {}, h('div', {},
+    `${change.text}, ${formatPeriod(change)}`, change.preceded_by.map(text => h('span', { class: 'sub' }, text))));
+}
+
 /**
  * @param {MetricChange} change
  * @param {Changes} changes
@@ -65,7 +79,7 @@ function renderMetric(change, { node, to }) {
     : getPageUrl('node', { name: node, chart, from: change.chart_from, to }, null);
   return h('li', {}, renderChart(change), h('div', {},
     h('a', { href }, change.text),
-    change.since && h('span', { class: 'sub' }, `since ${formatDateTime(change.since, true)}`),
+    change.since && h('span', { class: 'sub' }, formatPeriod(change)),
     change.other_nodes && h('span', { class: 'sub' }, change.other_nodes.text)));
 }
 
@@ -101,15 +115,19 @@ function renderEvents(events) {
 /** @param {Changes} changes */
 function renderChanges(changes) {
   const baseline = changes.baseline_seconds > 0 ? `, compared with the previous ${formatDuration(changes.baseline_seconds * SECOND)}` : '';
+  const [latest, ...otherSlowdowns] = changes.metrics.filter(change => change.since);
+  const summary = changes.summary.map(line => line === latest?.text ? `${line}, ${formatPeriod(latest)}` : line);
   return h('div', { class: 'stack' },
     h('p', { class: 'quiet' }, `${changes.node}, ${formatDateTime(changes.from, true)} – ${formatTime(changes.to)}`),
-    h('ul', { class: 'stack tight summary' }, changes.summary.map(line => h('li', {}, renderMessage(line)))),
+    h('ul', { class: 'stack tight summary' }, summary.map(line => h('li', {}, renderMessage(line)))),
     changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, renderMessage(note)))),
-    renderSection('Top consumers', changes.consumers.filter(line => !changes.summary.includes(line)).map(line => h('li', {}, line))),
+    renderSection('Growing memory', changes.workloads.flatMap(({ text, since }) =>
+      since ? [h('li', {}, `${text}, since ${formatDateTime(since)}`)] : [])),
+    renderSection('Other slowdowns', otherSlowdowns.map(renderSlowdown)),
     renderSection('Events', renderEvents(changes.events)),
-    renderSection('Processes and containers', changes.workloads.map(({ text, since }) =>
-      h('li', {}, since ? `${text}, since ${formatDateTime(since)}` : text))),
-    renderSection(`Metrics${baseline}`, changes.metrics.map(change => renderMetric(change, changes))));
+    renderSection('Processes and containers', changes.workloads.filter(({ since }) => !since).map(({ text }) => h('li', {}, text))),
+    renderSection(`Metrics${baseline}`, changes.metrics.map(change => renderMetric(change, changes))),
+    renderSection('Top consumers', changes.consumers.filter(line => !changes.summary.includes(line)).map(line => h('li', {}, line))));
 }
 
 /**
