@@ -161,8 +161,8 @@ internal sealed class ChangesReader(
             }
 
             var probes = checks.Where(item => item.Kind != CheckKind.Push);
-            return await Task.WhenAll(probes.Select(item => responseTimeReader.ReadAsync(item, query.Scope, cancellationToken)))
-                .ConfigureAwait(false);
+            var reads = probes.Select(item => responseTimeReader.ReadAsync(item, node.NodeId, query.Scope, cancellationToken));
+            return await Task.WhenAll(reads).ConfigureAwait(false);
         }
 
         async Task<NodeChanges> CreateChangesAsync(ChangeAnalysis source, string name, IEnumerable<HostEvents> seedReports)

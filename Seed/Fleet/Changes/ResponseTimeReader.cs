@@ -22,11 +22,13 @@ internal sealed class ResponseTimeReader(INodeHistory history, long fromMs, long
     public static (long EndMs, double Score) GetRank(MetricChange slowdown) =>
         (slowdown.UntilMs == 0 ? long.MaxValue : slowdown.UntilMs, slowdown.Score);
 
+    /// <param name="hostId">The node that is read if no agent runs the check now, or an empty string if it is unknown.</param>
     /// <param name="scope">The caller's scope, or null if it is unrestricted.</param>
-    public async Task<ResponseTimeResult> ReadAsync(CheckInfo check, ResolvedScope? scope, CancellationToken cancellationToken)
+    public async Task<ResponseTimeResult> ReadAsync(CheckInfo check, string hostId, ResolvedScope? scope, CancellationToken cancellationToken)
     {
         var nodeIds = check.Locations.Where(location => location.Result != LocationResult.NotRun).Select(location => location.NodeId)
-            .Where(id => scope?.Nodes.ContainsKey(id) ?? true)
+            .DefaultIfEmpty(hostId)
+            .Where(id => id.Length > 0 && (scope?.Nodes.ContainsKey(id) ?? true))
             .Take(MaxLocations);
         var range = ChangeWindow.GetRange(fromMs, atMs);
         var results = await history

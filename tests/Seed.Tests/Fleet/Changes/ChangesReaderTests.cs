@@ -179,6 +179,18 @@ public sealed class ChangesReaderTests : ArchiveTestBase
     }
 
     [Fact]
+    public async Task The_results_of_the_host_are_read_if_no_agent_runs_the_check()
+    {
+        _check.HostNode = "n1";
+        _check.Locations.Clear();
+        StoreResponseTimes(4, second => second < 180 ? 2 : 450);
+
+        var changes = await ReadAsync(new ChangesQuery { Check = "shop", AtMs = GetTimeMs(4 * 60) - 1 });
+
+        Assert.Equal(GetTimeMs(180), Assert.Single(changes.Metrics).SinceMs);
+    }
+
+    [Fact]
     public async Task A_short_history_keeps_the_requested_window_and_notes_the_compared_part()
     {
         var changes = await ReadAsync(StoreBurstInLastMinute(4));
@@ -286,7 +298,7 @@ public sealed class ChangesReaderTests : ArchiveTestBase
         {
             var result = await inner.ReadManyAsync(["n1"], fromMs, toMs, read, cancellationToken);
             clock.Advance(TimeSpan.FromMilliseconds(100));
-            return nodeIds.ToDictionary(id => id, _ => result["n1"]);
+            return nodeIds.Where(_ => result.ContainsKey("n1")).ToDictionary(id => id, _ => result["n1"]);
         }
     }
 }
