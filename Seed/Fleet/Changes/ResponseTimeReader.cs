@@ -24,7 +24,8 @@ internal sealed class ResponseTimeReader(INodeHistory history, long fromMs, long
 
     /// <param name="hostId">The node that is read if no agent runs the check now, or an empty string if it is unknown.</param>
     /// <param name="scope">The caller's scope, or null if it is unrestricted.</param>
-    public async Task<ResponseTimeResult> ReadAsync(CheckInfo check, string hostId, ResolvedScope? scope, CancellationToken cancellationToken)
+    public async Task<ResponseTimeResult> ReadAsync(
+        CheckInfo check, string hostId, ResolvedScope? scope, CancellationToken cancellationToken)
     {
         var nodeIds = check.Locations.Where(location => location.Result != LocationResult.NotRun).Select(location => location.NodeId)
             .DefaultIfEmpty(hostId)
