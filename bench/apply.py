@@ -22,7 +22,7 @@ from boards import option, path_option
 from cluster import Cluster, cpu_seconds, free_port, program, publish, until
 
 sys.path.insert(0, str(Path(__file__).parent / "faults"))
-from seeds import Postgres  # noqa: E402
+from faults.seeds import Postgres  # noqa: E402
 
 BODIES = {
     "checks": 'http = "https://shop-{index}.example/health", every = 1m, group = "version {version}", labels.team = web',

@@ -18,6 +18,13 @@ internal sealed class NamedProgramSelector
     /// <param name="now">The monotonic time in seconds.</param>
     public void Update(IReadOnlyList<ProgramReading> readings, ImmutableArray<string> patterns, long now)
     {
+        if (patterns.IsEmpty)
+        {
+            _lastSeenByName.Clear();
+            Omitted = [];
+            return;
+        }
+
         foreach (var (name, lastSeen) in _lastSeenByName)
         {
             if (now - lastSeen >= ExitedRetentionSeconds || !IsNamed(name))
@@ -42,6 +49,6 @@ internal sealed class NamedProgramSelector
 
         Omitted = omitted;
 
-        bool IsNamed(string name) => !patterns.IsEmpty && patterns.Any(pattern => NamePattern.Matches(pattern, name));
+        bool IsNamed(string name) => patterns.Any(pattern => NamePattern.Matches(pattern, name));
     }
 }

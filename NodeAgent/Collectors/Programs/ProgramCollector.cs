@@ -11,6 +11,9 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
     private readonly ProgramSelector _mainPrograms = new();
     private readonly NamedProgramSelector _namedPrograms = new();
     private readonly Dictionary<string, double> _cpuSecondsByName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _residentBytesByName = new(StringComparer.Ordinal);
+    private readonly List<string> _runningNames = [];
+    private readonly HashSet<string> _selectedNames = new(StringComparer.Ordinal);
     private List<string> _names = [];
     private long[] _values = [];
     private double _elapsedSeconds;
@@ -79,10 +82,21 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
     private void TakeReading(long now)
     {
         // Different programs can have the same name, as the kernel's workers do.
-        var indexesByName = Enumerable.Range(0, source.Programs.Length).ToLookup(i => GetName(source.Programs[i]), StringComparer.Ordinal);
-        var readings = indexesByName
-            .Select(group => new ProgramReading(group.Key, GetCores(group.Key), group.Sum(i => source.Programs[i].ResidentBytes)))
-            .ToList();
+        _runningNames.Clear();
+        _residentBytesByName.Clear();
+        foreach (ref readonly var program in source.Programs)
+        {
+            var name = GetName(program);
+            _runningNames.Add(name);
+            _residentBytesByName[name] = _residentBytesByName.GetValueOrDefault(name) + program.ResidentBytes;
+        }
+
+        var readings = new List<ProgramReading>(_residentBytesByName.Count);
+        foreach (var (name, bytes) in _residentBytesByName)
+        {
+            readings.Add(new ProgramReading(name, GetCores(name), bytes));
+        }
+
         _mainPrograms.Update(readings, now);
         _namedPrograms.Update(readings, watched.Programs, now);
         UpdateDescriptors();
@@ -90,29 +104,45 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
 
         foreach (var (i, name) in _names.Index())
         {
-            var isRunning = indexesByName.Contains(name);
+            var isRunning = _residentBytesByName.ContainsKey(name);
             var hasCpuUsage = _elapsedSeconds > 0 && (isRunning || _cpuSecondsByName.ContainsKey(name));
             _values[2 * i] = hasCpuUsage ? (long)Math.Round(GetCores(name) * 1000) : MetricValue.Missing;
             _values[(2 * i) + 1] = isRunning
-                ? (long)Math.Ceiling((double)indexesByName[name].Sum(source.MeasureMemory) / ProgramMetrics.MemoryResolutionBytes)
+                ? (long)Math.Ceiling((double)MeasureMemory(name) / ProgramMetrics.MemoryResolutionBytes)
                 : MetricValue.Missing;
         }
     }
 
+    private long MeasureMemory(string name)
+    {
+        long bytes = 0;
+        for (var i = 0; i < _runningNames.Count; i++)
+        {
+            if (_runningNames[i] == name)
+            {
+                bytes += source.MeasureMemory(i);
+            }
+        }
+
+        return bytes;
+    }
+
     private void UpdateDescriptors()
     {
-        var names = _mainPrograms.Names.Union(_namedPrograms.Names).Order(StringComparer.Ordinal).ToList();
-        if (!names.SequenceEqual(_names))
+        _selectedNames.Clear();
+        _selectedNames.UnionWith(_mainPrograms.Names);
+        _selectedNames.UnionWith(_namedPrograms.Names);
+        if (_selectedNames.Count != _names.Count || !_names.TrueForAll(_selectedNames.Contains))
         {
-            _names = names;
-            _values = new long[2 * names.Count];
-            Descriptors = [.. names.SelectMany(name => new[] { ProgramMetrics.DescribeCpu(name), ProgramMetrics.DescribeMemory(name) })];
+            _names = [.. _selectedNames.Order(StringComparer.Ordinal)];
+            _values = new long[2 * _names.Count];
+            Descriptors = [.. _names.SelectMany(name => new[] { ProgramMetrics.DescribeCpu(name), ProgramMetrics.DescribeMemory(name) })];
         }
     }
 
     private void UpdateErrors()
     {
-        var omitted = _namedPrograms.Omitted.Except(_names).ToList();
+        var omitted = _namedPrograms.Omitted.Count == 0 ? _namedPrograms.Omitted : [.. _namedPrograms.Omitted.Except(_names)];
         if (omitted.Count == 0)
         {
             Errors = [];

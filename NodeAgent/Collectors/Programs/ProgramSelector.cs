@@ -52,6 +52,11 @@ internal sealed class ProgramSelector
             program.SetTop(top.Contains(program), now);
         }
 
+        if (top.TrueForAll(_followed.Contains))
+        {
+            return;
+        }
+
         var waiting = top.Except(_followed).Where(program => isFirstUpdate || now - program.TopSince >= MinTopSeconds);
         foreach (var program in waiting.OrderBy(program => program.TopSince).Take((int)_admissionBudget))
         {
@@ -61,12 +66,34 @@ internal sealed class ProgramSelector
 
     private static List<Candidate> FindTop(List<Candidate> running)
     {
-        List<Candidate> top = [.. running.Where(p => p.MemoryBytes > 0).OrderByDescending(p => p.MemoryBytes).Take(TopByMemory)];
-        var growing = running.Where(p => p.GrowthBytes >= MinGrowthBytes && !top.Contains(p)).OrderByDescending(p => p.GrowthBytes);
-        top.AddRange([.. growing.Take(TopByGrowth)]);
-        var busy = running.Where(p => p.Cores >= MinCores && !top.Contains(p)).OrderByDescending(p => p.Cores);
-        top.AddRange([.. busy.Take(TopByCpu)]);
+        List<Candidate> top = new(TopByMemory + TopByGrowth + TopByCpu);
+        AddLargest(top, running, TopByMemory, minimum: 1, program => program.MemoryBytes);
+        AddLargest(top, running, TopByGrowth, MinGrowthBytes, program => program.GrowthBytes);
+        AddLargest(top, running, TopByCpu, MinCores, program => program.Cores);
         return top;
+    }
+
+    /// <summary>Searches once for each place, because sorting would allocate for all programs in every reading.</summary>
+    private static void AddLargest(List<Candidate> top, List<Candidate> running, int count, double minimum, Func<Candidate, double> measure)
+    {
+        for (var place = 0; place < count; place++)
+        {
+            Candidate? largest = null;
+            foreach (var program in running)
+            {
+                if (measure(program) >= minimum && (largest is null || measure(program) > measure(largest)) && !top.Contains(program))
+                {
+                    largest = program;
+                }
+            }
+
+            if (largest is null)
+            {
+                return;
+            }
+
+            top.Add(largest);
+        }
     }
 
     private Candidate Track(ProgramReading reading, long now, long elapsed)
