@@ -50,7 +50,7 @@ public sealed class ActionTests : WebUiTestBase
         await WaitForTextAsync("#alerts", $"ann restarted web.service on {Node}");
         await NavigateAsync("events");
         await WaitForExpressionAsync(
-            "[...document.querySelectorAll('tbody tr')].filter(event => /restart/.test(event.textContent)).length === 2");
+            "[...document.querySelectorAll('tbody tr')].filter(event => /restarted web/.test(event.textContent)).length === 2");
         AssertNoBrowserErrors();
 
         // With a longer wait, the manual restart above would count as the remediation attempt.

@@ -29,6 +29,7 @@ internal static partial class ScreenChecker
     {
         var text = string.Join('\n', lines.Where(line => !line.StartsWith("~ ", StringComparison.Ordinal)));
         text = ShortenedCellRegex().Replace(UnobservedRegex().Replace(text, ""), "  …");
+        text = DisconnectionRegex().Replace(text, "connection ended");
         text = NumberRegex().Replace(VariableTextRegex().Replace(text, "X"), "0");
         return PaddingRegex().Replace(text, " ").Trim();
     }
@@ -46,6 +47,10 @@ internal static partial class ScreenChecker
     /// <summary>Without colors, charts draw their lines with these letters.</summary>
     [GeneratedRegex("^[a-h]+$")]
     private static partial Regex ChartLettersRegex();
+
+    /// <summary>The kernel resets the connection of a killed agent instead of closing it if the agent had unread data.</summary>
+    [GeneratedRegex(@"connection\s+(?:closed|lost:\s+Connection\s+reset)\s+by\s+peer")]
+    private static partial Regex DisconnectionRegex();
 
     [GeneratedRegex(@"  (?:\S+ )*\S*…")]
     private static partial Regex ShortenedCellRegex();
