@@ -26,7 +26,8 @@ public sealed class ActionTests : WebUiTestBase
         await terminal.SendLineAsync($"{string.Join(' ', Programs.GetCommand(Programs.Tui))} --seed {Fleet.Address} --data {Fleet.Data}");
         await terminal.WaitForTextAsync(Node);
         var first = await HangWebServerAsync(machine);
-        (string, string)[] steps = [("3", "web is down"), ("x", "web.service"), ("Enter", "Confirm restart?"), ("y", "succeeded: active")];
+        (string, string)[] steps =
+            [("3", "web is down"), ("x", "active (running)"), ("Enter", "Confirm restart?"), ("y", "succeeded: active")];
         foreach (var (key, expectedOutput) in steps)
         {
             await terminal.SendKeysAsync(key);
