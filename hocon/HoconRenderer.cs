@@ -5,7 +5,7 @@ namespace Hocon;
 
 /// <summary>
 /// Renders resolved values as plain HOCON with one field per line. Scalars are quoted, except for null, true, false and unsigned integers
-/// of up to 18 digits.
+/// of up to 18 digits without a leading zero.
 /// </summary>
 internal static class HoconRenderer
 {
@@ -27,8 +27,9 @@ internal static class HoconRenderer
     public static string Quote(string text)
     {
         var builder = new StringBuilder(text.Length + 2).Append('"');
-        foreach (var c in text)
+        for (var i = 0; i < text.Length; i++)
         {
+            var c = text[i];
             _ = c switch
             {
                 '"' => builder.Append("\\\""),
@@ -36,6 +37,7 @@ internal static class HoconRenderer
                 '\n' => builder.Append("\\n"),
                 '\r' => builder.Append("\\r"),
                 '\t' => builder.Append("\\t"),
+                _ when char.IsSurrogatePair(text, i) => builder.Append(c).Append(text[++i]),
                 _ when char.IsControl(c) || char.IsSurrogate(c) || c is '\u2028' or '\u2029' or '\ufeff' =>
                     builder.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}"),
                 _ => builder.Append(c),
@@ -81,5 +83,5 @@ internal static class HoconRenderer
     }
 
     private static bool CanOmitQuotes(string text) =>
-        text is "true" or "false" || (text.Length is > 0 and < 19 && text.All(char.IsAsciiDigit));
+        text is "true" or "false" or "0" || (text is [not '0', ..] and { Length: < 19 } && text.All(char.IsAsciiDigit));
 }

@@ -107,7 +107,7 @@ public sealed class ProgramRunner
         {
             return ReportUsageError(parseResult, e.Message);
         }
-        catch (Exception e) when (e is UserError or HoconException or ConfigurationException)
+        catch (Exception e) when (e is UserError or HoconException or ConfigurationException or IOException)
         {
             _context.WriteError(e.Message);
             WriteExceptionDetails(parseResult, e);

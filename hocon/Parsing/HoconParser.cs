@@ -5,8 +5,6 @@ namespace Hocon.Parsing;
 /// </summary>
 internal sealed class HoconParser
 {
-    // Longer keys are omitted from error messages.
-    private const int MaxDisplayedKeyLength = 200;
     private const string MissingValueError = "missing value; use \"\" for an empty string or null for no value";
 
     private readonly HoconScanner _scanner;
@@ -127,10 +125,8 @@ internal sealed class HoconParser
         }
         else if (!_scanner.TryConsume('=') && !_scanner.TryConsume(':') && _scanner.Peek() != '{')
         {
-            var key = HoconPath.Render(keys);
-            throw new HoconException(origin, key.Length > MaxDisplayedKeyLength
-                ? $"missing value for a key of {key.Length} characters; expected KEY = …"
-                : $"missing value for key {key}; expected {key} = …");
+            // The text is not repeated, because in a line such as "password abc" the key includes the secret.
+            throw new HoconException(origin, "missing = after the key; expected KEY = VALUE");
         }
 
         var separatorLine = _scanner.Origin.Line;

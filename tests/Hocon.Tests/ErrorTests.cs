@@ -19,7 +19,7 @@ public sealed class ErrorTests
     [InlineData("a = \\\\server\\share", 1, 5, HoconFile.BackslashHint)]
     [InlineData("include \"C:\\temp\\new.conf\"", 1, 1, HoconFile.BackslashHint)]
     [InlineData("a = \"\u0001\"", 1, 6, "U+0001")]
-    [InlineData("a", 1, 1, "missing value for key a")]
+    [InlineData("a", 1, 1, "missing = after the key")]
     [InlineData("a =", 1, 1, "missing value;")]
     [InlineData("above =\nfor = 5m", 1, 1, "missing value;")]
     [InlineData("above = # to do\nrules.other { a = 1 }", 1, 1, "missing value;")]
@@ -53,4 +53,15 @@ public sealed class ErrorTests
         Assert.Contains(expectedMessage, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
     }
+
+    [Theory]
+    [InlineData("password hunter2")]
+    [InlineData("password \"hunter2\"")]
+    [InlineData("a { token hunter2.x }")]
+    [InlineData("password = a\nhunter2")]
+    [InlineData("password = \"hunter2")]
+    [InlineData("password = hunter2!")]
+    [InlineData("password = \"hunter2\" { a = 1 }")]
+    public void Syntax_error_does_not_repeat_a_secret(string text) =>
+        Assert.DoesNotContain("hunter2", TestHocon.AssertParseFails(text).Message, StringComparison.Ordinal);
 }

@@ -12,6 +12,14 @@ public sealed class RoundTripTests
         Gen.Elements(
             "", " ", "null", "true", "1", "-", "a.b", "${x}", "\"", "\\", "\"\"\"", "#", "//", "\n", "\u2028", "\ud83d\ude00", "include"));
 
+    [Theory]
+    [InlineData("Shop 🛒", "\"Shop 🛒\"")]
+    [InlineData("007", "\"007\"")]
+    [InlineData("0", "0")]
+    [InlineData("70", "70")]
+    public void Rendered_text_stays_readable(string text, string expected) =>
+        Assert.Equal(expected, new HoconScalar(text, quoted: true, default).ToHocon());
+
     [Fact]
     public void Rendered_object_parses_to_the_same_tree() =>
         Prop.ForAll(GenerateObjects(4).ToArbitrary(), tree =>

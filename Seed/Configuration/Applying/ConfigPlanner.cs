@@ -52,6 +52,19 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
         }
     }
 
+    /// <summary>Omits the errors about a reference to a rejected entry, which would report that entry as missing.</summary>
+    private static List<ConfigApplyError> OmitConsequences(List<(Step Step, ConfigApplyError Error)> failures)
+    {
+        var rejected = failures.Where(failure => failure.Step.Body is not null)
+            .ToLookup(failure => failure.Step.Name, failure => failure.Step.Order);
+        return [.. failures.Where(failure => !RefersToRejected(failure.Step, failure.Error.Refusal.Field)).Select(failure => failure.Error)];
+
+        bool RefersToRejected(Step step, string field) => step.Body is not null && field.Length > 0
+            && ParseBody(step.Kind, step.Name, step.Body).GetDescendants().Any(item => item.Value is HoconScalar { Text: var name }
+                && rejected[name].Any(order => order < step.Order)
+                && $"{HoconPath.Render(item.Path)}.".StartsWith($"{field}.", StringComparison.Ordinal));
+    }
+
     private void EnsureApplicable(string kindName)
     {
         var kind = getKind(kindName);
@@ -86,7 +99,7 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
                 .Select(entry => new Step(kind, entry.Key, Body: null, Precondition: null)));
         }
 
-        return [.. steps.OrderBy(step => ConfigKindCatalog.Writable.IndexOf(step.Kind.Name))];
+        return [.. steps.OrderBy(step => step.Order)];
     }
 
     /// <summary>
@@ -107,7 +120,7 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
 
             if (failures.Count == 0 || failures.Count == steps.Count)
             {
-                return failures.ConvertAll(failure => failure.Error);
+                return OmitConsequences(failures);
             }
 
             steps = failures.ConvertAll(failure => failure.Step);
@@ -241,5 +254,8 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
     }
 
     /// <param name="Body">The requested body, or null to delete the entry.</param>
-    private sealed record Step(IConfigKind Kind, string Name, string? Body, ConfigPrecondition? Precondition);
+    private sealed record Step(IConfigKind Kind, string Name, string? Body, ConfigPrecondition? Precondition)
+    {
+        public int Order => ConfigKindCatalog.Writable.IndexOf(Kind.Name);
+    }
 }

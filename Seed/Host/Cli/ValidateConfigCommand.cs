@@ -42,7 +42,12 @@ internal sealed class ValidateConfigCommand(CommandInvocation run)
         List<string> entryPaths = [];
         foreach (var path in paths)
         {
-            await TryAsync(() => ValidateOrCollectAsync(path, entryPaths)).ConfigureAwait(false);
+            List<string> files = [];
+            await TryAsync(() => files = ConfigFileReader.FindFiles(path)).ConfigureAwait(false);
+            foreach (var file in files)
+            {
+                await TryAsync(() => ValidateOrCollectAsync(file, entryPaths)).ConfigureAwait(false);
+            }
         }
 
         if (entryPaths.Count > 0)
@@ -150,7 +155,8 @@ internal sealed class ValidateConfigCommand(CommandInvocation run)
         _hasErrors |= result.ErrorCount > 0;
         if (result.ErrorCount == 0)
         {
-            run.Report($"{string.Join(", ", paths)}: {request.Entries.Count} valid {(request.Entries.Count == 1 ? "entry" : "entries")}");
+            var subject = paths is [var path] ? path : Quantity.FormatCount(paths.Count, "file");
+            run.Report($"{subject}: {request.Entries.Count} valid {(request.Entries.Count == 1 ? "entry" : "entries")}");
         }
     }
 

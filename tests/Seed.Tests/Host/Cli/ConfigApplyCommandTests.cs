@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.ControlPlane.Auth.Accounts;
 using ClusterMonitor.Seed.Tests.Configuration.Applying;
@@ -84,6 +85,18 @@ public sealed class ConfigApplyCommandTests : CliTestBase
         Assert.Equal(2, (await RunAsync("config", "diff", Path.Combine(Folder.Path, "shop.conf"))).Code);
     }
 
+    [Theory]
+    [InlineData("receivers.a { type = slack }", "routes.b.receivers = [a]")]
+    [InlineData("boards.a { panels = 1 }", "walls.b.board = a")]
+    [InlineData("status-pages.a { groups = 1 }", "maintenance.b { at = \"02:00\", for = 1h, nodes.name = [x], pages = [a] }")]
+    public async Task A_reference_to_a_rejected_entry_is_not_another_error(string rejected, string referring)
+    {
+        var (code, _, error) = await RunAsync("config", "apply", Write("all.conf", $"{rejected}\n{referring}\nchecks.c.every = 1"));
+
+        Assert.Equal(2, code);
+        Assert.Equal(["1", "3"], Regex.Matches(error, @"all\.conf:(\d+):").Select(match => match.Groups[1].Value));
+    }
+
     [Fact]
     public async Task Secrets_come_from_the_environment_of_the_command_and_are_not_printed()
     {
@@ -140,8 +153,10 @@ public sealed class ConfigApplyCommandTests : CliTestBase
 
         var accepted = await TestCli.RunAsync(["config", "validate", Write($"valid/{name}", valid), "--data", data]);
         var rejected = await TestCli.RunAsync(["config", "validate", Write($"invalid/{name}", invalid), "--data", data]);
+        var directory = await TestCli.RunAsync(["config", "validate", Path.Combine(Folder.Path, "valid"), "--data", data]);
 
         Assert.True(accepted.Code == 0, accepted.Error);
+        Assert.Equal(accepted, directory);
         Assert.Equal((2, ""), (rejected.Code, rejected.Output));
         Assert.False(Directory.Exists(data));
     }
